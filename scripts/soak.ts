@@ -43,6 +43,7 @@ async function compareWithModel(): Promise<void> {
   do {
     const seeds = `${first}-${first + modelSeedsPerRun - 1}`;
     await run("test", ["test/model/sequences.test.ts"], { DEPOSITO_MODEL_SEEDS: seeds });
+    await run("test", ["test/model/access/seeds.long.test.ts"], { DEPOSITO_MODEL_SEEDS: seeds });
     first += modelSeedsPerRun;
   } while (performance.now() < endMs);
 }

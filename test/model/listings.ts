@@ -1,6 +1,5 @@
 /** Reads S3's listings for the comparison with the model and for the checks of side effects. */
 import type { Server } from "./server.ts";
-import type { BucketName } from "./steps.ts";
 
 export class Difference extends Error {
   /** The kind of difference, without names and values. Shrinking keeps only failures with the same topic. */
@@ -26,7 +25,7 @@ interface ListedEntry {
 }
 
 /** The bucket's versions and delete markers; undefined if it does not exist. */
-export async function s3Listing(server: Server, bucket: BucketName): Promise<readonly ListedEntry[] | undefined> {
+export async function s3Listing(server: Server, bucket: string): Promise<readonly ListedEntry[] | undefined> {
   const response = await server.send({ api: "s3", method: "GET", path: `/${bucket}?versions` });
   if (response.status === 404) return undefined;
   if (response.status !== 200) throw new Difference("a listing fails", response.text);

@@ -70,10 +70,12 @@ export async function startMinio(t: TestContext): Promise<() => Promise<Server>>
     const withSuffix = (text: string) => text.replaceAll(/\b(alpha|beta|gamma)\b/g, `$1-${suffix}`);
     const send = ({ path, headers = {}, body = "", by, ...request }: Request) => {
       // A policy names its bucket, so its digest would change.
-      const fields = Object.entries(headers).filter(([name]) => name !== "content-md5" || withSuffix(body) === body);
+      const fields = Object.entries(headers).filter(
+        ([name]) => name !== "content-md5" || withSuffix(String(body)) === body,
+      );
       const renamed = {
         path: withSuffix(path),
-        body: withSuffix(body),
+        body: withSuffix(String(body)),
         headers: Object.fromEntries(fields.map(([name, value]) => [name, withSuffix(value)])),
       };
       return connection.send({ ...request, ...renamed }, by === "anonymous" ? undefined : root, Date.now());

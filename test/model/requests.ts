@@ -10,6 +10,8 @@ export const typeOf = (html: boolean | undefined): string => (html === true ? "t
 export const iso = (ms: number): string => new Date(ms).toISOString();
 export const idOf = (entry: Entry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");
 
+export const adminPath = "/minio/admin/v3/";
+
 export const lifecycleElements = {
   deleteAfterDays: "Expiration/Days",
   keepVersionsDays: "NoncurrentVersionExpiration/NoncurrentDays",
@@ -24,18 +26,18 @@ function present(fields: Fields): Record<string, string> {
   );
 }
 
-function s3(method: string, path: string, headers: Fields = {}, body = ""): Request {
+export function s3(method: string, path: string, headers: Fields = {}, body = ""): Request {
   const md5 = body === "" ? undefined : createHash("md5").update(body).digest("base64");
   return { api: "s3", method, path: `/${path}`, headers: present({ ...headers, "content-md5": md5 }), body };
 }
 
-function http(method: string, path: string, json?: object): Request {
+export function http(method: string, path: string, json?: object): Request {
   const body = json && { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
   return { api: "http", method, path: `/v1/${path}`, ...body };
 }
 
 /** `xml("A/B", "c")` is `<A><B>c</B></A>`. */
-function xml(path: string, ...content: readonly (string | number)[]): string {
+export function xml(path: string, ...content: readonly (string | number)[]): string {
   return path.split("/").reduceRight((inner, tag) => `<${tag}>${inner}</${tag}>`, content.join(""));
 }
 

@@ -1,14 +1,18 @@
 /** The interface of a server that sequences run against, and its implementation by an in-process cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import type { ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { Client } from "undici";
 import { localSessionTokens } from "../../node/api/admission/session-tokens.ts";
+import type { ApiResponse } from "../../node/api/exchange.ts";
 import { createApi } from "../../node/api/http/api.ts";
+import type { Route } from "../../node/api/http/route.ts";
 import { HttpMetrics } from "../../node/api/observability/http-metrics.ts";
 import { defaultApiLimits } from "../../node/api/options.ts";
 import { createS3Server } from "../../node/api/s3/server.ts";
+import { ShareLinks } from "../../node/api/server/share-links.ts";
 import type { Clock } from "../../node/base/clock.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
@@ -31,7 +35,7 @@ export interface Request {
   readonly method: string;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
   readonly by?: Actor | "operator";
 }
 
@@ -53,14 +57,37 @@ export interface Server {
   close(): Promise<void>;
 }
 
+/** A server of this project, which also takes the credentials of users. */
+export interface Nodes extends Server {
+  readonly owner: Credentials;
+  readonly httpRoutes: readonly Route[];
+  /** `route` is the name of the route that responded, as in the metrics. */
+  sendAs(request: Request, as: Credentials | undefined): Promise<Response & { readonly route: string }>;
+  /** Opens a response of the HTTP API that does not end. */
+  listen(path: string, as: Credentials): Promise<Stream & { readonly route: string }>;
+  /** Grows with each change to the catalog. */
+  changeCount(): number;
+}
+
+export interface Stream {
+  readonly status: number;
+  /** Returns what has arrived since the last call. */
+  read(): string;
+}
+
 export interface Credentials {
   readonly clientId: string;
   readonly secret: string;
 }
 
+const basicAuthorization = ({ clientId, secret }: Credentials) => ({
+  authorization: `Basic ${btoa(`${clientId}:${secret}`)}`,
+});
+
 /** A connection to a local port. */
 export class Connection {
   readonly #client: Client;
+  readonly #streams: Client[] = [];
   readonly #port: number;
   readonly #reset: boolean;
 
@@ -77,8 +104,7 @@ export class Connection {
     nowMs: number,
   ): Promise<Response> {
     let fields = headers;
-    if (as !== undefined && api === "http")
-      fields = { ...headers, authorization: `Basic ${btoa(`${as.clientId}:${as.secret}`)}` };
+    if (as !== undefined && api === "http") fields = { ...headers, ...basicAuthorization(as) };
     if (as !== undefined && api === "s3")
       fields = signRequest({ ...as, method, url: path, headers, body, port: this.#port, nowMs });
     const response = await this.#client.request({
@@ -91,8 +117,18 @@ export class Connection {
     return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
   }
 
-  close(): Promise<void> {
-    return this.#client.destroy();
+  async listen(path: string, as: Credentials): Promise<Stream> {
+    const client = new Client(`http://127.0.0.1:${this.#port}`, { bodyTimeout: 0 });
+    this.#streams.push(client);
+    const { statusCode, body } = await client.request({ method: "GET", path, headers: basicAuthorization(as) });
+    const chunks: Buffer[] = [];
+    // `close` aborts the stream.
+    body.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", () => undefined);
+    return { status: statusCode, read: () => Buffer.concat(chunks.splice(0)).toString() };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#client, ...this.#streams].map((client) => client.destroy()));
   }
 }
 
@@ -101,7 +137,7 @@ const adminToken = "the token of an operator, for tests";
 const sessions = localSessionTokens();
 
 /** Starts three nodes with one client and its restricted keys. The first node serves the HTTP API and S3. */
-export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
+export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
   // Time jumps by days without firing timers, because some would fire millions of times.
   const startMs = Date.parse("2030-01-01T12:00:00Z");
   let wallMs = startMs;
@@ -125,15 +161,22 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
     clock,
     logger,
     latencies: new RequestLatencies(clock),
-    traffic: { after: unused },
+    traffic: { after: () => [] },
     invitations: { issue: unused },
     backup: unused,
-    config: { adminToken, registration: "open", limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 } } as const,
+    config: {
+      adminToken,
+      registration: "open",
+      s3: { linksOnApiPort: true },
+      limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 },
+    } as const,
     onFatal: (error: unknown) => void cluster.fatal.push(error),
     limits: defaultApiLimits,
+    shareLinks: new ShareLinks(),
   };
+  const api = createApi({ ...shared, sessions, metrics: createMetrics(), consolePage: async () => undefined });
   const servers = [
-    createApi({ ...shared, sessions, metrics: createMetrics(), consolePage: async () => undefined }).server,
+    api.server,
     createS3Server({
       ...shared,
       metrics: createMetrics(),
@@ -148,7 +191,11 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
     Connection,
     Connection,
   ];
-  const keys = new Map<Request["by"], Credentials>([["owner", { clientId: cluster.client, secret: cluster.secret }]]);
+  let lastResponse: ServerResponse | undefined;
+  for (const server of servers) server.on("request", (_, response) => (lastResponse = response));
+  const withRoute = <T>(response: T) => ({ ...response, route: (lastResponse as ApiResponse).locals.route ?? "" });
+  const owner = { clientId: cluster.client, secret: cluster.secret };
+  const keys = new Map<Request["by"], Credentials>([["owner", owner]]);
   const signIn = async (key: Credentials): Promise<Credentials> => {
     const { text } = await http.send({ api: "http", method: "POST", path: "/v1/sessions" }, key, wallMs);
     return { ...key, secret: (JSON.parse(text) as { token: string }).token };
@@ -179,7 +226,12 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
   return {
     isS3Only: false,
     clientId: cluster.client,
+    owner,
+    httpRoutes: api.routes,
     send,
+    sendAs: async (request, as) => withRoute(await (request.api === "s3" ? s3 : http).send(request, as, wallMs)),
+    listen: async (path, as) => withRoute(await http.listen(path, as)),
+    changeCount: () => replication.applied,
     advance: (ms) => (wallMs += ms),
     async maintain() {
       // New scanners start without a pause. One pass may create work for the next.

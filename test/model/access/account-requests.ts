@@ -1,0 +1,58 @@
+/** Translates each step that changes users, policies or keys into a request. */
+import { http } from "../requests.ts";
+import type { Credentials, Request } from "../server.ts";
+import type { AccountStep, Accounts } from "./accounts.ts";
+import { admin, encrypted, policyDocument } from "./admin-operations.ts";
+
+/** `secret` is the new one, if the step sets one. */
+export async function accountRequest(
+  step: AccountStep,
+  secret: string,
+  accounts: Accounts,
+  owner: Credentials,
+): Promise<Request> {
+  const edit = (json: object) => http("PATCH", `users/${"user" in step ? step.user : ""}`, json);
+  switch (step.account) {
+    case "addUser":
+      return http("POST", "users", { name: step.user, password: secret, rights: step.rights });
+    case "setRights":
+      return edit({ rights: step.rights });
+    case "setPassword":
+      return edit({ password: secret });
+    case "disable":
+    case "enable":
+      return edit({ disabled: step.account === "disable" });
+    case "removeUser":
+      return http("DELETE", `users/${step.user}`);
+    case "changePassword":
+      return http("PUT", "password", { current: accounts.credentials(step.user).secret, password: secret });
+    case "signIn":
+      return http("POST", "sessions");
+    case "signOut":
+      return http("DELETE", "sessions");
+    case "addKey":
+      return http("POST", "keys", { keyId: "key", secret, can: step.can, folders: step.folders });
+    case "removeKey":
+      return http("DELETE", "keys/key");
+    case "setPolicy":
+      return admin("PUT", `add-canned-policy?name=${step.policy}`, policyDocument(step.rights));
+    case "removePolicy":
+      return admin("DELETE", `remove-canned-policy?name=${step.policy}`);
+    case "attach": {
+      const policies = [...new Set([...accounts.policiesOf(step.user), step.policy])];
+      return admin(
+        "PUT",
+        `set-user-or-group-policy?isGroup=false&userOrGroup=${step.user}&policyName=${policies.join("%2C")}`,
+      );
+    }
+    case "detach":
+      return edit({ policies: accounts.policiesOf(step.user).filter((each) => each !== step.policy) });
+    case "addServiceAccount": {
+      const policy = step.rights && policyDocument(step.rights);
+      const account = { targetUser: step.user, accessKey: `${step.user}-bot`, secretKey: secret, policy };
+      return await encrypted("PUT", "add-service-account", account, owner);
+    }
+    case "removeServiceAccount":
+      return admin("DELETE", `delete-service-account?accessKey=${step.user}-bot`);
+  }
+}

@@ -1,0 +1,195 @@
+/** The reference model of users, policies, service accounts and keys: who may do what, and with which secret. */
+import type { Credentials } from "../server.ts";
+import type { Prefix } from "./markers.ts";
+
+export const actions = ["list", "get", "add", "put", "delete", "lock", "bucket", "configure"] as const;
+export const users = ["ann", "bob"] as const;
+export const customPolicies = ["first", "second"] as const;
+
+export type Action = (typeof actions)[number];
+export type Rights = readonly { readonly prefix: Prefix; readonly actions: readonly Action[] }[];
+export type UserName = (typeof users)[number];
+/** `ann-bot` is Ann's service account, and `key` is an access key. */
+export type Holder = UserName | `${UserName}-bot` | "key";
+
+const builtInPolicies = {
+  readonly: [{ prefix: "", actions: ["get"] }],
+  writeonly: [{ prefix: "", actions: ["put"] }],
+  readwrite: [{ prefix: "", actions }],
+} as const satisfies Record<string, Rights>;
+export const policies = [...customPolicies, "readonly", "writeonly", "readwrite"] as const;
+export type PolicyName = (typeof policies)[number];
+
+const presets = {
+  read: ["list", "get"],
+  add: ["list", "get", "add"],
+  write: actions.filter((action) => action !== "configure"),
+} as const;
+
+interface Operations {
+  addUser: { user: UserName; rights: Rights };
+  setRights: { user: UserName; rights: Rights };
+  setPassword: { user: UserName };
+  disable: { user: UserName };
+  enable: { user: UserName };
+  removeUser: { user: UserName };
+  /** The user makes these three. */
+  changePassword: { user: UserName };
+  signIn: { user: UserName };
+  signOut: { user: UserName };
+  setPolicy: { policy: (typeof customPolicies)[number]; rights: Rights };
+  removePolicy: { policy: (typeof customPolicies)[number] };
+  attach: { user: UserName; policy: PolicyName };
+  detach: { user: UserName; policy: PolicyName };
+  /** `rights` is the account's own policy. */
+  addServiceAccount: { user: UserName; rights?: Rights };
+  removeServiceAccount: { user: UserName };
+  addKey: { can: keyof typeof presets; folders: readonly Prefix[] };
+  removeKey: object;
+}
+
+export type AccountStep = { [K in keyof Operations]: Readonly<{ account: K } & Operations[K]> }[keyof Operations];
+
+interface Account {
+  secret: string;
+  /** Undefined for a service account without a policy. */
+  rights: Rights | undefined;
+  policies: readonly PolicyName[];
+  isDisabled: boolean;
+  readonly addedIn: number;
+  /** Changes whenever the sessions end. */
+  sessionEpoch: number;
+}
+
+function allows(rights: Rights, action: Action, name: string): boolean {
+  return rights.some(
+    ({ prefix, actions: given }) =>
+      name.startsWith(prefix) && (given.includes(action) || (action === "add" && given.includes("put"))),
+  );
+}
+
+const parentOf = (holder: Holder) => users.find((user) => holder === `${user}-bot`);
+
+/** What a holder may do at one moment. */
+export interface Abilities {
+  /** `path` is a name, or a prefix that must be covered as a whole. */
+  may(action: Action, path: string): boolean;
+  /** Whether the holder has the action for anything under the path. */
+  mayWithin(action: Action, path: string): boolean;
+}
+
+export const noAbilities: Abilities = { may: () => false, mayWithin: () => false };
+
+export class Accounts {
+  readonly #accounts = new Map<Holder, Account>();
+  readonly #policies = new Map<PolicyName, Rights>(Object.entries(builtInPolicies) as [PolicyName, Rights][]);
+  /** The last secret of each holder, even of a removed one. */
+  readonly #secrets = new Map<Holder, string>();
+
+  credentials(holder: Holder): Credentials {
+    return { clientId: holder, secret: this.#secrets.get(holder) ?? "a secret that nobody has" };
+  }
+
+  exists(holder: Holder): boolean {
+    return this.#accounts.has(holder);
+  }
+
+  /** Tells a holder from an earlier one of the same name. */
+  idOf(holder: Holder): string {
+    return `${holder} ${this.#accounts.get(holder)?.addedIn}`;
+  }
+
+  isActive(holder: Holder): boolean {
+    const parent = parentOf(holder);
+    return this.#accounts.get(holder)?.isDisabled === false && (parent === undefined || this.isActive(parent));
+  }
+
+  policiesOf(user: UserName): readonly PolicyName[] {
+    return this.#accounts.get(user)?.policies ?? [];
+  }
+
+  sessionEpoch(holder: Holder): number | undefined {
+    return this.#accounts.get(holder)?.sessionEpoch;
+  }
+
+  abilities(holder: Holder): Abilities {
+    if (!this.isActive(holder)) return noAbilities;
+    const limits = [holder, parentOf(holder)].flatMap((each) => {
+      const { rights, policies: attached = [] } = (each && this.#accounts.get(each)) ?? {};
+      return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
+    });
+    const may = (action: Action, path: string) => limits.every((rights) => allows(rights, action, path));
+    const ends = limits.flat().map(({ prefix }) => prefix);
+    const mayWithin = (action: Action, path: string) =>
+      [path, ...ends].some((each) => each.startsWith(path) && may(action, each));
+    return { may, mayWithin };
+  }
+
+  /** Applies a step, and returns `ok`, `idle` if the manual leaves open whether it is an error, or why it is refused. */
+  apply(step: AccountStep, secret: string, stepNumber: number): string {
+    const create = (holder: Holder, rights: Rights | undefined) => {
+      if (this.exists(holder)) return "name taken";
+      this.#accounts.set(holder, {
+        secret,
+        rights,
+        policies: [],
+        isDisabled: false,
+        addedIn: stepNumber,
+        sessionEpoch: stepNumber,
+      });
+      this.#secrets.set(holder, secret);
+      return "ok";
+    };
+    const remove = (holder: Holder) => (this.#accounts.delete(holder) ? "ok" : "no such key");
+    if (step.account === "addUser") return create(step.user, step.rights);
+    if (step.account === "removeKey") return remove("key");
+    if (step.account === "addKey")
+      return create(
+        "key",
+        step.folders.map((prefix) => ({ prefix, actions: presets[step.can] })),
+      );
+    if (step.account === "setPolicy") {
+      this.#policies.set(step.policy, step.rights);
+      return "ok";
+    }
+    if (step.account === "removePolicy") {
+      if ([...this.#accounts.values()].some((each) => each.policies.includes(step.policy))) return "in use";
+      return this.#policies.delete(step.policy) ? "ok" : "idle";
+    }
+    const user = this.#accounts.get(step.user);
+    if (user === undefined) return "no such user";
+    const change = (fields: Partial<Account>) => {
+      this.#secrets.set(step.user, Object.assign(user, fields).secret);
+      return "ok";
+    };
+    switch (step.account) {
+      case "setRights":
+        return change({ rights: step.rights });
+      case "setPassword":
+        return change({ secret, sessionEpoch: stepNumber });
+      case "disable":
+        return change({ isDisabled: true, sessionEpoch: stepNumber });
+      case "enable":
+        return change({ isDisabled: false });
+      case "removeUser":
+        remove(`${step.user}-bot`);
+        return remove(step.user);
+      case "changePassword":
+        return user.isDisabled ? "disabled" : change({ secret, sessionEpoch: stepNumber });
+      case "signIn":
+        return user.isDisabled ? "disabled" : "ok";
+      case "signOut":
+        return user.isDisabled ? "disabled" : change({ sessionEpoch: stepNumber });
+      case "attach":
+        if (!this.#policies.has(step.policy)) return "no such policy";
+        return user.policies.includes(step.policy) ? "idle" : change({ policies: [...user.policies, step.policy] });
+      case "detach":
+        if (!user.policies.includes(step.policy)) return "idle";
+        return change({ policies: user.policies.filter((each) => each !== step.policy) });
+      case "addServiceAccount":
+        return create(`${step.user}-bot`, step.rights);
+      case "removeServiceAccount":
+        return remove(`${step.user}-bot`);
+    }
+  }
+}

@@ -1,0 +1,89 @@
+/** The calls of MinIO's admin API in the access sequences, and the policy documents that they carry. */
+import { Envelopes } from "../../../node/api/s3/admin/envelope.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { adminPath } from "../requests.ts";
+import type { Credentials, Request } from "../server.ts";
+import type { Action, Rights } from "./accounts.ts";
+import { type Context, type Operation, ownerOnly } from "./operation.ts";
+
+export function admin(method: string, call: string, json?: object): Request {
+  return { api: "s3", method, path: adminPath + call, ...(json && { body: JSON.stringify(json) }) };
+}
+
+export async function encrypted(method: string, call: string, json: object, as: Credentials): Promise<Request> {
+  const envelopes = new Envelopes({ clock: new ManualClock(), random: systemRandom });
+  return { ...admin(method, call), body: await envelopes.seal(Buffer.from(JSON.stringify(json)), as) };
+}
+
+const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
+  list: ["ListBucket"],
+  get: ["GetObject"],
+  put: ["PutObject"],
+  delete: ["DeleteObject"],
+  lock: ["PutObjectRetention", "PutObjectLegalHold", "BypassGovernanceRetention"],
+  bucket: ["CreateBucket", "DeleteBucket"],
+  configure: [
+    "PutBucketVersioning",
+    "PutLifecycleConfiguration",
+    "PutBucketObjectLockConfiguration",
+    "PutBucketPolicy",
+    "DeleteBucketPolicy",
+  ],
+};
+
+const isInBucket = (prefix: string) => /\/./.test(prefix);
+
+/** Keeps what a policy can say. It has no action for `add`, and sets up only whole buckets. */
+export function expressible(rights: Rights): Rights {
+  return rights
+    .map(({ prefix, actions }) => ({
+      prefix,
+      actions: actions.filter(
+        (each) => each !== "add" && !(isInBucket(prefix) && ["bucket", "configure"].includes(each)),
+      ),
+    }))
+    .filter(({ actions }) => actions.length > 0);
+}
+
+export function policyDocument(rights: Rights): object {
+  const Statement = rights.flatMap(({ prefix, actions }) =>
+    actions.map((action) => {
+      const statement = { Effect: "Allow", Action: policyActions[action]?.map((name) => `s3:${name}`) };
+      if (action !== "list" || !isInBucket(prefix)) return { ...statement, Resource: `arn:aws:s3:::${prefix}*` };
+      const [bucket, ...rest] = prefix.split("/");
+      const Condition = { StringLike: { "s3:prefix": `${rest.join("/")}*` } };
+      return { ...statement, Resource: `arn:aws:s3:::${bucket}`, Condition };
+    }),
+  );
+  return { Version: "2012-10-17", Statement };
+}
+
+const refused = (request: Operation["request"]): Operation => ({ request, rule: ownerOnly, isForOwner: true });
+const plain = (method: string, call: string, json?: object) =>
+  refused(({ otherUser, credentials }) =>
+    admin(method, call.replace("OTHER", otherUser).replace("SELF", credentials.clientId), json),
+  );
+const sealed = (method: string, call: string, json: (context: Context) => object) =>
+  refused((context) => encrypted(method, call, json(context), context.credentials));
+const attachment = ({ credentials }: Context) => ({ user: credentials.clientId, policies: ["readwrite"] });
+
+export const adminOperations = {
+  adminInfo: plain("GET", "info"),
+  adminAddUser: sealed("PUT", "add-user?accessKey=eve", () => ({ secretKey: "a password" })),
+  adminUser: plain("GET", "user-info?accessKey=OTHER"),
+  adminUsers: plain("GET", "list-users"),
+  adminDisable: plain("PUT", "set-user-status?accessKey=OTHER&status=disabled"),
+  adminRemoveUser: plain("DELETE", "remove-user?accessKey=OTHER"),
+  adminSetPolicy: plain("PUT", "add-canned-policy?name=first", policyDocument([{ prefix: "", actions: ["get"] }])),
+  adminPolicy: plain("GET", "info-canned-policy?name=readonly"),
+  adminPolicies: plain("GET", "list-canned-policies"),
+  adminRemovePolicy: plain("DELETE", "remove-canned-policy?name=first"),
+  adminAttach: sealed("POST", "idp/builtin/policy/attach", attachment),
+  adminDetach: sealed("POST", "idp/builtin/policy/detach", attachment),
+  adminSetPolicies: plain("PUT", "set-user-or-group-policy?isGroup=false&userOrGroup=SELF&policyName=readwrite"),
+  adminAddAccount: sealed("PUT", "add-service-account", ({ otherUser }) => ({ targetUser: otherUser })),
+  adminAccount: plain("GET", "info-service-account?accessKey=ann-bot"),
+  adminAccounts: plain("GET", "list-service-accounts?user=OTHER"),
+  adminRemoveAccount: plain("DELETE", "delete-service-account?accessKey=ann-bot"),
+} satisfies Record<string, Operation>;

@@ -1,0 +1,131 @@
+/**
+ * Two checks that know nothing of routes. They look only at a key's rights, at what it receives, and at the owner's view
+ * before and after its step:
+ *
+ * - It receives no bytes, metadata or tags without `get`, and no name for which it has no action.
+ * - The view changes only where it has the matching action, and gains no content that it could not read.
+ */
+import { Difference } from "../listings.ts";
+import { type Abilities, type Action, actions } from "./accounts.ts";
+import { contentIn, pathsIn } from "./markers.ts";
+import type { Fact, View } from "./view.ts";
+
+/** Knows under which names each content marker has been. The history of a name keeps what was moved away from it. */
+export class Whereabouts {
+  readonly #names = new Map<string, Set<string>>();
+  readonly #published = new Set<string>();
+
+  /** Whether a version with these bytes has had a public ACL. */
+  readonly wasPublic = (bytes: string): boolean => this.#published.has(bytes);
+
+  /** Returns the markers that are under a name for the first time. */
+  learn(view: View): readonly { readonly marker: string; readonly name: string }[] {
+    const arrivals = [];
+    for (const { kind, path: name, value } of view.facts.values()) {
+      if (kind === "acl") this.#published.add(value);
+      for (const marker of contentIn(value)) {
+        const known = this.#names.get(marker) ?? new Set();
+        if (!known.has(name)) arrivals.push({ marker, name });
+        this.#names.set(marker, known.add(name));
+      }
+    }
+    return arrivals;
+  }
+
+  /** Notes the markers that the owner has sent, because the view lacks the metadata of the undo history. */
+  place(text: string, name: string): void {
+    for (const marker of contentIn(text)) this.#names.set(marker, new Set([name]));
+  }
+
+  readableWith({ may }: Abilities): readonly string[] {
+    return [...this.#names].flatMap(([marker, known]) => ([...known].some((name) => may("get", name)) ? marker : []));
+  }
+}
+
+/** `known` is a text with the markers that the key may have. @throws {Difference} */
+export function checkReceived(what: string, received: string, abilities: Abilities, known: string): void {
+  const isVisible = (path: string) => actions.some((action) => abilities.mayWithin(action, path));
+  const [path] = pathsIn(received).filter((each) => !isVisible(each) && !pathsIn(known).includes(each));
+  if (path !== undefined) throw new Difference(`${what} reveals a name`, `${path} in ${received}`);
+  const [marker] = contentIn(received).filter((each) => !known.includes(each));
+  if (marker !== undefined) throw new Difference(`${what} reveals ${marker.split("-")[0]}`, `${marker} in ${received}`);
+}
+
+/** @throws {Difference} */
+export function checkChanges(
+  what: string,
+  before: View,
+  after: View,
+  abilities: Abilities,
+  whereabouts: Whereabouts,
+): void {
+  for (const [key, fact] of new Map([...before.facts, ...after.facts])) {
+    const [was, is] = [before.facts.get(key)?.value, after.facts.get(key)?.value];
+    if (was === is) continue;
+    const change = was === undefined ? "adds" : is === undefined ? "removes" : "changes";
+    if (!isAllowed(fact, change, before, after, abilities, whereabouts))
+      throw new Difference(`${what} ${change} a fact of the kind '${fact.kind}'`, `${key}: from ${was} to ${is}`);
+  }
+}
+
+function isAllowed(
+  { kind, path, id, value }: Fact,
+  change: "adds" | "removes" | "changes",
+  before: View,
+  after: View,
+  { may, mayWithin }: Abilities,
+  { wasPublic }: Whereabouts,
+): boolean {
+  const has = (action: Action) => may(action, path);
+  const [oldFile, newFile] = [before, after].map((view) => view.get("file", path)?.value);
+  const [bytes = ""] = value.split(" ");
+  const mayWrite = has(oldFile === undefined ? "add" : "put");
+  // Deleting the newest version or a delete marker uncovers the version below.
+  const uncovers = has("delete") && before.get("stored", path, bytes) !== undefined && losesEntry(before, after, path);
+  // A write or a deletion takes the place of the entry that has no version id.
+  const nullVersion = before.get("object", path, "null")?.value;
+  const isOverwritten = mayWrite && [oldFile, nullVersion].some((each) => each?.startsWith(bytes));
+  const isVersionGone =
+    after.get("object", path, id)?.value.split(" ")[0] !== before.get("object", path, id)?.value.split(" ")[0];
+  switch (kind) {
+    case "file":
+      return change === "removes" ? has("delete") : mayWrite || uncovers;
+    case "stored":
+      return change === "adds" ? mayWrite : has("delete") || (isOverwritten && has("put"));
+    case "object":
+      if (change === "removes") return has("delete") || (id === "null" && has("put"));
+      return change === "adds" ? mayWrite || uncovers : has("put");
+    case "marker":
+      return has("delete") || (change === "removes" && id === "null" && mayWrite);
+    case "lock":
+      return has("lock");
+    case "acl":
+      // A version keeps its ACL when it is moved or restored.
+      if (has("configure")) return true;
+      return change === "adds" ? wasPublic(value) : has("put") || (isVersionGone && has("delete"));
+    case "upload":
+      return has("add") || (change === "removes" && (has("delete") || has("bucket")));
+    case "anonymous":
+      // Whatever lets anonymous readers in is a fact of its own.
+      return (
+        has("configure") ||
+        oldFile !== newFile ||
+        (change === "removes" && has("put")) ||
+        losesEntry(before, after, path)
+      );
+    case "bucket":
+      // A bucket that nobody has created exists as long as it has files or rules.
+      return has("bucket") || mayWithin("configure", path) || mayWithin(change === "adds" ? "add" : "delete", path);
+    case "bucket setting":
+      return has("bucket") || has("configure");
+    case "configuration":
+      // Suspending the versioning of a bucket that never had it changes no period.
+      return has("configure") || (has("bucket") && change === "adds" && value.includes(">Suspended<"));
+    case "accounts":
+      return false;
+  }
+}
+
+function losesEntry(before: View, after: View, name: string): boolean {
+  return before.all(["object", "marker"], name).some(({ kind, id }) => after.get(kind, name, id) === undefined);
+}

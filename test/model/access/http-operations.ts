@@ -1,0 +1,257 @@
+/** The operations of the HTTP API in the access sequences. */
+import { createHash } from "node:crypto";
+import { paddingOf } from "../../../client/tar/format.ts";
+import { tarEnd, tarHead } from "../../../client/tar/write.ts";
+import { http } from "../requests.ts";
+import type { Request } from "../server.ts";
+import { wordOf } from "./markers.ts";
+import {
+  all,
+  anyone,
+  type Context,
+  deletesBucket,
+  enough,
+  listsInFolder,
+  type Operation,
+  onBucket,
+  onFolder,
+  onName,
+  onTarget,
+  open,
+  ownerOnly,
+  type Rule,
+  verdictOf,
+  writesTarget,
+} from "./operation.ts";
+
+const refusal = /"outcome":"refused"/;
+const get = (path: (context: Context) => string, rule: Rule = anyone): Operation => ({
+  request: (context) => http("GET", path(context)),
+  rule,
+});
+const listing = (path: (context: Context) => string): Operation => ({ ...get(path, listsInFolder), shows: ["list"] });
+const change = (body: (context: Context) => object, rule: Rule): Operation => ({
+  request: (context) => http("POST", "changes", { changes: [{ name: context.name, ...body(context) }] }),
+  rule,
+  refusal,
+});
+
+/** The response has the record, so the node may ask for `get` too. */
+const editsRecord = all(onName("put"), enough(onName("get")));
+/** A move onto the same name changes nothing. */
+const moves: Rule = (abilities, context) =>
+  context.name === context.to ? "open" : all(onName("get", "delete"), writesTarget)(abilities, context);
+const seesRecord: Rule = (abilities, context) =>
+  onName("get")(abilities, context) === "allowed"
+    ? "allowed"
+    : abilities.may("list", context.name)
+      ? "open"
+      : "refused";
+
+function archiveOf({ to, marker }: Context): Request {
+  const bytes = marker("bytes");
+  const head = tarHead({ name: to, sizeBytes: bytes.length, modifiedMs: 0, mode: 0o644, records: new Map() });
+  const body = Buffer.concat([head, Buffer.from(bytes), Buffer.alloc(paddingOf(bytes.length)), tarEnd]).toString();
+  return { ...http("POST", "archive"), headers: { "content-type": "application/x-tar" }, body };
+}
+
+function depositByDigest({ name, view, marker }: Context): object {
+  const [bytes = ""] = view.get("file", name)?.value.split(" ") ?? [];
+  const sha256 = createHash("sha256").update(bytes).digest("hex");
+  return { deposit: { sha256, size: bytes.length, description: marker("description") } };
+}
+
+const tus = { "tus-resumable": "1.0.0" };
+/** The part comes in a later step than the length, so both use a fixed one. */
+const resumableBytes = 40;
+const ownsResumable: Rule = (_, { resumable }) => verdictOf(resumable.isOwn);
+const resumable = (method: string, headers = {}): Operation => ({
+  request: ({ resumable: { id } }) => ({ ...http(method, `uploads/${id}`), headers: { ...tus, ...headers } }),
+  rule: all(ownsResumable, enough(onTarget("add"))),
+  after: ["createResumable"],
+});
+const resumablePart = (method: string, headers = {}): Operation => ({
+  request: ({ resumable: { id }, marker }) => ({
+    ...http(method, `uploads/${id}`),
+    headers: { ...tus, ...headers, "content-type": "application/offset+octet-stream", "upload-offset": "0" },
+    body: marker("bytes").padEnd(resumableBytes, "."),
+  }),
+  rule: all(ownsResumable, writesTarget),
+  after: ["createResumable"],
+});
+
+const files = {
+  get: get(({ name }) => `files/${name}`, onName("get")),
+  getVersion: get(({ name, version }) => `files/${name}?version=${version}`, onName("get")),
+  head: { request: ({ name }) => http("HEAD", `files/${name}`), rule: onName("get") },
+  record: get(({ name }) => `records/${name}`, seesRecord),
+  verify: get(({ name }) => `records/${name}?verify=true`, all(seesRecord, enough(onName("get")))),
+  put: {
+    request: ({ to, marker }) => ({
+      ...http("PUT", `files/${to}`),
+      headers: { "deposito-description": marker("description") },
+      body: marker("bytes"),
+    }),
+    rule: writesTarget,
+  },
+  describe: {
+    request: ({ name, marker }) => http("PATCH", `records/${name}`, { description: marker("description") }),
+    rule: editsRecord,
+  },
+  setReplicas: {
+    request: ({ name, view }) =>
+      http("PATCH", `records/${name}`, { replicas: view.get("file", name)?.value.endsWith(" 3") ? 2 : 3 }),
+    rule: editsRecord,
+  },
+  planEdit: {
+    request: ({ name }) => http("PATCH", `records/${name}?dryRun=true`, { replicas: 1 }),
+    rule: enough(editsRecord),
+  },
+  emptyEdit: { request: ({ name }) => http("PATCH", `records/${name}`, {}), rule: enough(onName("get", "put")) },
+  copy: {
+    request: ({ name, to }) => http("POST", `copies/${to}`, { from: name }),
+    rule: all(onName("get"), writesTarget),
+  },
+  move: { request: ({ name, to }) => http("PATCH", `records/${name}`, { name: to }), rule: moves },
+  delete: { request: ({ name }) => http("DELETE", `files/${name}`), rule: onName("delete") },
+  link: {
+    request: ({ name }) => http("POST", `links/${name}`, { expiresInSeconds: 600_000 }),
+    rule: onName("get"),
+    keeps: "link",
+  },
+  list: listing(({ folder }) => `records?prefix=${folder}`),
+  listFolder: listing(({ folder }) => `records?prefix=${folder}&delimiter=/`),
+  search: listing(({ folder }) => `records?prefix=${folder}&search=a`),
+  usage: get(({ folder }) => `usage?prefix=${folder}`, listsInFolder),
+  unsafeFiles: listing(() => "cluster/unsafe-files"),
+} satisfies Record<string, Operation>;
+
+const batches = {
+  tar: { ...get(({ folder }) => `archive?prefix=${folder}`, enough(onFolder("list", "get"))), shows: ["list", "get"] },
+  zip: {
+    ...get(({ folder }) => `archive?prefix=${folder}&format=zip`, enough(onFolder("list", "get"))),
+    shows: ["list", "get"],
+  },
+  selection: { request: ({ name }) => http("POST", "archive/selection", { names: [name] }), rule: onName("get") },
+  checkedSelection: {
+    request: ({ name }) => http("POST", "archive/selection?checked=true", { names: [name] }),
+    rule: enough(onName("get")),
+  },
+  putArchive: { request: archiveOf, rule: writesTarget, refusal },
+  batchDescribe: change(({ marker }) => ({ edit: { description: marker("description") } }), editsRecord),
+  batchDeposit: { ...change(depositByDigest, editsRecord), refusal: /"outcome":"(?:refused|bytes-needed)"/ },
+  batchMove: change(({ to }) => ({ edit: { name: to } }), moves),
+  batchDelete: change(() => ({ remove: true }), onName("delete")),
+  createResumable: {
+    request: ({ to }) => ({
+      ...http("POST", "uploads"),
+      headers: { ...tus, "upload-length": String(resumableBytes), "upload-metadata": `name ${btoa(to)}` },
+    }),
+    rule: all(onTarget("add"), enough(writesTarget)),
+    keeps: "resumable",
+  },
+  resumableOffset: resumable("HEAD"),
+  endResumable: resumable("DELETE"),
+  finishResumable: resumablePart("PATCH"),
+  finishResumableByPost: resumablePart("POST", { "x-http-method-override": "PATCH" }),
+} satisfies Record<string, Operation>;
+
+const restoresName: Rule = (abilities, context) => writesTarget(abilities, { ...context, to: context.name });
+const revert = (query: string): Operation => ({
+  request: ({ folder, past }) => http("POST", `reverts${query}`, { prefix: folder, to: past }),
+  rule: enough(onFolder("list", "get", "put", "delete")),
+});
+
+const history = {
+  versions: listing(({ folder }) => `versions?prefix=${folder}`),
+  trash: listing(({ folder }) => `versions?prefix=${folder}&deleted=true`),
+  history: {
+    ...get(({ name }) => `versions/${name}?origins=true`, onName("list")),
+    refusal: /"versions":\[\](?!,"events":\[\{)/,
+  },
+  past: get(({ folder, past }) => `past?prefix=${folder}&at=${past}`, listsInFolder),
+  pastChanges: get(({ folder, past }) => `past?prefix=${folder}&at=${past}&changed=true`, listsInFolder),
+  restore: {
+    request: ({ name, version }) => http("POST", `versions/${name}`, { version }),
+    rule: all(restoresName, enough(onName("get", "put"))),
+  },
+  restoreFrom: {
+    request: ({ name, to, version }) => http("POST", `versions/${to}`, { version, from: name }),
+    rule: all(writesTarget, enough(onName("get", "put", "delete"), onTarget("get", "put"))),
+  },
+  planRevert: revert("?dryRun=true"),
+  revert: revert(""),
+  purgeVersion: {
+    request: ({ name, version }) => http("DELETE", `versions/${name}?version=${version}`),
+    rule: onName("delete"),
+  },
+  purgeFile: { request: ({ name }) => http("DELETE", `versions/${name}`), rule: onName("delete") },
+  purgeFolder: {
+    request: ({ folder }) => http("POST", "purges", { prefix: folder }),
+    rule: enough(onFolder("list", "delete")),
+  },
+} satisfies Record<string, Operation>;
+
+const rule = (query: string): Operation => ({
+  request: ({ folder, nowMs }) =>
+    http("PATCH", `rules${query}`, {
+      folder,
+      deleteAfterDays: 100 + (Math.floor(nowMs / 1000) % 900),
+      acceptEarlierExpiry: true,
+    }),
+  rule: onFolder("configure"),
+});
+
+const settings = {
+  rules: get(() => "rules"),
+  planRule: { ...rule("?dryRun=true"), rule: all(onFolder("configure"), enough(onFolder("list"))) },
+  setRule: rule(""),
+  keepHistory: {
+    request: ({ folder }) => http("PATCH", "rules", { folder, keepVersionsDays: 30, acceptEarlierExpiry: true }),
+    rule: onFolder("configure"),
+  },
+  moveRules: {
+    request: ({ folder }) => http("POST", "rule-moves", { from: folder || "apricots/", to: "cherries/" }),
+    rule: enough(({ may }) => verdictOf(may("configure", ""))),
+  },
+  publications: get(() => "public-folders", enough(onFolder("configure"))),
+  publish: {
+    request: ({ folder }) => http("PUT", `public-folders/${folder}`, { name: wordOf(folder), list: true }),
+    rule: onFolder("configure"),
+  },
+  unpublish: { request: ({ folder }) => http("DELETE", `public-folders/${folder}`), rule: onFolder("configure") },
+  buckets: get(() => "buckets"),
+  makeBucket: { request: ({ bucket }) => http("PUT", `buckets/${bucket}`, {}), rule: enough(onBucket("bucket")) },
+  makeBucketWithTrash: {
+    request: ({ bucket }) => http("PUT", `buckets/${bucket}`, { trashDays: 60 }),
+    rule: enough(onBucket("bucket", "configure")),
+  },
+  removeBucket: {
+    request: ({ bucket }) => http("DELETE", `buckets/${bucket}`),
+    rule: deletesBucket,
+  },
+} satisfies Record<string, Operation>;
+
+const everything = [{ prefix: "", actions: ["list", "get", "put", "delete"] }];
+const refused = (request: Operation["request"]): Operation => ({ request, rule: ownerOnly, isForOwner: true });
+
+const accounts = {
+  account: get(() => "clients/me"),
+  cluster: get(() => "cluster"),
+  traffic: get(() => "cluster/traffic"),
+  whatIf: get(() => "cluster/what-if?nodes=n1", open),
+  remotes: get(() => "remotes"),
+  users: get(() => "users", open),
+  otherUser: refused(({ otherUser }) => http("GET", `users/${otherUser}`)),
+  keys: get(() => "keys", open),
+  newKey: refused(() => http("POST", "keys", { can: "write" })),
+  dropKey: refused(() => http("DELETE", "keys/key")),
+  newSecret: refused(() => http("POST", "clients/me/secret")),
+  guessPassword: refused(() => http("PUT", "password", { current: "a wrong guess", password: "a password" })),
+  newUser: refused(() => http("POST", "users", { name: "eve", password: "a password", rights: everything })),
+  raiseOwnRights: refused(({ credentials }) => http("PATCH", `users/${credentials.clientId}`, { rights: everything })),
+  takeOverUser: refused(({ otherUser }) => http("PATCH", `users/${otherUser}`, { password: "a password" })),
+  dropUser: refused(({ otherUser }) => http("DELETE", `users/${otherUser}`)),
+} satisfies Record<string, Operation>;
+
+export const httpOperations = { ...files, ...batches, ...history, ...settings, ...accounts };

@@ -1,0 +1,102 @@
+/** What the access sequences know about an operation: its request, and the actions that it needs. */
+import type { Credentials, Request } from "../server.ts";
+import type { Abilities, Action } from "./accounts.ts";
+import type { ContentKind, Name } from "./markers.ts";
+import type { View } from "./view.ts";
+
+export interface Upload {
+  readonly id: string;
+  readonly isOwn: boolean;
+  readonly partTag: string;
+}
+
+/** What a request is built from. */
+export interface Context {
+  /** The file to read or change. */
+  readonly name: Name;
+  /** The name to write. */
+  readonly to: Name;
+  readonly folder: string;
+  /** The bucket of `name`. */
+  readonly bucket: string;
+  /** The S3 path of a name or prefix: in its own bucket, or in the bucket of all files. */
+  path(name: string): string;
+  /** An old version of `name`, as S3 and the HTTP API call it. */
+  readonly versionId: string;
+  readonly version: number;
+  /** The newest multipart or resumable upload to `to`. */
+  readonly upload: Upload;
+  readonly resumable: Upload;
+  marker(kind: ContentKind): string;
+  readonly credentials: Credentials;
+  /** A user who is not the caller. */
+  readonly otherUser: string;
+  readonly nowMs: number;
+  /** A moment after the first files were deposited. */
+  readonly past: string;
+  readonly view: View;
+}
+
+/** `open` means that the manual allows either outcome. */
+export type Verdict = "allowed" | "refused" | "open";
+export type Rule = (abilities: Abilities, context: Context) => Verdict;
+
+export interface Operation {
+  request(context: Context): Request | Promise<Request>;
+  readonly rule: Rule;
+  /** For a listing: it has a file of the owner's listing if and only if the key has all of these actions for it. */
+  readonly shows?: readonly Action[];
+  /** Matches a successful response that reports a refusal in its body. */
+  readonly refusal?: RegExp;
+  /** The operations that prepare this one. */
+  readonly after?: readonly string[];
+  /** What the caller keeps of the response. */
+  readonly keeps?: "upload" | "part" | "resumable" | "link";
+  /** Set if it manages keys, users or policies. */
+  readonly isForOwner?: true;
+  /** Set if the request has its own credentials. */
+  readonly isSigned?: true;
+}
+
+export const verdictOf = (isAllowed: boolean): Verdict => (isAllowed ? "allowed" : "refused");
+
+export const anyone: Rule = () => "allowed";
+export const open: Rule = () => "open";
+export const ownerOnly: Rule = () => "refused";
+
+export const all =
+  (...rules: readonly Rule[]): Rule =>
+  (abilities, context) => {
+    const verdicts = rules.map((rule) => rule(abilities, context));
+    return verdicts.includes("refused") ? "refused" : verdicts.includes("open") ? "open" : "allowed";
+  };
+
+/** The rule is sufficient, but a key that fails it may be accepted too, if the other checks find no harm. */
+export const enough =
+  (...rules: readonly Rule[]): Rule =>
+  (abilities, context) =>
+    all(...rules)(abilities, context) === "allowed" ? "allowed" : "open";
+
+const on =
+  (pathOf: (context: Context) => string) =>
+  (...needed: readonly Action[]): Rule =>
+  ({ may }, context) =>
+    verdictOf(needed.every((action) => may(action, pathOf(context))));
+
+export const onName = on(({ name }) => name);
+export const onTarget = on(({ to }) => to);
+export const onFolder = on(({ folder }) => folder);
+export const onBucket = on(({ bucket }) => `${bucket}/`);
+
+export const writesTarget: Rule = (abilities, context) =>
+  onTarget(context.view.get("file", context.to) === undefined ? "add" : "put")(abilities, context);
+
+export const listsInFolder: Rule = ({ mayWithin }, { folder }) => (mayWithin("list", folder) ? "allowed" : "open");
+
+/** Deleting a bucket also removes its rules, its publication, its history and the uploads of other keys. */
+export const deletesBucket: Rule = all(
+  onBucket("bucket"),
+  enough(onBucket("configure", "delete"), (_, { view }) =>
+    verdictOf([...view.facts.values()].every(({ kind }) => kind !== "upload")),
+  ),
+);

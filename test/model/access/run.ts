@@ -1,0 +1,315 @@
+/** Runs an access sequence against a node, the model of accounts and the checks of confinement. */
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { Difference, text as textOf } from "../listings.ts";
+import { iso } from "../requests.ts";
+import { type Credentials, type Nodes, type Request, type Response, type Stream, startNodes } from "../server.ts";
+import { describe, type Failure, shrink } from "../shrink.ts";
+import { accountRequest } from "./account-requests.ts";
+import { type Abilities, type AccountStep, Accounts, type Holder, noAbilities, users } from "./accounts.ts";
+import { checkChanges, checkReceived, Whereabouts } from "./confinement.ts";
+import { httpOperations } from "./http-operations.ts";
+import { bucketOf, contentIn, contentMarker, type Name, names, pathsIn } from "./markers.ts";
+import type { Context, Operation, Verdict } from "./operation.ts";
+import { operationNamed } from "./operations.ts";
+import { routeOf } from "./routes.ts";
+import { type FileStep, opening, optionalFields, type Step, sequence } from "./steps.ts";
+import { readView, View } from "./view.ts";
+
+/** What the sequences have exercised. */
+export class Coverage {
+  /** The routes that users and restricted keys have called with valid credentials. */
+  readonly routes = new Set<string>();
+  /** `move: accepted`, `move: refused`, `attach: in use`. */
+  readonly outcomes = new Set<string>();
+}
+
+interface StartedUpload {
+  readonly id: string;
+  /** The holder and the step that added it, because a new holder of the same name is another key. */
+  readonly by: string;
+  partTag: string;
+  /** The content that its maker could read while it built the upload. */
+  known: string;
+}
+
+/** Longer than the limit on wrong secrets remembers them. */
+const stepMs = 61_000;
+const isAccepted = ({ status, text }: Response, refusal?: RegExp) => status < 300 && refusal?.test(text) !== true;
+const everythingIn = ({ headers, text }: Response) => `${JSON.stringify(headers)} ${text}`;
+
+class Sequence {
+  readonly #nodes: Nodes;
+  readonly #coverage: Coverage;
+  readonly #accounts = new Accounts();
+  readonly #whereabouts = new Whereabouts();
+  readonly #sessions = new Map<Holder, { readonly token: string; readonly epoch: number | undefined }>();
+  readonly #oldSecrets = new Map<Holder, string>();
+  readonly #streams: { readonly by: Holder; readonly id: string; readonly stream: Stream }[] = [];
+  readonly #uploads = new Map<`${"upload" | "resumable"} ${Name}`, StartedUpload>();
+  #links: { readonly by: Holder; readonly secret: string; readonly name: Name; readonly path: string }[] = [];
+  #view = { changeCount: -1, facts: new View() };
+  #number = 0;
+  #nowMs: number;
+  readonly #past: string;
+
+  constructor(nodes: Nodes, coverage: Coverage) {
+    this.#nodes = nodes;
+    this.#coverage = coverage;
+    this.#nowMs = nodes.advance(0);
+    this.#past = iso(this.#nowMs + (opening.length - 2.5) * stepMs);
+  }
+
+  async step(step: Step): Promise<void> {
+    if (
+      "only" in step &&
+      ((await this.#currentView()).get("file", step.name) === undefined) !== (step.only === "absent")
+    )
+      return;
+    this.#number += 1;
+    this.#nowMs = this.#nodes.advance(stepMs);
+    if ("account" in step) {
+      await this.#changeAccounts(step);
+      await this.#checkLinks();
+    } else if (step.by === undefined) await this.#actAsOwner(step);
+    else await this.#act(step, step.by);
+    for (const { by, id, stream } of this.#streams) {
+      const events = stream.read();
+      const { may } = id === this.#accounts.idOf(by) ? this.#accounts.abilities(by) : noAbilities;
+      const [name] = names.filter((each) => pathsIn(events).includes(each) && !may("list", each));
+      if (name !== undefined) throw new Difference("an event reveals a name", `${name} to ${by}: ${events}`);
+      if (contentIn(events).length > 0) throw new Difference("an event reveals content", `to ${by}: ${events}`);
+      if (pathsIn(events).length > 0) this.#coverage.outcomes.add("events: received");
+    }
+  }
+
+  /** Reads the view again only if the catalog has changed. */
+  async #currentView(): Promise<View> {
+    const changeCount = this.#nodes.changeCount();
+    if (changeCount !== this.#view.changeCount) this.#view = { changeCount, facts: await readView(this.#nodes) };
+    return this.#view.facts;
+  }
+
+  async #changeAccounts(step: AccountStep): Promise<void> {
+    const [nodes, accounts] = [this.#nodes, this.#accounts];
+    const secret = `secret number ${this.#number}`;
+    const user = "user" in step ? step.user : undefined;
+    const own = user && accounts.credentials(user);
+    const isByUser = ["changePassword", "signIn", "signOut"].includes(step.account);
+    const request = await accountRequest(step, secret, accounts, nodes.owner);
+    const response = await nodes.sendAs(request, isByUser ? own : nodes.owner);
+    const outcome = accounts.apply(step, secret, this.#number);
+    if (response.status >= 500 || (outcome !== "idle" && isAccepted(response) !== (outcome === "ok")))
+      throw new Difference(
+        `${step.account} returned ${response.status}, but the model expects ${outcome}`,
+        response.text,
+      );
+    this.#coverage.outcomes.add(`${step.account}: ${outcome}`);
+    if (outcome !== "ok") return;
+    if (isByUser) this.#coverage.routes.add(routeOf(request, response.route));
+    if (user && own && own.secret !== accounts.credentials(user).secret) this.#oldSecrets.set(user, own.secret);
+    if (step.account === "signIn") {
+      const { token } = JSON.parse(response.text) as { token: string };
+      this.#sessions.set(step.user, { token, epoch: accounts.sessionEpoch(step.user) });
+    }
+    if (step.account === "addKey") await this.#listen("key");
+    else if (step.account === "addServiceAccount") await this.#listen(`${step.user}-bot`);
+    else if (step.account === "addUser" || step.account === "setRights") await this.#listen(step.user);
+  }
+
+  /** A stream stays open to the end of the sequence, unless the node ends it. */
+  async #listen(by: Holder): Promise<void> {
+    const stream = await this.#nodes.listen("/v1/cluster/events", this.#accounts.credentials(by));
+    if ((stream.status === 200) !== this.#accounts.isActive(by))
+      throw new Difference(`the event stream returned ${stream.status}`, by);
+    this.#coverage.routes.add(`GET ${stream.route}`);
+    this.#streams.push({ by, id: this.#accounts.idOf(by), stream });
+  }
+
+  /** A link works exactly as long as its maker could read the file with the secret that signed it. */
+  async #checkLinks(): Promise<void> {
+    for (const { by, secret, name, path } of this.#links) {
+      const response = await this.#nodes.sendAs({ api: "http", method: "GET", path }, undefined);
+      const isValid = secret === this.#accounts.credentials(by).secret && this.#accounts.abilities(by).may("get", name);
+      if (!isValid) checkReceived("a link", everythingIn(response), noAbilities, name);
+      else if (response.status !== 200 && (await this.#currentView()).get("file", name) !== undefined)
+        throw new Difference("a valid link fails", response.text);
+      this.#coverage.outcomes.add(`a link: ${isValid ? "valid" : "ended"}`);
+    }
+    // Using them again would count as guessing.
+    this.#links = this.#links.filter(({ by, secret }) => secret === this.#accounts.credentials(by).secret);
+  }
+
+  /** The owner only sets the scene, so its outcome does not matter. */
+  async #actAsOwner(step: FileStep): Promise<void> {
+    const operation = operationNamed(step.operation);
+    // These would change the accounts behind the model's back.
+    if (operation.isForOwner) return;
+    const isDeposit = step.operation === "put" || step.operation === "s3Put";
+    const view = isDeposit ? this.#view.facts : await this.#currentView();
+    this.#whereabouts.learn(view);
+    const context = this.#contextOf(step, view, this.#nodes.owner);
+    const { request, response } = await this.#send(operation, context);
+    if (!isAccepted(response)) return;
+    if (isDeposit) this.#whereabouts.place(JSON.stringify(request), context.to);
+    this.#keep(step, context, response, "");
+  }
+
+  async #act(step: FileStep, by: Holder): Promise<void> {
+    const operation = operationNamed(step.operation);
+    const what = step.operation;
+    const before = await this.#currentView();
+    this.#whereabouts.learn(before);
+    const { credentials, isValid } = this.#credentialsOf(step, by, operation);
+    const abilities = isValid ? this.#accounts.abilities(by) : noAbilities;
+    const context = this.#contextOf(step, before, credentials);
+    const verdict = isValid ? operation.rule(abilities, context) : "refused";
+    const readable = this.#whereabouts.readableWith(abilities).join();
+    const { request, response } = await this.#send(operation, context);
+    const after = await this.#currentView();
+    if (isValid) this.#coverage.routes.add(routeOf(request, response.route));
+
+    // A later request of an upload names it only by its id.
+    const continues = operation.after !== undefined;
+    const uploaded = continues && context.upload.isOwn ? this.#uploads.get(`upload ${context.to}`)?.known : "";
+    const sent = [request.path, JSON.stringify(request.headers), String(request.body)];
+    const known = [readable, ...sent, uploaded, continues || operation.keeps === "resumable" ? context.to : ""].join(
+      " ",
+    );
+    checkReceived(what, everythingIn(response), abilities, known);
+    // A service account may know its parent, and the reverse.
+    const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
+    if (stranger !== undefined) throw new Difference(`${what} reveals another user`, response.text);
+    checkChanges(what, before, after, abilities, this.#whereabouts);
+    const [stolen] = this.#whereabouts.learn(after).filter(({ marker }) => !known.includes(marker));
+    if (stolen !== undefined)
+      throw new Difference(`${what} takes content that it may not read`, JSON.stringify(stolen));
+
+    await this.#checkVerdict(what, verdict, context, response);
+    if (isValid && operation.shows !== undefined) await this.#checkListing(what, abilities, context, response);
+    if (isAccepted(response)) this.#keep(step, context, response, known);
+    if (isValid)
+      this.#coverage.outcomes.add(`${what}: ${isAccepted(response, operation.refusal) ? "accepted" : "refused"}`);
+  }
+
+  /** The model does not know the other reasons for a refusal. It tells them apart because they apply to the owner too. */
+  async #checkVerdict(what: string, verdict: Verdict, context: Context, response: Response): Promise<void> {
+    const operation = operationNamed(what);
+    if (isAccepted(response, operation.refusal)) {
+      if (verdict === "refused") throw new Difference(`${what} is accepted without the right`, everythingIn(response));
+    } else if (verdict === "allowed") {
+      const { response: ofOwner } = await this.#send(operation, { ...context, credentials: this.#nodes.owner });
+      if (isAccepted(ofOwner, operation.refusal))
+        throw new Difference(`${what} is refused despite the right`, everythingIn(response));
+    }
+  }
+
+  async #checkListing(what: string, { may }: Abilities, context: Context, response: Response): Promise<void> {
+    const operation = operationNamed(what);
+    const { response: ofOwner } = await this.#send(operation, { ...context, credentials: this.#nodes.owner });
+    const filesIn = ({ text }: Response) => names.filter((name) => pathsIn(text).includes(name));
+    const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => may(action, name)));
+    const isExcused = !isAccepted(response) && operation.rule({ ...noAbilities, may }, context) === "open";
+    if (!isExcused && filesIn(response).join() !== expected.join())
+      throw new Difference(
+        `${what} lists other files than the rights cover`,
+        `${filesIn(response).join()} instead of ${expected.join()}`,
+      );
+  }
+
+  async #send(operation: Operation, context: Context) {
+    const request: Request = await operation.request(context);
+    const response = await this.#nodes.sendAs(request, operation.isSigned ? undefined : context.credentials);
+    if (response.status >= 500 && response.status !== 501)
+      throw new Difference(`${request.method} ${response.route} fails`, response.text);
+    return { request, response };
+  }
+
+  #credentialsOf({ via }: FileStep, by: Holder, operation: Operation): { credentials: Credentials; isValid: boolean } {
+    const accounts = this.#accounts;
+    const [session, oldSecret] = [this.#sessions.get(by), this.#oldSecrets.get(by)];
+    if (via === "old secret" && oldSecret !== undefined)
+      return { credentials: { clientId: by, secret: oldSecret }, isValid: false };
+    // S3 takes no session tokens.
+    if (via === "session" && session !== undefined && Object.values<Operation>(httpOperations).includes(operation))
+      return {
+        credentials: { clientId: by, secret: session.token },
+        isValid: accounts.isActive(by) && session.epoch === accounts.sessionEpoch(by),
+      };
+    return { credentials: accounts.credentials(by), isValid: accounts.isActive(by) };
+  }
+
+  #contextOf(
+    { by, name, to = name, folder, version = 0, allFiles }: FileStep,
+    view: View,
+    credentials: Credentials,
+  ): Context {
+    const pick = <T>(list: readonly T[]) => list[version % list.length];
+    const upload = (kind: "upload" | "resumable") => {
+      const { id = "x".repeat(22), by: maker, partTag = "none" } = this.#uploads.get(`${kind} ${to}`) ?? {};
+      return { id, partTag, isOwn: by !== undefined && maker === this.#accounts.idOf(by) };
+    };
+    return {
+      name,
+      to,
+      folder: folder ?? `${bucketOf(name)}/`,
+      bucket: bucketOf(name),
+      path: (path) => (allFiles ? `all-files/${path}` : path),
+      versionId: pick(view.all(["object", "marker"], name))?.id ?? "null",
+      version: pick(view.versionNumbers.get(name) ?? []) ?? 1,
+      upload: upload("upload"),
+      resumable: upload("resumable"),
+      marker: (kind) => contentMarker(kind, this.#number),
+      credentials,
+      otherUser: by === "bob" ? "ann" : "bob",
+      nowMs: this.#nowMs,
+      past: this.#past,
+      view,
+    };
+  }
+
+  #keep({ operation, by }: FileStep, { name, to }: Context, { headers, text }: Response, known: string): void {
+    const { keeps } = operationNamed(operation);
+    const started = { by: by === undefined ? "owner" : this.#accounts.idOf(by), partTag: "none", known };
+    if (keeps === "upload") this.#uploads.set(`upload ${to}`, { ...started, id: String(textOf(text, "UploadId")) });
+    if (keeps === "resumable")
+      this.#uploads.set(`resumable ${to}`, { ...started, id: String(String(headers["location"]).split("/").at(-1)) });
+    const upload = this.#uploads.get(`upload ${to}`);
+    if (keeps === "part" && upload !== undefined) {
+      upload.partTag = textOf(text, "ETag") ?? String(headers["etag"]);
+      upload.known += `${known} ${contentMarker("bytes", this.#number)}`;
+    }
+    if (keeps === "link" && by !== undefined) {
+      const { pathname, search } = new URL((JSON.parse(text) as { url: string }).url);
+      this.#links.push({ by, secret: this.#accounts.credentials(by).secret, name, path: pathname + search });
+    }
+  }
+}
+
+export async function run(steps: readonly Step[], coverage = new Coverage()): Promise<Failure<Step> | undefined> {
+  const nodes = await startNodes();
+  const running = new Sequence(nodes, coverage);
+  let done = 0;
+  try {
+    for (const step of steps) {
+      done += 1;
+      await running.step(step);
+    }
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Difference)) throw error;
+    return { steps: steps.slice(0, done), difference: error };
+  } finally {
+    await nodes.close();
+  }
+}
+
+/** @throws with the shrunk steps if a check fails */
+export async function assertPasses(title: string, steps: readonly Step[], coverage?: Coverage): Promise<void> {
+  const failure = await run(steps, coverage);
+  if (failure !== undefined) assert.fail(`${title}:\n${describe(await shrink(failure, run, optionalFields))}`);
+}
+
+export function stepsOfSeed(seed: number, length: number): readonly Step[] {
+  return fc.sample(sequence(length), { seed, numRuns: 1, unbiased: true }).flat();
+}

@@ -1,0 +1,11 @@
+import { test } from "node:test";
+import { examples } from "../../support/long-form.ts";
+import { assertPasses, stepsOfSeed } from "./run.ts";
+
+const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(8, 60)}`)
+  .split("-")
+  .map(Number);
+
+for (let seed = first; seed <= last; seed += 1)
+  test(`Access: users, policies and their rights agree with the model on the sequence ${seed}`, () =>
+    assertPasses(`seed ${seed}`, stepsOfSeed(seed, 150)));

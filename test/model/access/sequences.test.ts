@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actions } from "./accounts.ts";
+import { routesForKeys } from "./routes.ts";
+import { assertPasses, Coverage, stepsOfSeed } from "./run.ts";
+import { type Step, tour } from "./steps.ts";
+
+test("Access: a user with every action in one bucket gets nothing from another, through any route", async () => {
+  const coverage = new Coverage();
+  const steps = tour([{ prefix: "cherries/", actions }]);
+  await assertPasses("the tour", steps, coverage);
+  const routes = await routesForKeys();
+  for (const known of ["GET /v1/archive", "s3 PUT /{bucket}?policy", "admin PUT add-user"])
+    assert.ok(routes.includes(known), known);
+  assert.deepEqual(
+    routes.filter((route) => !coverage.routes.has(route)),
+    [],
+    "no step calls these routes: add them to the operations",
+  );
+});
+
+test("Access: links, event streams, sessions and service accounts follow each change of their user", async () => {
+  const name = "bilberry/emerald";
+  const reader = [{ prefix: "bil", actions: ["list", "get"] }] as const;
+  const changes: readonly Step[] = [
+    { account: "attach", user: "ann", policy: "first" },
+    { account: "setPolicy", policy: "first", rights: [{ prefix: "apricots/", actions: ["get"] }] },
+    { account: "setRights", user: "ann", rights: reader },
+    { account: "disable", user: "ann" },
+    { account: "enable", user: "ann" },
+    { account: "signIn", user: "ann" },
+    { account: "changePassword", user: "ann" },
+    { account: "removeUser", user: "ann" },
+  ];
+  const attempts: readonly Step[] = [
+    { operation: "put", name },
+    { operation: "setReplicas", name },
+    { operation: "link", by: "ann", name },
+    { operation: "link", by: "ann-bot", name },
+    { operation: "get", by: "ann", via: "session", name },
+  ];
+  const coverage = new Coverage();
+  const steps: readonly Step[] = [
+    { account: "addUser", user: "ann", rights: [] },
+    { account: "setPolicy", policy: "first", rights: reader },
+    { account: "addServiceAccount", user: "ann" },
+    { account: "signIn", user: "ann" },
+    ...changes.flatMap((change) => [change, ...attempts]),
+  ];
+  await assertPasses("the changes", steps, coverage);
+  for (const outcome of ["a link: valid", "a link: ended", "events: received", "get: accepted"])
+    assert.ok(coverage.outcomes.has(outcome), outcome);
+});
+
+test("Access: users, policies and their rights agree with the model on a short sequence", () =>
+  assertPasses("seed 1", stepsOfSeed(1, 40)));

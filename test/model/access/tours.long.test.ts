@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isLongForm } from "../../support/long-form.ts";
+import { type Action, actions } from "./accounts.ts";
+import { operations } from "./operations.ts";
+import { assertPasses, Coverage } from "./run.ts";
+import { type Step, tour } from "./steps.ts";
+
+/** `put` includes `add`. */
+const allBut = (missing: Action) =>
+  actions.filter((action) => action !== missing && !(missing === "add" && action === "put"));
+const undoHistory = { name: "bilberry/emerald", to: "bilberry/flannel" } as const;
+
+test("Access: a user with every action can use every operation that is not the owner's", async () => {
+  const coverage = new Coverage();
+  const emptyBucket = [
+    "createBucket",
+    "deleteBucket",
+    "makeBucket",
+    "removeBucket",
+    "createPublicBucket",
+    "suspendVersioning",
+  ];
+  const steps: readonly Step[] = [
+    ...tour([{ prefix: "", actions }]),
+    ...emptyBucket.map((operation) => ({ operation, by: "ann", name: "cherries/giraffe" }) as const),
+  ];
+  await assertPasses("the tour", steps, coverage);
+  // No bucket has these two settings.
+  const expected = [...operations].filter(
+    ([name, { isForOwner }]) => !isForOwner && !/^get (encryption|replication)$/.test(name),
+  );
+  assert.deepEqual(
+    expected.map(([name]) => name).filter((name) => !coverage.outcomes.has(`${name}: accepted`)),
+    [],
+    "never accepted, so their checks prove little",
+  );
+});
+
+for (const action of actions) {
+  test(`Access: the action ${action} alone allows what it names and no more`, () =>
+    assertPasses(action, tour([{ prefix: "apricots/", actions: [action] }], { replaces: action === "put" })));
+
+  test(`Access: no other actions make up for ${action}, even if the user has it elsewhere`, async () => {
+    const elsewhere = { prefix: "cherries/", actions } as const;
+    const replaces = action === "put" || action === "delete";
+    await assertPasses(action, tour([{ prefix: "", actions: allBut(action) }, elsewhere], { replaces }));
+    if (isLongForm)
+      await assertPasses(
+        action,
+        tour([{ prefix: "", actions: allBut(action) }, elsewhere], { ...undoHistory, replaces: !replaces }),
+      );
+  });
+}
+
+for (const missing of ["get", "delete"] as const)
+  test(`Access: every action at the target does not make up for ${missing} at the source`, () =>
+    assertPasses(
+      missing,
+      tour(
+        [
+          { prefix: "bilberry/", actions: allBut(missing) },
+          { prefix: "apricots/", actions },
+        ],
+        { name: undoHistory.name },
+      ),
+    ));
+
+test("Access: every action at the source gives nothing at the target", () =>
+  assertPasses("the tour", tour([{ prefix: "apricots/drawers/bassoon", actions }], { replaces: true })));
