@@ -47,6 +47,7 @@ test("Console: small files upload in batches", async (t) => {
       });
       const files = filesOf(`${prefix}/file`, 300);
       await uploader.drop(files);
+      await uploader.page.getByRole("dialog").getByRole("button", { name: "Upload" }).click();
       await uploader.page.getByText("300 files uploaded").waitFor();
       await uploader.page.unroute(archiveRoute);
       assert.equal(bodies.length, 2);
@@ -195,6 +196,7 @@ test("Console: when the leader dies while batches are in flight, every file is s
   await user.page.route(archiveRoute, dieBeforeResponding, { times: 1 });
   const files = filesOf("many/file", 600);
   await user.drop(files);
+  await user.page.getByRole("dialog").getByRole("button", { name: "Upload" }).click();
   await user.page.getByText("600 files uploaded").waitFor();
   const client = new DepositoClient({ endpoints: cluster.members.map(({ api }) => api), ...credentials });
   const { records } = await client.page({ limit: 1000 });
