@@ -93,7 +93,7 @@ export function createService(node: ServiceOptions): RunningService {
   const coordinator = { ...options, ledger, blobCache, buffers: clients.buffers, reportLost: localReplicas.reportLost };
   const barrier = new SharedBarrier({ clock, barrier: () => replication.barrier() });
   const signers = new Signers({ ...options, barrier, sealedSecrets: options.sealedSecrets });
-  const chosenSecrets = new ChosenSecrets(clock);
+  const chosenSecrets = new ChosenSecrets(clock, options.sealedSecrets);
   const guesses = new GuessLimit({
     clock,
     keyExists: (id) => readAccessKey(replication.catalog, id) !== undefined,

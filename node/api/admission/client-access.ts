@@ -5,6 +5,7 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { hasChangingRights } from "../../catalog/tables/access-keys.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { ApiResponse, CredentialGuard } from "../exchange.ts";
@@ -13,6 +14,10 @@ import { acquireSlot } from "./request-pipeline.ts";
 
 /** How often the credentials of long requests are checked. */
 const recheckIntervalMs = 1000;
+
+const publishedPasswordMessage =
+  "this id has the default password of MinIO's Helm chart, which everybody knows, so it may do nothing: " +
+  "the owner must set another password";
 
 export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
   readonly service: Pick<Service, "isValid" | "recordUse">;
@@ -33,20 +38,25 @@ export class ClientAccess {
 
   /**
    * Admits an authenticated request. `reauthenticate` checks its credentials again after a new read barrier.
-   * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has disconnected, and may have retried on
+   * @throws {DepositoError} `too-many-requests`, `forbidden`; `upload-aborted`: the client has disconnected, and may have retried on
    * another node
    */
   admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
-    // Anonymous readers of a public folder do not use the slots of the client that owns it.
-    const { anonymous, clientId } = grant;
+    const { anonymous, clientId, key } = grant;
+    const isUser = key !== undefined && hasChangingRights(key);
     if (anonymous === undefined)
       response.locals.requester = { client: clientId, ...(grant.key && { key: grant.publicId }) };
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
-    if (!acquireSlot(this.#options.admission.clients, anonymous ? `everyone ${anonymous.name}` : clientId, response))
+    if (key?.hasPublishedPassword) throw new DepositoError("forbidden", publishedPasswordMessage);
+    // Anonymous readers and users have slots of their own, so that they cannot shut out the owner.
+    const share = anonymous ? `everyone ${anonymous.name}` : isUser ? `users of ${clientId}` : clientId;
+    if (!acquireSlot(this.#options.admission.clients, share, response))
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     grant.onChange = response.locals.audit?.onChange;
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
+    // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
+    if (isUser) response.once("close", response.locals.access.watch());
   }
 
   /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */

@@ -119,6 +119,8 @@ export class Authenticator {
       }
       const proof = await this.#proofOf(authorization, response);
       const { grant, confirm } = await this.#service.authenticateOptimistically(proof, senderOf(request));
+      // The log checks the secret behind a session, but not whether the session has been ended through another node.
+      if ("fingerprint" in proof) await confirm();
       const handleFailure = async (error: unknown) => {
         throw await this.#handleFailure(error, request, response, "client");
       };

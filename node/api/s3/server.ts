@@ -50,6 +50,8 @@ import { isStsCall, refuseStsCall } from "./sts.ts";
 const presignedHeaderPattern =
   /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|checksum-(?:crc|md5|sha|xxhash).*|sdk-.*)$)/i;
 
+const adminRoute = "s3 admin";
+
 /** Creates the S3 server. The caller makes it listen. */
 export function createS3Server(options: S3Options): Server {
   const admission = options.admission ?? createAdmissionControl(options);
@@ -108,7 +110,7 @@ class S3Protocol implements Protocol {
   }
 
   refuse(error: unknown, exchange: Exchange): void {
-    if (this.#adminApi.isCall(exchange) && sendAdminError(exchange, error)) return;
+    if (exchange.response.locals.route === adminRoute && sendAdminError(exchange, error)) return;
     sendError(this.#options, exchange, error);
   }
 
@@ -133,7 +135,7 @@ class S3Protocol implements Protocol {
       response.locals.route = "s3 GET /minio/health";
       return handleHealthProbe(this.#options, exchange);
     }
-    if (this.#adminApi.isCall(exchange)) return await this.#serveAdminCall(exchange);
+    if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
     refuseWatch(exchange);
     const isRead = /^(?:GET|HEAD)$/.test(request.method);
     const isPublic = isRead && isUnsigned(exchange);
@@ -182,15 +184,23 @@ class S3Protocol implements Protocol {
     await operation.run(this.#options, s3Exchange);
   }
 
-  async #serveAdminCall(exchange: Exchange): Promise<void> {
+  /** Returns false if the request is for an object instead. */
+  async #serveAdminCall(exchange: Exchange): Promise<boolean> {
     const { request, response, target } = exchange;
-    response.locals.route = "s3 admin";
+    const { route } = response.locals;
+    if (isUnsigned(exchange)) return false;
+    response.locals.route = adminRoute;
     const address = parseAddress(target, request.headers, this.#options.settings.domains);
     const query = parseQuery(target.query);
     const signed = await this.#authenticate({ request, target, query, ...address });
+    if (await this.#adminApi.meansObject(exchange, signed.grant)) {
+      response.locals.route = route;
+      return false;
+    }
     await this.#access.throttleAfterBarrier();
     this.#admit(signed.grant, response);
     await this.#adminApi.serve({ ...exchange, ...signed, query });
+    return true;
   }
 
   async #handlePreflight(exchange: Exchange): Promise<void> {

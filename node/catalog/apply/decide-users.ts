@@ -32,7 +32,8 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     rights,
     policies: policies.length === 0 ? undefined : policies,
     isDisabled: isDisabled ? true : undefined,
-    ...(isNewPassword && { secretHash, sealedSecret, hasPublishedPassword }),
+    // The same password is sealed again too, because the cluster's secret may have changed.
+    ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword }),
     ...((isNewPassword || edit.isDisabled === true) && nextEpoch(user)),
   });
   countAttachments(draft, clientId, { before: user.policies, after: policies });

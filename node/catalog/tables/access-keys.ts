@@ -74,7 +74,7 @@ export interface AccessKey {
   /** The names of a user's policies, sorted. */
   readonly policies?: readonly string[] | undefined;
   readonly isDisabled?: true | undefined;
-  /** Set for a user or service account whose password everybody knows. It can sign in, and has no rights. */
+  /** Set for a user or service account whose password everybody knows. It has no rights, and is not admitted. */
   readonly hasPublishedPassword?: true | undefined;
   /** Set for a service account: the id of its user, or the client's. */
   readonly parent?: KeyId | undefined;

@@ -1,6 +1,7 @@
 /**
  * Hashes and checks the secrets that users choose. Such a secret may be weak, so the catalog stores a slow, salted hash
- * of it. A node computes that hash once for each key, and then compares with what it keeps in memory.
+ * of it. A node computes that hash once for each key, and then compares with what it keeps in memory. If it can open the
+ * key's sealed secret, it computes none, so that wrong guesses at some keys do not delay the sign-in of others.
  */
 
 import { hash, scrypt, timingSafeEqual } from "node:crypto";
@@ -9,6 +10,7 @@ import type { Clock } from "../../base/clock.ts";
 import { Semaphore } from "../../base/flow/semaphore.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import type { AccessKey, KeyId } from "../../catalog/tables/access-keys.ts";
+import type { SealedSecrets } from "./sealed-secrets.ts";
 
 /** Stored hashes depend on these parameters, so they must never change. */
 const cost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
@@ -30,7 +32,7 @@ export function isValidSecret(secret: string): boolean {
   return sizeBytes >= minSecretBytes && sizeBytes <= maxSecretBytes && !/[\p{Cc}\p{Cs}]|^\s|\s$/u.test(secret);
 }
 
-type StoredKey = Pick<AccessKey, "keyId" | "clientId" | "secretHash">;
+type StoredKey = Pick<AccessKey, "keyId" | "clientId" | "secretHash" | "sealedSecret">;
 
 /** Limits the guesses at one key for one request; see `GuessLimit`. */
 export interface GuessGate {
@@ -48,7 +50,10 @@ export class ChosenSecrets {
   /** Maps the stored hash of each recently verified secret to its SHA-256, which never leaves this process. */
   readonly #verified = new Map<Sha256, Buffer>();
 
-  constructor(clock: Clock) {
+  readonly #sealedSecrets: SealedSecrets | undefined;
+
+  constructor(clock: Clock, sealedSecrets?: SealedSecrets) {
+    this.#sealedSecrets = sealedSecrets;
     this.#hashing = new Semaphore(1, clock);
   }
 
@@ -62,6 +67,10 @@ export class ChosenSecrets {
 
   /** Whether `secret` is the key's secret. @throws what `gate` throws */
   async matches(key: StoredKey, secret: string, gate = openGate): Promise<boolean> {
+    if (!this.#verified.has(key.secretHash) && key.sealedSecret !== undefined) {
+      const known = await this.#sealedSecrets?.open({ ...key, clientId: key.keyId, isSecretChosen: true });
+      if (known !== undefined) this.#remember(key.secretHash, known);
+    }
     const cached = this.#compareCached(key, secret, gate);
     if (cached !== undefined) return cached;
     gate.require();

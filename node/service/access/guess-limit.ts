@@ -138,7 +138,7 @@ export class GuessLimit {
     const guesses = this.#guessesOf(id, key);
     const { program, budgets } = this.#requireGuess(guesses, key, sender);
     if (!isRight()) {
-      guesses.spend(budgets, this.#options.clock.monotonicMs());
+      guesses.spend(budgets, this.#nowMs());
       this.#connections.set(connection, "failed");
       return false;
     }
@@ -153,6 +153,11 @@ export class GuessLimit {
     if (this.#connections.get(connection) !== "failed")
       this.#connections.set(connection, { keyId: key.keyId, address });
     return true;
+  }
+
+  /** Whole milliseconds, because sums of fractions could round the last guess of a budget away. */
+  #nowMs(): number {
+    return Math.floor(this.#options.clock.monotonicMs());
   }
 
   #isProven(key: AccessKey | undefined, { connection, address }: Sender): boolean {
@@ -175,7 +180,7 @@ export class GuessLimit {
           ["others", guessesPerMinute.shared],
         ];
     const budgets = [[program, guessesPerMinute.program] as const, ...shared];
-    const waitMs = guesses.waitMs(budgets, this.#options.clock.monotonicMs());
+    const waitMs = guesses.waitMs(budgets, this.#nowMs());
     if (waitMs <= 0) return { program, budgets };
     const retryAfterSeconds = Math.ceil(waitMs / 1000);
     throw new DepositoError(

@@ -68,7 +68,7 @@ export class SealedSecrets {
     if (sealedSecret === undefined) return undefined;
     for (const [at, key] of (await this.sealingKeys()).entries()) {
       const secret = unseal(key, sealedSecret, clientId);
-      // A key never changes its secret, and the seal is bound to its id, so a chosen secret needs no slow hash here.
+      // The log replaces a hash and its seal together, and a seal is bound to its id, so a chosen secret needs no slow hash here.
       if (secret !== undefined && (isSecretChosen || hash("sha256", secret) === secretHash))
         return { secret, isCurrentKey: at === 0 };
     }

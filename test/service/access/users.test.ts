@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import crypto from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { allRights, type Right } from "../../../node/catalog/model/rights.ts";
@@ -7,7 +9,7 @@ import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
-const cluster = await InProcessCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3, clusterSecret: "the secret of the cluster" });
 const { service, replication } = cluster.node(0);
 const { users, policies } = service;
 const other = cluster.node(1).service;
@@ -158,6 +160,19 @@ test("Passwords: a change needs the current one, and wrong guesses at it are lim
   }
   assert.deepEqual([...codes], ["forbidden", "too-many-requests"]);
   await signIn("guessed");
+});
+
+test("Passwords: wrong ones cost no slow hash on a node that serves S3", async (t) => {
+  await users.add(cluster.grant, { name: "cold", password });
+  const scrypt = t.mock.method(crypto, "scrypt");
+  syncBuiltinESMExports();
+  t.after(() => {
+    scrypt.mock.restore();
+    syncBuiltinESMExports();
+  });
+  await assert.rejects(signIn("cold", "a wrong password"), unauthenticated);
+  await signIn("cold");
+  assert.equal(scrypt.mock.callCount(), 0);
 });
 
 test("Passwords: the Helm chart's console user has no rights, and cannot replace its password itself", async () => {

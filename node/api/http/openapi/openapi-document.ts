@@ -25,7 +25,7 @@ const problemsByAuthRule: Readonly<Record<AuthRule, readonly ProblemCode[]>> = {
   none: [],
   client: ["unauthenticated", "forbidden", "no-quorum"],
   operator: ["unauthenticated", "forbidden", "no-quorum"],
-  either: ["unauthenticated", "no-quorum"],
+  either: ["unauthenticated", "forbidden", "no-quorum"],
 };
 const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
   none: [],

@@ -6,6 +6,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
+import type { Grant } from "../../../service/request/grant.ts";
 import { requireFullAccess } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
 import { connectionStateOf } from "../../request-context.ts";
@@ -14,7 +15,7 @@ import { hasBody } from "../../transfer/unused-body.ts";
 import { UploadBody } from "../../transfer/upload-body.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import { S3Error } from "../errors.ts";
-import type { S3Exchange, S3Options } from "../exchange.ts";
+import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import type { AdminCall } from "./call.ts";
@@ -58,13 +59,20 @@ export class AdminApi {
     this.#envelopes = new Envelopes(options);
   }
 
-  /**
-   * Whether the request is an admin call, known or not. It is never taken for an object in a bucket named `minio`,
-   * because storing the body of an unknown call would report success.
-   */
+  /** Whether the request has the path of an admin call, known or not. */
   isCall({ request, target }: Exchange): boolean {
     if (!callPath.test(target.path)) return false;
     return parseAddress({ path: "/" }, request.headers, this.#options.settings.domains).bucketOfHost === undefined;
+  }
+
+  /**
+   * Whether such a request means an object in the caller's bucket `minio`. An unknown call of `mc` never does, because
+   * storing its body would report success.
+   */
+  async meansObject({ request, target }: Exchange, grant: Grant): Promise<boolean> {
+    const isKnown = calls.has(`${request.method} ${target.path.replace("/minio/admin/v3/", "")}`);
+    if (isKnown || request.headers["user-agent"]?.includes("madmin-go/") === true) return false;
+    return await bucketExists(this.#options, { grant, bucket: "minio" });
   }
 
   /** @throws {AdminError}, {S3Error}, {DepositoError} */

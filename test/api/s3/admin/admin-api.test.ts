@@ -186,8 +186,13 @@ test("mc admin: every call and field that is not honoured is refused by name", a
   assert.equal((await s3.request("PUT", `${base}add-service-account`, { body: nested })).status, 400);
 });
 
-test("mc admin: an unknown call is not stored as an object in a bucket named minio", async () => {
+test("mc admin: a bucket named minio keeps its objects, but an unknown call of mc is not stored in it", async () => {
   await s3.request("PUT", "/minio");
-  await refused(/^501 .*set-config-kv is not supported.*deposito status/, "PUT set-config-kv", "text");
+  const path = `${base}set-config-kv`;
+  const headers = { "user-agent": "MinIO (linux; amd64) madmin-go/3.0.70 mc/DEVELOPMENT" };
+  assert.equal((await s3.request("PUT", path, { body: "text", headers })).status, 501);
+  assert.equal((await s3.request("GET", path)).status, 404);
+  assert.equal((await s3.request("PUT", path, { body: "text" })).status, 200);
+  assert.equal((await s3.request("DELETE", path)).status, 204);
   assert.equal((await s3.request("DELETE", "/minio")).status, 204);
 });

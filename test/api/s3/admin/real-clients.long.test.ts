@@ -47,7 +47,7 @@ test("mc admin: the real mc manages users, policies and service accounts", {
   assert.doesNotMatch(await sh(helmHooks), /no policy|Added user|Access Key/);
   for (const id of ["console", "console-svcacct"]) {
     await alias("published", id, "console123");
-    await assert.rejects(sh("mc mb published/example-1"), /this key may|Access Denied/);
+    await assert.rejects(sh("mc mb published/example-1"), /default password/);
   }
 
   await sh("mc admin user add store ana 'a password'; mc admin policy attach store example readonly --user ana");

@@ -80,7 +80,7 @@ describe("Users", async () => {
 
       await end(name, clientOf(name, token));
 
-      await stream.text();
+      await Promise.allSettled([stream.text()]);
       for (const each of [token, otherToken]) await assert.rejects(clientOf(name, each).account(), unauthenticated);
     });
 
@@ -193,4 +193,28 @@ test("Users: a cluster below level 5 has none, and says so at once", async () =>
   assert.deepEqual(await client.users(), []);
   await assert.rejects(client.addUser({ name: "ana", password }), { detail: /upgraded/ });
   await assert.rejects(client.endSessions(), { detail: /upgraded/ });
+});
+
+describe("Users and the owner", async () => {
+  const clock = new SteadyClock();
+  const { port, cluster, client: credentials } = await startApi({ clock });
+  const endpoints = [`http://127.0.0.1:${port}`];
+  const clientOf = (clientId: string, secret: string) => new DepositoClient({ endpoints, clientId, secret });
+  const owner = clientOf(credentials.clientId, credentials.secret);
+  const { replication } = cluster.node(0);
+
+  test("a session's write passes the read barrier, because the log does not know of a sign-out", async () => {
+    await owner.put("file", "text");
+    const session = clientOf(credentials.clientId, (await owner.openSession()).token);
+    const { barriers } = replication;
+    await session.remove("file");
+    assert.ok(replication.barriers > barriers);
+  });
+
+  test("the published password opens no route", async () => {
+    await owner.addUser({ name: "console", password: "console123" });
+    const published = clientOf("console", "console123");
+    for (const request of [() => published.account(), () => published.cluster(), () => published.openSession()])
+      await assert.rejects(request, { slug: "forbidden", message: /default password/ });
+  });
 });
