@@ -72,7 +72,7 @@ const accountKinds: Record<AccountStep["account"], readonly [weight: number, fie
   addKey: [1, keyFields],
   removeKey: [1, {}],
 };
-export const accountOperations = Object.keys(accountKinds);
+const accountOperations = Object.keys(accountKinds);
 
 const accountStepOf = (account: string, fields: Fields) =>
   fc.record({ account: one(account), ...fields }) as fc.Arbitrary<AccountStep>;
