@@ -6,8 +6,8 @@ import { lastUsedAt, time } from "./wire.ts";
 
 export type { Right } from "./base/rights.ts";
 
-const maxRights = 200;
-const maxPolicies = 20;
+const maxRights = 100;
+const maxPolicies = 10;
 
 const name = z.string().meta({
   description:
@@ -15,7 +15,11 @@ const name = z.string().meta({
   example: "ana",
 });
 const password = z.string().meta({ description: "8 to 200 bytes. It is also the S3 secret key", format: "password" });
-const givenRights = z.array(right).max(maxRights).readonly();
+const givenRights = z
+  .array(right)
+  .max(maxRights)
+  .readonly()
+  .meta({ description: "The prefixes can have 8,192 bytes together" });
 const givenPolicies = z
   .array(z.string())
   .max(maxPolicies)
@@ -38,8 +42,21 @@ export const user = z
   .meta({ id: "User" });
 export type User = z.infer<typeof user>;
 
+/** The query of `GET /v1/users`. */
+export const usersQuery = z.strictObject({
+  after: z.string().optional().meta({ description: "The `next` value of the previous page" }),
+});
+
 /** The response to `GET /v1/users`. */
-export const userList = z.object({ users: z.array(user) }).meta({ id: "Users" });
+export const userList = z
+  .object({
+    users: z.array(user),
+    next: z
+      .string()
+      .optional()
+      .meta({ description: "Set if more users follow. A page ends when their rights fill it" }),
+  })
+  .meta({ id: "Users" });
 export type UserList = z.infer<typeof userList>;
 
 /** The body of `POST /v1/users`. */

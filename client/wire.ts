@@ -397,7 +397,8 @@ export const clientKey = z
     root: rootFlag,
     user: z.string().optional().meta({ description: "For the service account of a user: that user" }),
     rights: rights.optional().meta({
-      description: "For a service account: what it may do. `can` and `folder` are then only a summary",
+      description:
+        "For a service account: what it may do. `can` and `folder` are then only a summary. Omitted once a listing has about 2 MiB of rights: `folder` then only counts the prefixes",
     }),
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,

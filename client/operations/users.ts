@@ -11,8 +11,14 @@ import { onNewerNode } from "./newer-routes.ts";
 const ability = "have users";
 
 export async function listUsers(connection: Connection, { signal }: Abortable): Promise<readonly User[]> {
-  const request = { method: "GET", path: "/v1/users", signal };
-  return (await onNewerNode(ability, connection.requestJson(request, userList))).users;
+  const users: User[] = [];
+  for (let query = ""; ; ) {
+    const request = { method: "GET", path: `/v1/users${query}`, signal };
+    const page = await onNewerNode(ability, connection.requestJson(request, userList));
+    users.push(...page.users);
+    if (page.next === undefined) return users;
+    query = `?after=${encodeURIComponent(page.next)}`;
+  }
 }
 
 export async function getUser(connection: Connection, name: string, { signal }: Abortable): Promise<User> {

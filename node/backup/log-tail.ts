@@ -4,6 +4,7 @@
  */
 
 import { logIndex } from "../base/ids.ts";
+import { partitionPoint } from "../base/partition-point.ts";
 import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply/apply.ts";
 import { CommandIndex } from "../catalog/journal/command-index.ts";
 import { commandRing } from "../catalog/journal/ring.ts";
@@ -95,13 +96,7 @@ class CatalogOverlay implements CatalogReader {
 
 /** Returns the index of the first write whose key is ≥ `key`. */
 function lowerBound(sorted: readonly Write[], key: Uint8Array): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (Buffer.compare((sorted[middle] as Write).key, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(sorted, (write) => Buffer.compare(write.key, key) < 0);
 }
 
 /** Applies `changes` to `rows`. Both must be in key order and cover the same range. */

@@ -135,9 +135,9 @@ export function createService(node: ServiceOptions): RunningService {
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
-    ...keyOperations({ ...options, signers, chosenSecrets, throttle: urgentThrottle, closing: closing.signal }),
-    users: userOperations({ ...options, signers, chosenSecrets, guesses }),
-    policies: policyOperations(options),
+    ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle, closing: closing.signal }),
+    users: userOperations({ ...options, signers, chosenSecrets, guesses, ticks }),
+    policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders),
     clients: (page) => listClients(options, page),

@@ -42,3 +42,17 @@ test("Rights: a name lies under one of an action's prefixes if the action is all
     }),
   );
 });
+
+test("Rights: the number of lookups does not multiply the reads of a list", () => {
+  let reads = 0;
+  const rights = Array.from({ length: 1000 }, (_, at) => ({
+    get prefix() {
+      reads += 1;
+      return `${1000 + at}/`;
+    },
+    actions: presetActions.read,
+  }));
+  for (let at = 0; at < 1000; at++) assert.ok(allows(rights, "get", `${1000 + at}/a`));
+  intersectRights(rights, rights);
+  assert.ok(reads < 20 * rights.length, `${reads} reads`);
+});

@@ -2,6 +2,7 @@
  * What a key may do: a list of prefixes, each with its actions. Rights only add up; none takes another away. The log
  * applies these rules, so they are not shared with the library, which may change freely.
  */
+import { partitionPoint } from "../../base/partition-point.ts";
 import { compareNames } from "./names.ts";
 
 /**
@@ -28,8 +29,9 @@ export interface Right {
 /** As `normalizeRights` returns them. */
 export type Rights = readonly Right[];
 
-/** The most prefixes that a user or a policy can have. */
-export const maxRights = 200;
+/** The most prefixes that a user or a policy can have, and the most bytes in all of them together. */
+export const maxRights = 100;
+export const maxRightsBytes = 8192;
 
 /** The permissions of an access key, which apply to all its folders. Stored by position. */
 export const permissions = ["read", "add", "write"] as const;
@@ -46,7 +48,15 @@ export const allRights: Rights = [{ prefix: "", actions }];
 
 /** Whether the rights allow the action on a name, or on everything under a prefix. */
 export function allows(rights: Rights, action: Action, name: string): boolean {
-  return rights.some((right) => name.startsWith(right.prefix) && right.actions.includes(action));
+  return enclosingPrefix(rights, action, name) !== undefined;
+}
+
+/** The one of `prefixesOf` that the name begins with. Takes logarithmic time, except in the first call for a list. */
+export function enclosingPrefix(rights: Rights, action: Action | undefined, name: string): string | undefined {
+  const { searchable } = indexOf(rights, action);
+  // Whatever sorts between a name and its prefix begins with that prefix too, and the index has no such entry.
+  const nearest = searchable[partitionPoint(searchable, (prefix) => prefix <= name) - 1];
+  return nearest !== undefined && name.startsWith(nearest) ? nearest : undefined;
 }
 
 /**
@@ -58,7 +68,12 @@ export function normalizeRights(rights: readonly Right[]): Rights {
     .map(([prefix, group]) => {
       const given = new Set(group.flatMap((right) => right.actions));
       if (given.has("put")) given.add("add");
-      return { prefix, actions: actions.filter((action) => given.has(action)) };
+      const own = actions.filter((action) => given.has(action));
+      // The users who have a policy share its objects, which would otherwise take most of their memory.
+      const same = group.find(
+        (right) => own.length === right.actions.length && own.every((each, at) => each === right.actions[at]),
+      );
+      return same ?? { prefix, actions: own };
     })
     .filter((right) => right.actions.length > 0)
     .sort((one, other) => compareNames(one.prefix, other.prefix));
@@ -67,17 +82,43 @@ export function normalizeRights(rights: readonly Right[]): Rights {
 /** The rights that allow exactly what both lists allow. */
 export function intersectRights(one: Rights, other: Rights): Rights {
   const within = (inner: Rights, outer: Rights): Rights =>
-    inner.map(({ prefix, actions: own }) => ({ prefix, actions: own.filter((each) => allows(outer, each, prefix)) }));
+    inner.map((right) => {
+      const shared = right.actions.filter((action) => allows(outer, action, right.prefix));
+      return shared.length === right.actions.length ? right : { prefix: right.prefix, actions: shared };
+    });
   return normalizeRights([...within(one, other), ...within(other, one)]);
 }
 
 /** The prefixes under which the action, or any action, is allowed: in UTF-8 order, and none inside another. */
 export function prefixesOf(rights: Rights, action?: Action): readonly string[] {
+  return indexOf(rights, action).prefixes;
+}
+
+interface PrefixIndex {
+  readonly prefixes: readonly string[];
+  /** The same in the order of `<`, which compares UTF-16 and is much faster than `compareNames`. */
+  readonly searchable: readonly string[];
+}
+
+const indexes = new WeakMap<Rights, Map<Action | undefined, PrefixIndex>>();
+
+function indexOf(rights: Rights, action: Action | undefined): PrefixIndex {
+  const byAction = indexes.get(rights) ?? new Map<Action | undefined, PrefixIndex>();
+  const known = byAction.get(action);
+  if (known !== undefined) return known;
+  const all = rights
+    .filter((right) => action === undefined || right.actions.includes(action))
+    .map(({ prefix }) => prefix);
+  const index = { prefixes: outermost(all), searchable: outermost(all.toSorted()) };
+  indexes.set(rights, byAction.set(action, index));
+  return index;
+}
+
+function outermost(sorted: readonly string[]): readonly string[] {
   const prefixes: string[] = [];
-  for (const { prefix, actions: own } of rights) {
+  for (const prefix of sorted) {
     const last = prefixes.at(-1);
-    const isInside = last !== undefined && prefix.startsWith(last);
-    if (!isInside && (action === undefined || own.includes(action))) prefixes.push(prefix);
+    if (last === undefined || !prefix.startsWith(last)) prefixes.push(prefix);
   }
   return prefixes;
 }

@@ -23,13 +23,16 @@ export function readRights(view: CatalogView, key: AccessKey): Rights | undefine
     if (inherited === undefined || own === undefined) return inherited;
     return cached(key, [inherited], () => intersectRights(inherited, own));
   }
-  if (key.isUser) {
-    if (key.hasPublishedPassword) return noRights;
-    const attached = (key.policies ?? []).map((name) => readPolicyRights(view, clientId, name) ?? noRights);
-    return cached(key, attached, () => normalizeRights([own ?? noRights, ...attached].flat()));
-  }
+  if (key.isUser) return readUserRights(view, key);
   if (isFullAccess(key)) return allRights;
   return cached(key, [], () => foldersOf(key).map((prefix) => ({ prefix, actions: presetActions[key.can] })));
+}
+
+/** What a user may do while enabled. */
+export function readUserRights(view: CatalogView, user: AccessKey): Rights {
+  if (user.hasPublishedPassword) return noRights;
+  const attached = (user.policies ?? []).map((name) => readPolicyRights(view, user.clientId, name) ?? noRights);
+  return cached(user, attached, () => normalizeRights([user.rights ?? noRights, ...attached].flat()));
 }
 
 function cached(key: AccessKey, sources: readonly Rights[], compute: () => Rights): Rights {

@@ -20,7 +20,7 @@ export interface StoredPolicy {
   readonly userCount: number;
 }
 
-export const maxAttachedPolicies = 20;
+export const maxAttachedPolicies = 10;
 
 /** What `isPolicyName` accepts, for error messages. A comma separates names in MinIO's admin calls. */
 export const policyNameRule = "must have 1 to 128 ASCII characters without spaces or commas";

@@ -6,10 +6,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import type { Rights } from "../../catalog/model/rights.ts";
+import type { Action, Rights } from "../../catalog/model/rights.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
@@ -56,11 +57,16 @@ type ServiceAccountFields = Pick<
 /** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */
 export const usesRightsOnly = { can: "read", folder: "" } as const;
 
+/** For a service account, `can` is a summary of its rights. */
 export interface ListedKey extends AccessKey {
-  /** Empty while a service account's user is disabled. */
-  readonly effectiveRights: Rights;
+  /**
+   * Only for a service account, and empty while its user is disabled. Programs expect all keys in one response, so this
+   * is left out once the listing has `maxListedRightsBytes`.
+   */
+  readonly effectiveRights?: Rights | undefined;
+  readonly prefixCount?: number | undefined;
   /** Set for the service account of a user. */
-  readonly user: string | undefined;
+  readonly user?: string | undefined;
 }
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
@@ -101,6 +107,7 @@ export interface KeyOperations {
 type Options = ServiceOptions &
   KeySecretOptions & {
     readonly throttle: Throttle;
+    readonly ticks: TickLimiter;
     readonly closing: AbortSignal;
   };
 
@@ -109,7 +116,7 @@ export function keyOperations(options: Options): KeyOperations {
   return {
     client: (clientId) => getClient(options, clientId),
     removeClient: (clientId, context) => removeClient(options, clientId, context),
-    keys: async (grant) => await listKeys(options.replication.catalog, grant),
+    keys: async (grant) => await listKeys(options, grant),
     isKnownId: (id) => isKnownId(options, id),
     rootClientId: () => readRootKey(options.replication.catalog)?.clientId,
     recordUse: (grant) => uses.add(grant),
@@ -120,25 +127,70 @@ export function keyOperations(options: Options): KeyOperations {
   };
 }
 
-async function listKeys(catalog: CatalogReader, grant: Grant): Promise<readonly ListedKey[]> {
-  const keys = grant.hasFullAccess ? await readKeys(catalog, grant.clientId) : [grant.key];
-  return keys.flatMap((key) => {
-    if (key === undefined || key.isUser) return [];
-    const user = key.parent && readAccessKey(catalog, key.parent)?.name;
-    return { ...key, effectiveRights: readRights(catalog, key) ?? [], user };
-  });
+export type ListingOptions = Pick<ServiceOptions, "replication"> & { readonly ticks: TickLimiter };
+
+/** How much one response shows of the rights of users or service accounts, by `listedBytesOf`. */
+export const maxListedRightsBytes = 2 * 1024 * 1024;
+
+/** About the size of rights as JSON. */
+export function listedBytesOf(rights: Rights): number {
+  return rights.reduce((sum, { prefix, actions }) => sum + Buffer.byteLength(prefix) + 25 + 8 * actions.length, 0);
 }
 
+async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly ListedKey[]> {
+  const { catalog } = options.replication;
+  const listed: ListedKey[] = [];
+  let bytes = 0;
+  for (const key of grant.hasFullAccess ? await readKeys(options, grant.clientId) : [grant.key]) {
+    if (key === undefined || key.isUser) continue;
+    if (key.parent === undefined) {
+      listed.push(key);
+      continue;
+    }
+    await options.ticks.acquire();
+    const rights = readRights(catalog, key) ?? [];
+    bytes += listedBytesOf(rights);
+    listed.push({
+      ...key,
+      can: permissionLike(rights),
+      effectiveRights: bytes > maxListedRightsBytes ? undefined : rights,
+      prefixCount: rights.length,
+      user: readAccessKey(catalog, key.parent)?.name,
+    });
+  }
+  return listed;
+}
+
+function permissionLike(rights: Rights): AccessKey["can"] {
+  const hasOnly = (...allowed: readonly Action[]) =>
+    rights.every(({ actions }) => actions.every((action) => allowed.includes(action)));
+  if (hasOnly("list", "get")) return "read";
+  return hasOnly("list", "get", "add") ? "add" : "write";
+}
+
+/** A row may hold a whole policy. */
+const keysPerTick = 20;
+
 /** All keys of a client, with its users, oldest first. Concurrent requests may have passed the limit by a few. */
-export async function readKeys(catalog: CatalogReader, clientId: ClientId): Promise<readonly AccessKey[]> {
-  const rows = await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * maxKeys });
-  const keys = rows.flatMap(({ value }) => readAccessKey(catalog, decodeKeyId(value)) ?? []);
-  return keys.toSorted((one, other) => one.createdAt - other.createdAt);
+export async function readKeys(
+  { replication, ticks }: ListingOptions,
+  clientId: ClientId,
+): Promise<readonly AccessKey[]> {
+  const { catalog } = replication;
+  const keys: AccessKey[] = [];
+  for (const [at, { value }] of (
+    await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * maxKeys })
+  ).entries()) {
+    if (at > 0 && at % keysPerTick === 0) await ticks.acquire();
+    const key = readAccessKey(catalog, decodeKeyId(value));
+    if (key !== undefined) keys.push(key);
+  }
+  return keys.sort((one, other) => one.createdAt - other.createdAt);
 }
 
 /** @throws {DepositoError} `limit-reached` */
 export async function requireRoomForKey(catalog: CatalogReader, clientId: ClientId): Promise<void> {
-  if ((await readKeys(catalog, clientId)).length >= maxKeys)
+  if ((await catalog.range({ ...keyBySecretRange(clientId), limit: maxKeys })).length >= maxKeys)
     throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
 }
 

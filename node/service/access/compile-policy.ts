@@ -10,7 +10,15 @@ import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
-import { allows, maxRights, normalizeRights, prefixesOf, type Right, type Rights } from "../../catalog/model/rights.ts";
+import {
+  allows,
+  maxRights,
+  maxRightsBytes,
+  normalizeRights,
+  prefixesOf,
+  type Right,
+  type Rights,
+} from "../../catalog/model/rights.ts";
 import { actionsGiving, type PolicyAction, policyActions } from "./policy-actions.ts";
 
 /** Accepts one value or a list. */
@@ -72,17 +80,23 @@ type Resource = Readonly<Partial<Record<PolicyAction["on"], Scope>>>;
 export function compilePolicy(document: unknown): Rights {
   const allowances: Allowance[] = [];
   const prefixes = new Set<string>();
+  let prefixBytes = 0;
   for (const [index, statement] of parse(policySchema, document, "the policy").Statement.entries()) {
     const { Sid } = statement;
     const name = `statement ${index + 1}${typeof Sid === "string" && Sid !== "" ? ` (${Sid})` : ""}`;
     for (const allowance of allowancesOf(statement, name)) {
-      if (prefixes.add(allowance.prefix).size > maxRights)
-        throw refusal(name, `a policy can name at most ${maxRights} prefixes. Use shorter ones that cover several`);
+      if (!prefixes.has(allowance.prefix)) prefixBytes += Buffer.byteLength(allowance.prefix);
+      if (prefixes.add(allowance.prefix).size > maxRights || prefixBytes > maxRightsBytes)
+        throw refusal(
+          name,
+          `a policy can name at most ${maxRights} prefixes, of ${maxRightsBytes} bytes together. Use shorter ones that cover several`,
+        );
       allowances.push(allowance);
     }
   }
   const rights = rightsGivenBy(allowances.filter(({ ifUncovered }) => ifUncovered === undefined));
   for (const allowance of allowances) requireCovered(allowance, rights);
+  for (const allowance of allowances) requireLockForDefault(allowance, rights);
   return rights;
 }
 
@@ -117,6 +131,16 @@ function requireCovered({ statement, action, prefix, ifUncovered, isOneLevel }: 
   throw refusal(
     statement,
     `the Action ${name} can be allowed only together with ${others}${orUploads}. Allow that on ${arnPrefix}${prefix}* too, or list the actions without ${name}`,
+  );
+}
+
+/** The action that sets a bucket's default retention is the only one that needs two rights. */
+function requireLockForDefault({ statement, action, prefix }: Allowance, rights: Rights): void {
+  if (action.name !== "s3:PutBucketObjectLockConfiguration" || allows(rights, "lock", prefix)) return;
+  const givers = actionsGiving("lock").map(({ name }) => name);
+  throw refusal(
+    statement,
+    `the Action ${action.name} locks files, so it can be allowed only together with ${givers.join(" and ")}. Allow those on ${arnPrefix}${prefix}* too, or list the actions without those that configure the bucket`,
   );
 }
 

@@ -11,6 +11,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting } from "../request/propose-once.ts";
+import type { ListingOptions } from "./access-keys.ts";
 import { checkRights, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
@@ -49,7 +50,7 @@ const builtInActions: Readonly<Record<string, readonly string[]>> = {
   writeonly: ["s3:PutObject"],
 };
 
-export function policyOperations({ replication, clock }: ServiceOptions): PolicyOperations {
+export function policyOperations({ replication, clock, ticks }: ServiceOptions & ListingOptions): PolicyOperations {
   const { catalog } = replication;
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
     (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => policyNameOfKey(key));
@@ -57,7 +58,13 @@ export function policyOperations({ replication, clock }: ServiceOptions): Policy
     async list(grant) {
       requireFullAccess(grant, "manage policies");
       const names = [...builtInRights.keys(), ...(await storedNames(grant.clientId))];
-      return names.flatMap((name) => findPolicy(catalog, grant.clientId, name) ?? []);
+      const policies: Policy[] = [];
+      for (const name of names) {
+        await ticks.acquire();
+        const policy = findPolicy(catalog, grant.clientId, name);
+        if (policy !== undefined) policies.push(policy);
+      }
+      return policies;
     },
     async get(grant, name) {
       requireFullAccess(grant, "manage policies");

@@ -18,7 +18,7 @@ import {
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
-import { addKey, readKeys, usesRightsOnly } from "./access-keys.ts";
+import { addKey, type ListingOptions, readKeys, usesRightsOnly } from "./access-keys.ts";
 import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
 import { type CompiledPolicy, checkPolicy } from "./policies.ts";
 import { markIfPublished, requireUserLevel } from "./user-input.ts";
@@ -48,7 +48,9 @@ export interface ServiceAccountOperations {
   serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]>;
 }
 
-export function serviceAccountOperations(options: ServiceOptions & KeySecretOptions): ServiceAccountOperations {
+export function serviceAccountOperations(
+  options: ServiceOptions & KeySecretOptions & ListingOptions,
+): ServiceAccountOperations {
   const { catalog } = options.replication;
   return {
     async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt }) {
@@ -74,7 +76,7 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
     async serviceAccounts(grant, parent) {
       requireFullAccess(grant, "manage keys");
       const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
-      return (await readKeys(catalog, grant.clientId))
+      return (await readKeys(options, grant.clientId))
         .filter((key) => key.parent !== undefined && (wanted === undefined || key.parent === wanted))
         .map((key) => ({ key, parent: parentNameOf(catalog, key) ?? "" }));
     },

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { isHidden, maxNameBytes } from "../../catalog/model/names.ts";
-import { maxRights, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
+import { maxRights, maxRightsBytes, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
@@ -50,8 +50,12 @@ export function markIfPublished(
 /** @throws {DepositoError} `invalid-body` */
 export function checkRights(given: readonly Right[]): Rights {
   const rights = normalizeRights(given);
-  if (rights.length > maxRights)
-    throw new DepositoError("invalid-body", `rights can name at most ${maxRights} prefixes: give a folder above them`);
+  const bytes = rights.reduce((sum, { prefix }) => sum + Buffer.byteLength(prefix), 0);
+  if (rights.length > maxRights || bytes > maxRightsBytes)
+    throw new DepositoError(
+      "invalid-body",
+      `rights can name at most ${maxRights} prefixes, of ${maxRightsBytes} bytes together: give a folder above them`,
+    );
   const invalid = rights.find(
     ({ prefix }) => isHidden(prefix) || /^\/|[\0\p{Cs}]/u.test(prefix) || Buffer.byteLength(prefix) > maxNameBytes,
   );

@@ -10,13 +10,22 @@ import type { EditUserCommand, UserChange } from "../../catalog/commands/user-co
 import type { Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, Outcome, WallMs } from "../../catalog/model/types.ts";
 import { type AccessKey, publicIdOf, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
-import { readRights } from "../../catalog/tables/key-rights.ts";
+import { readUserRights } from "../../catalog/tables/key-rights.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { auditKeyAs, readKeys, removeKeyRow, requireRoomForKey, usesRightsOnly } from "./access-keys.ts";
+import {
+  auditKeyAs,
+  type ListingOptions,
+  listedBytesOf,
+  maxListedRightsBytes,
+  readKeys,
+  removeKeyRow,
+  requireRoomForKey,
+  usesRightsOnly,
+} from "./access-keys.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { type KeySecretOptions, secretFields } from "./new-key.ts";
 import { checkPolicyName } from "./policies.ts";
@@ -37,6 +46,15 @@ export interface User {
   readonly usedAt?: WallMs | undefined;
 }
 
+/** A user without what takes work to find out. */
+export type StoredUser = Omit<User, "effectiveRights">;
+
+export interface UserPage {
+  readonly users: readonly User[];
+  /** The `after` of the next page, if there is one. */
+  readonly next: string | undefined;
+}
+
 export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled"> {
   readonly name: string;
   readonly password: string;
@@ -48,7 +66,9 @@ export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDis
  */
 export interface UserOperations extends ServiceAccountOperations {
   /** By name. A user sees only itself, and another restricted key sees nobody. */
-  list(grant: Grant): Promise<readonly User[]>;
+  list(grant: Grant): Promise<readonly StoredUser[]>;
+  /** Those of `list` whose names follow `after`, as many as one response should hold. */
+  page(grant: Grant, after?: string): Promise<UserPage>;
   /** A user may ask for itself. */
   get(grant: Grant, name: string): Promise<User>;
   /** @throws {DepositoError} `name-taken`, `limit-reached` */
@@ -75,7 +95,7 @@ export interface UserOperations extends ServiceAccountOperations {
   endSessions(grant: Grant, context?: SettingContext): Promise<void>;
 }
 
-type Options = ServiceOptions & KeySecretOptions & { readonly guesses: GuessLimit };
+type Options = ServiceOptions & KeySecretOptions & ListingOptions & { readonly guesses: GuessLimit };
 
 const reusedKeyMessage =
   "Idempotency-Key: this value was used with another password, or the password has been changed since; send a new value";
@@ -85,10 +105,18 @@ export function userOperations(options: Options): UserOperations {
   const { catalog } = replication;
   return {
     ...serviceAccountOperations(options),
-    async list(grant) {
-      const keys = grant.hasFullAccess ? await readKeys(catalog, grant.clientId) : [grant.key];
-      const users = keys.flatMap((key) => (key?.isUser ? describeUser(catalog, key) : []));
-      return users.sort((one, other) => (one.name < other.name ? -1 : 1));
+    list: async (grant) => (await readUsers(options, grant)).map(storedUser),
+    async page(grant, after = "") {
+      const users: User[] = [];
+      let bytes = 0;
+      for (const key of (await readUsers(options, grant)).filter((each) => publicIdOf(each) > after)) {
+        if (bytes >= maxListedRightsBytes) return { users, next: users.at(-1)?.name };
+        await options.ticks.acquire();
+        const user = describeUser(catalog, key);
+        bytes += listedBytesOf(user.rights) + listedBytesOf(user.effectiveRights);
+        users.push(user);
+      }
+      return { users, next: undefined };
     },
     async get(grant, name) {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
@@ -104,7 +132,7 @@ export function userOperations(options: Options): UserOperations {
       requireFullAccess(grant, "manage users");
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
-      for (const key of await readKeys(catalog, grant.clientId))
+      for (const key of await readKeys(options, grant.clientId))
         if (key.parent === user.keyId) await removeKeyRow(replication, grant, key, {});
       await removeKeyRow(replication, grant, user, context);
     },
@@ -246,11 +274,19 @@ function requireDone(outcome: Outcome): void {
   throw outcome.code === "file-not-found" ? new DepositoError("invalid-body", outcome.detail) : refusalError(outcome);
 }
 
-function describeUser(catalog: CatalogView, key: AccessKey): User {
+async function readUsers(options: Options, grant: Grant): Promise<readonly AccessKey[]> {
+  const keys = grant.hasFullAccess ? await readKeys(options, grant.clientId) : [grant.key];
+  const users = keys.flatMap((key) => (key?.isUser ? key : []));
+  return users.sort((one, other) => (publicIdOf(one) < publicIdOf(other) ? -1 : 1));
+}
+
+function storedUser(key: AccessKey): StoredUser {
   const { rights = [], policies = [], isDisabled = false, hasPublishedPassword = false, createdAt, usedAt } = key;
-  const effectiveRights = readRights(catalog, { ...key, isDisabled: undefined }) ?? [];
-  const name = publicIdOf(key);
-  return { name, rights, policies, effectiveRights, isDisabled, hasPublishedPassword, createdAt, usedAt };
+  return { name: publicIdOf(key), rights, policies, isDisabled, hasPublishedPassword, createdAt, usedAt };
+}
+
+function describeUser(catalog: CatalogView, key: AccessKey): User {
+  return { ...storedUser(key), effectiveRights: readUserRights(catalog, key) };
 }
 
 function requireUser(catalog: CatalogView, { clientId }: Grant, name: string): AccessKey {

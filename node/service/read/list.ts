@@ -66,7 +66,7 @@ async function* withBuckets(
 ): AsyncGenerator<readonly ListEntry[]> {
   if (readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
   const buckets: string[] = [];
-  for (const allowed of grant.narrowPrefix(prefix))
+  for (const allowed of grant.narrowPrefix(prefix).filter((each) => !each.slice(0, -1).includes("/")))
     buckets.push(...(await configuredBuckets(catalog, grant.clientId, { prefix: allowed, after, limit: limit + 1 })));
   const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
   for await (const chunk of files) {

@@ -14,6 +14,7 @@ import {
   type Action,
   allows,
   allRights,
+  enclosingPrefix,
   normalizeRights,
   type Permission,
   prefixesOf,
@@ -186,7 +187,7 @@ export class Grant {
   }
 
   mayAnywhere(action: Action): boolean {
-    return this.rights.some(({ actions }) => actions.includes(action));
+    return prefixesOf(this.rights, action).length > 0;
   }
 
   /** The fixed permission of a plain key. Undefined for a user or a service account, whose rights are a list. */
@@ -212,7 +213,7 @@ export class Grant {
 
   /** Whether the key has any action for a name or prefix. To the key, other names look missing. */
   covers(name: string): boolean {
-    return isHidden(name) ? this.may("get", name) : this.rights.some(({ prefix }) => name.startsWith(prefix));
+    return isHidden(name) ? this.may("get", name) : enclosingPrefix(this.rights, undefined, name) !== undefined;
   }
 
   /** Like `covers`, for an existing file. Also checks that an anonymous reader may read it. */

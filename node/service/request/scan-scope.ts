@@ -1,5 +1,6 @@
 /** Limits a scan of a client's files or versions to the names that a grant may list. */
 
+import { partitionPoint } from "../../base/partition-point.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
@@ -17,7 +18,7 @@ export interface ScanScope {
 
 /**
  * Returns where to scan for the names under `prefix`; undefined if the grant may list none. If these lie in several of
- * a key's folders, the catalog's ranges skip the rows between them, at one seek for each folder.
+ * a key's folders, the catalog's ranges skip the rows between them, at two seeks for each folder at most.
  * @throws {DepositoError} `forbidden` if the key may list none but has other actions there, because it would take an
  * empty listing for the truth
  */
@@ -49,12 +50,20 @@ async function readWithin(
   bounds: Parameters<CatalogReader["range"]>[0],
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  for (const range of ranges) {
+  const firstReaching = (key: Uint8Array) => partitionPoint(ranges, ({ before }) => Buffer.compare(before, key) <= 0);
+  for (let at = firstReaching(bounds.from); at < ranges.length && rows.length < bounds.limit; ) {
+    const range = ranges[at] as KeyRange;
     const { from } = rangeFrom(range, bounds.from);
     const before = Buffer.compare(range.before, bounds.before) < 0 ? range.before : bounds.before;
-    if (Buffer.compare(from, before) >= 0) continue;
-    rows.push(...(await catalog.range({ ...bounds, from, before, limit: bounds.limit - rows.length })));
-    if (rows.length === bounds.limit) break;
+    if (Buffer.compare(from, before) >= 0) break;
+    const found = await catalog.range({ ...bounds, from, before, limit: bounds.limit - rows.length });
+    rows.push(...found);
+    at += 1;
+    if (found.length > 0 || before === bounds.before) continue;
+    // One seek for the next row passes all the empty folders before it.
+    const [next] = await catalog.range({ from: before, before: bounds.before, limit: 1 });
+    if (next === undefined) break;
+    at = firstReaching(next.key);
   }
   return rows;
 }

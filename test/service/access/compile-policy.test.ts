@@ -40,7 +40,6 @@ test("Policies: the usual ones compile to the rights that they name", () => {
     ],
     [[allow("*", "b/*")], { "b/": everything }],
     [[allow("*", "b/p/*")], { "b/p/": "get add put delete lock" }],
-    [[allow("*", "b")], { "b/": "list bucket configure" }],
     [[{ Effect: "Allow", Action: "*", Resource: "*" }], { "": everything }],
     [[allow("Get* List*", "b b/*"), allow("ListAllMyBuckets", "*")], { "b/": "list get" }],
     [[allow("*Object", "b/*")], { "b/": "get add put delete" }],
@@ -108,7 +107,9 @@ test("Policies: what rights cannot say is refused with its statement, its elemen
     [allow("ListBucket GetObject", "b/*", like("p/*")), /s3:prefix does not apply to the Action s3:GetObject/],
     [allow("ListBucket", "b*", like("p/*")), /Name each bucket/],
     [allow("ListBucket", "b", oneLevel("p/")), /only one level of "p\/"/],
-    [allow("ListBucket", "b c", like(...many)), /at most 200 prefixes/],
+    [allow("ListBucket", "b c", like(...many)), /at most 100 prefixes/],
+    [allow("ListBucket", "b".repeat(100), like(...many.slice(10))), /of 8192 bytes together/],
+    [allow("*", "b"), /LockConfiguration locks files.*s3:PutObjectRetention.*on arn:aws:s3:::b\/\*/],
   ];
   for (const [statement, reason] of cases) {
     const run = () => compile(allow("GetObject", "other/*"), { Sid: "Second", ...statement });
@@ -170,6 +171,7 @@ function checkName(statements: readonly Statement[], rights: Rights, bucket: str
   expect("lock", name, ...locks.map(onObject));
   expect("bucket", bucket, onBucket("DeleteBucket"));
   expect("configure", name, ...settings.map(onBucket));
+  if (onBucket("PutBucketObjectLockConfiguration")) expect("lock", bucket, true);
   if (onObject("GetObjectTagging")) expect("get", name, true);
   if (onObject("PutObjectTagging") || onObject("AbortMultipartUpload")) expect("put", name, true);
   if (onBucket("CreateBucket")) assert.ok(allows(rights, "bucket", bucket) || allows(rights, "add", bucket));

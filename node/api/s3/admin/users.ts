@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
-import type { User } from "../../../service/access/users.ts";
+import type { StoredUser } from "../../../service/access/users.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
 
 const statusField = z.enum(["enabled", "disabled"]);
@@ -50,7 +50,7 @@ async function addUser(request: AdminRequest, name: string): Promise<void> {
   }
 }
 
-function userJson({ policies, isDisabled }: User): object {
+function userJson({ policies, isDisabled }: StoredUser): object {
   return {
     ...(policies.length > 0 && { policyName: policies.join(",") }),
     status: isDisabled ? "disabled" : "enabled",

@@ -14,7 +14,7 @@ import {
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
-import { type Action, prefixesOf } from "../../../../catalog/model/rights.ts";
+import { prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import type { ListedKey } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
@@ -118,13 +118,11 @@ function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "o
 /** A service account's row has no `can` or `folder`, so programs that know only those get a summary of its rights. */
 function listedKeyJson(key: ListedKey): ClientKey {
   if (key.parent === undefined) return keyJson(key);
-  const { user, effectiveRights: rights } = key;
-  const has = (...actions: readonly Action[]) => actions.some((action) => prefixesOf(rights, action).length > 0);
-  const lesser = has("add") ? "add" : "read";
+  const { user, effectiveRights: rights, prefixCount } = key;
+  if (rights === undefined) return { ...keyJson(key), folder: `(${prefixCount} prefixes)`, user };
   const folders = prefixesOf(rights);
   return {
     ...keyJson(key),
-    can: has("put", "delete", "lock", "bucket", "configure") ? "write" : lesser,
     folder: folders.length === 0 ? "(none)" : folders.join(", "),
     ...(folders.length > 1 && { folders: [...folders] }),
     user,

@@ -9,6 +9,7 @@ import {
   user,
   userEdit,
   userList,
+  usersQuery,
 } from "../../../../../client/user-wire.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import type { User } from "../../../../service/access/users.ts";
@@ -25,6 +26,7 @@ import { lastUseJson } from "../../json/last-use-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
 
 const path = "/v1/users";
 const params = z.object({ name: user.shape.name });
@@ -38,10 +40,12 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       auth: "client",
       doc: {
         summary: "List the client's users by name. A user sees only itself, and a restricted key sees nobody",
-        responses: { 200: jsonResponse("The users", userList) },
+        request: { query: usersQuery },
+        responses: { 200: jsonResponse("One page of users", userList) },
       },
       async handle(exchange, grant) {
-        const json: UserList = { users: (await service.users.list(grant)).map(userJson) };
+        const { users, next } = await service.users.page(grant, readQuery(exchange, usersQuery).after);
+        const json: UserList = { users: users.map(userJson), next };
         sendCompressedJson(exchange, json);
       },
     },
