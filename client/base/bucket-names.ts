@@ -27,3 +27,15 @@ export function suggestBucketName(name: string): string {
   const joined = words.join("-").slice(0, maxLength).replace(/-$/, "");
   return joined.length < minLength || joined === allFilesBucket ? `${joined}-bucket` : joined;
 }
+
+/** Suggests a public name for a folder: its path, reduced to the allowed characters and length. */
+export function suggestPublicName(folder: string): string {
+  return folder
+    .normalize("NFKD")
+    .replaceAll(/\p{Mark}/gu, "")
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9.]+/g, "-")
+    .replaceAll(/[-.]*\.[-.]*/g, ".")
+    .slice(0, 63)
+    .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
+}

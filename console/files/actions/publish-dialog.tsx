@@ -4,6 +4,7 @@
  */
 
 import { useLayoutEffect, useState } from "preact/hooks";
+import { suggestPublicName } from "../../../client/base/bucket-names.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { DepositoProblem, type PublicFolderJson, type PublishOptions } from "../../../client/index.ts";
@@ -19,7 +20,6 @@ import {
   publicUrlOf,
   publish,
   readPublicFolders,
-  suggestedName,
   unpublish,
 } from "../../state/files/public-folders.ts";
 import { client } from "../../state/session.ts";
@@ -166,7 +166,7 @@ function PublishFields({ folder }: { readonly folder: string }) {
           required
           minLength={3}
           maxLength={63}
-          defaultValue={existing?.name ?? suggestedName(folder)}
+          defaultValue={existing?.name ?? suggestPublicName(folder)}
           aria-describedby="public-name-help"
         />
       </label>

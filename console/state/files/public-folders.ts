@@ -50,15 +50,3 @@ export async function unpublish(folder: string): Promise<void> {
   await client.peek()?.unpublish(folder);
   await readPublicFolders();
 }
-
-/** Suggests a public name for a folder: its path, reduced to the allowed characters and length. */
-export function suggestedName(folder: string): string {
-  return folder
-    .normalize("NFKD")
-    .replaceAll(/\p{Mark}/gu, "")
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9.]+/g, "-")
-    .replaceAll(/[-.]*\.[-.]*/g, ".")
-    .slice(0, 63)
-    .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
-}

@@ -124,7 +124,9 @@ async function setBucket(
   const isVersioning = Object.keys(change).every((setting) => setting === "isSuspended");
   if (!isVersioning || !grant.may("configure", bucket)) requireBucketWrite(grant, bucket);
   const isPublished = foldersIn(replication.catalog, clientId, bucket).some(({ publication }) => publication);
-  if (isPublished && (change.blocks !== undefined || change.ownership !== undefined))
+  // A block also guards against later publishing. Keys with a preset have always been able to change it until then.
+  const isGuarded = isPublished || grant.preset === undefined;
+  if (isGuarded && (change.blocks !== undefined || change.ownership !== undefined))
     requireConfigure(grant, bucket, "change what is public");
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
   const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;

@@ -95,6 +95,7 @@ export async function moveRules(
         );
       } catch (error) {
         if (hasCode(error, "limit-reached")) return { outcome: "stayed", reason: "too-many-rules" };
+        if (hasCode(error, "forbidden") && !grant.hasFullAccess) return { outcome: "stayed", reason: "restricted-key" };
         throw error;
       }
       if (!isDeepStrictEqual(atDestination(await access.read()), moving))

@@ -18,11 +18,13 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
+import { enclosingPrefix } from "../../catalog/model/rights.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import {
   type Publication,
   type PublicationChange,
+  parsePublicName,
   publicationChangeFields,
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
@@ -75,7 +77,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       const { clientId } = grant;
       const current = () => publicationOf(readFolder(catalog, clientId, folder));
       if (typeof change.name === "string" && change.name !== current()?.name)
-        await requireOwnName(options, grant, change.name);
+        await requireOwnName(options, grant, folder, change.name);
       const isNew = typeof change.name === "string" && current() === undefined;
       await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
@@ -103,16 +105,48 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
 
 /**
  * S3 publishes a bucket under its own name. A key must not take that name from a bucket that it may not configure, nor
- * serve its files at that bucket's address.
- * @throws {DepositoError} `name-taken`
+ * serve its files at that bucket's address. That goes for future buckets too, so any other name must come from the path.
+ * @throws {DepositoError} `forbidden`, `name-taken`
  */
-async function requireOwnName({ replication }: FolderOptions, grant: Grant, name: PublicName): Promise<void> {
+async function requireOwnName(
+  { replication }: FolderOptions,
+  grant: Grant,
+  folder: string,
+  name: PublicName,
+): Promise<void> {
   const { catalog } = replication;
   const bucket = `${name}/`;
   if (grant.may("configure", bucket)) return;
+  const own = nameFromPath(folder);
+  // If the prefix that the owner gave leaves no trace in the name, the key could choose all of it by naming a subfolder.
+  const isMarked = nameFromPath(enclosingPrefix(grant.rights, "configure", folder) ?? "") !== "";
+  const isOwn = (text: string) => isMarked && `${text}-`.startsWith(`${own}-`) && `${text}/` !== bucketOf(folder);
+  if (!isOwn(name)) {
+    const example = [own, `${own}-files`].find((text) => isOwn(text) && parsePublicName(text) !== undefined);
+    const choice = example === undefined ? "" : `use a name made from the folder's path, such as ${example}, or `;
+    throw new DepositoError(
+      "forbidden",
+      `this key may not take the public name ${name}, which a bucket may need: ${choice}ask the owner to publish the folder`,
+    );
+  }
   const files = await catalog.range({ ...fileRange(grant.clientId, bucket, undefined), limit: 1 });
   if (files.length > 0 || foldersIn(catalog, grant.clientId, bucket).length > 0)
-    throw new DepositoError("name-taken", `the public name ${name} belongs to a bucket: choose another`);
+    throw new DepositoError(
+      "name-taken",
+      `the public name ${name} belongs to a bucket: choose another, such as ${name}-2`,
+    );
+}
+
+/** The name that the console suggests; see `suggestPublicName` in the library. */
+export function nameFromPath(folder: string): string {
+  return folder
+    .normalize("NFKD")
+    .replaceAll(/\p{Mark}/gu, "")
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9.]+/g, "-")
+    .replaceAll(/[-.]*\.[-.]*/g, ".")
+    .slice(0, 63)
+    .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
 }
 
 /** @throws {DepositoError} `forbidden` if nodes of the previous release could not apply the change */

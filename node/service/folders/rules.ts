@@ -123,7 +123,7 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       return (await allRules(options, grant)).filter(({ folder }) => grant.may("configure", folder));
     },
     visibleTo,
-    defaultReplicas: () => Math.min(options.defaultReplicas, maxDefaultCount(options.replication.members())),
+    defaultReplicas: () => defaultCount(options),
     set: (grant, folder, change, context = {}) => setRules(options, grant, folder, change, context),
     async plan(grant, folder, change, { isAborted } = {}) {
       const { clientId } = grant;
@@ -158,6 +158,10 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
 }
 
 const rulesAction = "see or change the rules of folders";
+
+function defaultCount({ defaultReplicas, replication }: FolderOptions): number {
+  return Math.min(defaultReplicas, maxDefaultCount(replication.members()));
+}
 
 async function allRules({ replication }: FolderOptions, grant: Grant): Promise<readonly FolderRules[]> {
   return rulesIn(await allFolders(replication.catalog, grant.clientId));
@@ -195,6 +199,9 @@ async function checkChange(
 ): Promise<readonly KeptPeriod[]> {
   requireConfigure(grant, folder, rulesAction);
   const { catalog } = options.replication;
+  const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
+  const changesRetention = change.retention !== undefined && !isDeepStrictEqual(change.retention, retention);
+  if (changesRetention && !grant.may("lock", folder)) throw missingRight("lock", folder);
   const members = options.replication.members();
   const bucket = bucketOf(folder);
   const enclosing = [...new Set(["", bucket])].flatMap((each) => bucketRules(options, grant, each));
@@ -295,9 +302,10 @@ export async function checkBucketRemoval(options: FolderOptions, grant: Grant, b
 }
 
 /**
- * A higher replica count fills the disks, and the leader then evicts the undo history of other folders. A restricted
- * key must not cause that. `change` gets the rules of the folder's bucket.
- * @throws {DepositoError} `not-enough-space`
+ * A higher replica count fills the disks, and so do the files that return from a remote. The leader then evicts the undo
+ * history of other folders. A restricted key must not cause that. Nobody knows how much space there will be later, so
+ * it cannot make counts rise with age at all. `change` gets the rules of the folder's bucket.
+ * @throws {DepositoError} `not-enough-space`, `forbidden`
  */
 async function requireRoom(
   options: FolderOptions,
@@ -306,25 +314,47 @@ async function requireRoom(
   change: BucketRulesChange,
   { isAborted }: SettingContext,
 ): Promise<void> {
-  const roomBytes = roomFor(options, grant);
-  if (roomBytes === undefined) return;
+  if (grant.hasFullAccess) return;
   const [bucket, { clientId }] = [bucketOf(folder), grant];
   const inBucket = bucketRules(options, grant, bucket);
   const changed = change(inBucket);
-  const countsIn = (rows: readonly FolderRules[]) =>
-    rows.flatMap((row) => ((row.replicas ?? row.later) ? [[row.folder, row.replicas, row.later]] : []));
-  if (isDeepStrictEqual(countsIn(inBucket), countsIn(changed))) return;
-  const rules = await allRules(options, grant);
-  const after = [...rules.filter((row) => bucketOf(row.folder) !== bucket), ...changed];
+  const placementIn = (rows: readonly FolderRules[]) =>
+    rows.flatMap((row) =>
+      (row.replicas ?? row.later ?? row.remote) ? [[row.folder, row.replicas, row.later, row.remote]] : [],
+    );
+  if (isDeepStrictEqual(placementIn(inBucket), placementIn(changed))) return;
+  const before = await allRules(options, grant);
+  const after = [...before.filter((row) => bucketOf(row.folder) !== bucket), ...changed];
+  after.sort((one, other) => compareNames(one.folder, other.folder));
+  const riseOf = ({ later, replicas }: Rules) =>
+    Math.max(0, (later?.replicas ?? 0) - (replicas ?? defaultCount(options)));
+  const affected = [...before, ...changed].map((row) => row.folder).filter((each) => each.startsWith(folder));
+  if (affected.some((each) => riseOf(rulesFor(after, each)) > riseOf(rulesFor(before, each)))) throw riseRefusal();
+
   const kept = readKeptPeriods(options.replication.catalog, clientId);
-  const { recounted } = await planRules(options, {
-    clientId,
-    folder,
-    before: { rules, kept },
-    after: { rules: after.sort((one, other) => compareNames(one.folder, other.folder)), kept },
-    isAborted,
+  const bytesToCopy = async (rules: readonly FolderRules[]) => {
+    const periods = { before: { rules: before, kept }, after: { rules, kept } };
+    const { recounted, remote } = await planRules(options, { clientId, folder, ...periods, isAborted });
+    return recounted.bytesToCopy + (remote?.returned.bytes ?? 0);
+  };
+  // Without a count for new files, older ones keep what an earlier rule gave them, which may be below the default.
+  const aged = after.map((row) => {
+    const isNew = !isDeepStrictEqual(row.later, before.find((old) => old.folder === row.folder)?.later);
+    return row.later !== undefined && isNew ? { ...row, later: { ...row.later, afterMs: 0 } } : row;
   });
-  if (recounted.bytesToCopy > roomBytes) throw reserveRefusal();
+  const hasNewAge = !isDeepStrictEqual(aged, after);
+  const roomBytes = roomFor(options, grant);
+  if (roomBytes === undefined && !hasNewAge) return;
+  const bytesNow = await bytesToCopy(after);
+  if (roomBytes !== undefined && bytesNow > roomBytes) throw reserveRefusal();
+  if (hasNewAge && (await bytesToCopy(aged)) > bytesNow) throw riseRefusal();
+}
+
+function riseRefusal(): DepositoError {
+  return new DepositoError(
+    "forbidden",
+    "this key may not make replica counts rise with age, because that could evict the undo history later: ask the owner, who can set this rule with a key that has full access",
+  );
 }
 
 async function replaceRules(

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseReplicaCount } from "../../../node/base/ids.ts";
+import { parseReplicaCount, type ReplicaCount } from "../../../node/base/ids.ts";
+import { bucketOf } from "../../../node/catalog/folders/folder.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { PlacedFiles } from "../../remote/support/placed-files.ts";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
@@ -69,4 +71,33 @@ test("Undo reserve: a user cannot fill the disks with a rule that raises replica
     service.rules.replace(grant, "in/", () => [{ folder: "in/", replicas: three }]),
     refusal,
   );
+});
+
+test("Undo reserve: a user cannot make replica counts rise later, even while there is space", async () => {
+  const { cluster, service } = await start([]);
+  const rights = [{ prefix: "in/", actions: ["configure"] }] as const;
+  await service.users.add(cluster.grant, { name: "alice", password: "the password of alice", rights });
+  const grant = await service.authenticate({ clientId: "alice", secret: "the password of alice" });
+  const count = (replicas: number) => replicas as ReplicaCount;
+  const later = (replicas: number) => ({ afterMs: 1e9, replicas: count(replicas) });
+  const rise = { code: "forbidden", message: /rise with age.*ask the owner/ };
+  await assert.rejects(service.rules.set(grant, "in/a/", { replicas: count(1), later: later(3) }), rise);
+  await service.rules.set(grant, "in/a/", { replicas: count(3), later: later(2) });
+  await assert.rejects(service.rules.set(grant, "in/a/inner/", { replicas: count(1) }), rise);
+  await service.rules.set(grant, "in/b/", { replicas: count(1) });
+  await cluster.deposit(0, "in/b/single", someBytes(1000), { replicas: undefined });
+  await assert.rejects(service.rules.set(grant, "in/b/", { replicas: null, later: later(2) }), rise);
+  await service.rules.set(cluster.grant, "in/b/", { later: later(3) });
+  await service.rules.set(grant, "in/b/", { keepFormerMs: 2e9 });
+});
+
+test("Undo reserve: a user cannot fill the disks by taking a folder off its remote", async () => {
+  const { cluster, service, addUndo } = await start([0, 1, 2]);
+  const { name } = await (await PlacedFiles.addRemote(cluster)).deposit(2, 200_000);
+  const folder = bucketOf(name);
+  const rights = [{ prefix: folder, actions: ["configure"] }] as const;
+  await service.users.add(cluster.grant, { name: "alice", password: "the password of alice", rights });
+  const grant = await service.authenticate({ clientId: "alice", secret: "the password of alice" });
+  await addUndo();
+  await assert.rejects(service.rules.set(grant, folder, { remote: null }), refusal);
 });

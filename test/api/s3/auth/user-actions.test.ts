@@ -10,6 +10,9 @@ const { cluster, owner, user, allow } = await openWithUser();
 const until = new Date(cluster.clock.wallMs() + 86_400_000).toISOString();
 const retention = `<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>${until}</RetainUntilDate></Retention>`;
 const locking = { "x-amz-object-lock-mode": "GOVERNANCE", "x-amz-object-lock-retain-until-date": until };
+const defaultRetention =
+  "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+const ownership = "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>";
 const bypass = { "x-amz-bypass-governance-retention": "true" };
 const from = (source: string) => ({ "x-amz-copy-source": source });
 const policy = JSON.stringify({
@@ -80,6 +83,20 @@ const requests: readonly (readonly [needs: readonly Action[], line: string, opti
   [["configure"], "PUT /BUCKET?acl", { headers: publicRead }],
   [["configure"], "PATCH /v1/rules", { body: { folder: "BUCKET/sub/", deleteAfterDays: 9 } }],
   [["configure", "list"], "PATCH /v1/rules?dryRun=true", { body: { folder: "BUCKET/sub/", deleteAfterDays: 9 } }],
+  [["configure", "lock"], "PUT /BUCKET?object-lock", { body: defaultRetention }],
+  [
+    ["configure", "lock"],
+    "PATCH /v1/rules",
+    { body: { folder: "BUCKET/", lock: { retention: { mode: "governance", days: 1 } } } },
+  ],
+  [
+    ["bucket", "configure"],
+    "PUT /BUCKET?publicAccessBlock",
+    {
+      body: "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>",
+    },
+  ],
+  [["bucket", "configure"], "PUT /BUCKET?ownershipControls", { body: ownership }],
   [["configure"], "PUT /v1/public-folders/BUCKET/", { body: {} }],
 ];
 

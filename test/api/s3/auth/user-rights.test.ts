@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
+import { suggestPublicName } from "../../../../client/base/bucket-names.ts";
 import { presetActions } from "../../../../node/catalog/model/rights.ts";
 import { documents, publicRead, versioning } from "../support/buckets.ts";
 import { elements, uploadIdOf } from "../support/responses.ts";
@@ -219,14 +220,37 @@ test("The action configure inside a prefix changes and shows nothing outside it"
     [403, "PUT /team?versioning", { body: versioning("Enabled") }],
     [403, "PUT /team/own/b", { headers: publicRead }],
     [403, "DELETE /v1/public-folders/team/other/"],
-    [409, "PUT /v1/public-folders/team/own/", { body: { name: "photos" } }],
-    [409, "PUT /v1/public-folders/team/own/", { body: { name: "team" } }],
-    [200, "PUT /v1/public-folders/team/own/", { body: { name: "mine" } }],
+    [200, "PUT /v1/public-folders/team/own/", { body: { name: "team-own" } }],
   ]);
   const moved = await user("POST /v1/rule-moves", { body: { from: "team/own/x/", to: "team/y/" } });
   assert.deepEqual(parse(moved), { outcome: "stayed", reason: "restricted-key" });
   assert.doesNotMatch((await user("GET /v1/public-folders")).text, /other/);
-  assert.equal(await anonymousStatus("/mine/a"), 200);
+  assert.equal(await anonymousStatus("/team-own/a"), 200);
+});
+
+test("A user's public name is that of a bucket that it may configure, or comes from the folder's path", async () => {
+  const { owner, user, allow } = await openWithUser();
+  await owner("PUT /v1/files/team-own-old/a");
+  await allow({
+    "team/own/": ["configure"],
+    "site/": ["configure"],
+    "写真/": ["configure"],
+    "www/写真/": ["configure"],
+  });
+  const publish = (folder: string) => `PUT /v1/public-folders/${encodeURI(folder)}`;
+  const as = (name: string) => ({ body: { name } });
+  await expectStatuses(user, [
+    [403, publish("team/own/"), as("www")],
+    [403, publish("team/own/"), as("team")],
+    [403, publish("team/own/"), as("team-owners")],
+    [403, publish("写真/www/"), as("www")],
+    [403, publish("www/写真/"), as("www")],
+    [409, publish("team/own/"), as("team-own-old")],
+    [200, publish("team/own/"), as("team-own-2")],
+    [200, publish("team/own/Férias 2026/"), as(suggestPublicName("team/own/Férias 2026/"))],
+    [200, publish("site/"), { body: {} }],
+  ]);
+  assert.match((await user(publish("team/own/"), as("www"))).text, /such as team-own, or ask the owner/);
 });
 
 test("Events and predictions name only the files that the user may list", async () => {
