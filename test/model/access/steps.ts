@@ -72,7 +72,6 @@ const accountKinds: Record<AccountStep["account"], readonly [weight: number, fie
   addKey: [1, keyFields],
   removeKey: [1, {}],
 };
-const accountOperations = Object.keys(accountKinds);
 
 const accountStepOf = (account: string, fields: Fields) =>
   fc.record({ account: one(account), ...fields }) as fc.Arbitrary<AccountStep>;
