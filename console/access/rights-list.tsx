@@ -2,6 +2,7 @@
 
 import type { Action, Right } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { User } from "../../client/index.ts";
 import { folderText, presetOf } from "../state/access/rights-draft.ts";
 import { text } from "../text/text.ts";
 
@@ -15,6 +16,20 @@ export function RightsList({ rights }: { readonly rights: readonly Right[] }) {
         </li>
       ))}
     </ul>
+  );
+}
+
+/** A published password suspends the rights. They are listed nevertheless, because a new password puts them in force. */
+export function UserRights({ user }: { readonly user: User }) {
+  const { policies } = user;
+  const rights = user.hasPublishedPassword ? user.rights : user.effectiveRights;
+  return (
+    <>
+      {(rights.length > 0 || policies.length === 0) && <RightsList rights={rights} />}
+      {policies.length > 0 && (
+        <small>{text.value.access.users.withPolicies(escapeUnprintable(policies.join(", ")))}</small>
+      )}
+    </>
   );
 }
 

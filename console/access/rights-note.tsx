@@ -1,8 +1,6 @@
 /** Tells a user or a restricted key why files or actions are missing. */
 
-import { useQuery } from "../components/async-hooks.ts";
 import { mayEverything, ownRights } from "../state/access/own-key.ts";
-import { account, client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { actionsText, scopeText } from "./rights-list.tsx";
 
@@ -22,12 +20,10 @@ export function RightsNote() {
 /** Takes the place of the pages that show files. */
 export function NoRights() {
   const { users: strings } = text.value.access;
-  const name = account.value?.user;
-  const { data: user } = useQuery(name ?? "", async () => (name ? await client.peek()?.user(name) : undefined));
   return (
     <section class="need-client">
       <h1>{strings.noRightsTitle}</h1>
-      <p>{user?.hasPublishedPassword ? strings.ownPublishedPassword : strings.noRightsDetail}</p>
+      <p>{strings.noRightsDetail}</p>
     </section>
   );
 }

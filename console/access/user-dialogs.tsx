@@ -10,6 +10,7 @@ import { rightsOf, rowsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { baseUrl } from "../state/base-url.ts";
 import { text } from "../text/text.ts";
 import { RightsFields } from "./rights-fields.tsx";
+import { UserRights } from "./rights-list.tsx";
 import { ShownOnce } from "./shown-once.tsx";
 
 export interface UserCredentials {
@@ -82,11 +83,12 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
 
 export function NewPasswordDialog({
   client,
-  user: { name },
+  user,
   onClose,
   onSaved,
 }: DialogProps<UserCredentials> & { readonly user: User }) {
   const { users: strings } = text.value.access;
+  const { name } = user;
   const save = async (form: HTMLFormElement) => {
     const password = fieldValue(form, "password");
     await client.setUser(name, { password });
@@ -101,6 +103,12 @@ export function NewPasswordDialog({
       onConfirm={save}
     >
       <PasswordField />
+      {user.hasPublishedPassword && (
+        <div>
+          <p>{strings.gainsRights}</p>
+          <UserRights user={user} />
+        </div>
+      )}
     </Confirm>
   );
 }

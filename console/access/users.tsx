@@ -11,7 +11,7 @@ import { MenuButton } from "../components/menu.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { lastUseText } from "./last-use.ts";
-import { RightsList } from "./rights-list.tsx";
+import { UserRights } from "./rights-list.tsx";
 import {
   AddUserDialog,
   EditRightsDialog,
@@ -20,7 +20,11 @@ import {
   UserCredentialsDialog,
 } from "./user-dialogs.tsx";
 
-type Task = { readonly type: "add" } | { readonly type: "rights" | "password" | "remove"; readonly user: User };
+interface UserTask {
+  readonly type: "rights" | "password" | "remove";
+  readonly user: User;
+}
+type Task = { readonly type: "add" } | UserTask;
 
 interface UsersProps {
   readonly client: DepositoClient;
@@ -41,6 +45,8 @@ export function Users({ client, changes, onChange }: UsersProps) {
       await client.setUser(name, { disabled: !disabled });
       onChange();
     });
+  // The list may be hours old, and a dialog must show the rights that it saves or puts in force.
+  const start = ({ type, user }: UserTask) => run(async () => setTask({ type, user: await client.user(user.name) }));
   const dialog = { client, onClose: () => setTask(undefined) };
   const handOver = (saved: UserCredentials) => {
     onChange();
@@ -60,7 +66,12 @@ export function Users({ client, changes, onChange }: UsersProps) {
       {users !== undefined && users.length > 0 && (
         <ActionTable label={strings.title} titles={[access.label, strings.rights, access.lastUsed, access.state]}>
           {users.map((user) => (
-            <UserRow key={user.name} user={user} onTask={setTask} onToggleDisabled={() => void toggleDisabled(user)} />
+            <UserRow
+              key={user.name}
+              user={user}
+              onTask={(chosen) => void start(chosen)}
+              onToggleDisabled={() => void toggleDisabled(user)}
+            />
           ))}
         </ActionTable>
       )}
@@ -89,7 +100,7 @@ export function Users({ client, changes, onChange }: UsersProps) {
 
 interface UserRowProps {
   readonly user: User;
-  readonly onTask: (task: Task) => void;
+  readonly onTask: (task: UserTask) => void;
   readonly onToggleDisabled: () => void;
 }
 
@@ -108,12 +119,12 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
     <tr>
       <th scope="row">{name}</th>
       <td class="wide">
-        {user.hasPublishedPassword ? (
-          <em>{strings.publishedPassword}</em>
-        ) : (
-          <RightsList rights={user.effectiveRights} />
+        {user.hasPublishedPassword && (
+          <p>
+            <em>{strings.publishedPassword}</em>
+          </p>
         )}
-        {user.policies.length > 0 && <small>{strings.withPolicies(escapeUnprintable(user.policies.join(", ")))}</small>}
+        <UserRights user={user} />
       </td>
       <td data-title={access.lastUsed}>{lastUseText(user.lastUsedAt)}</td>
       <td>{user.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>

@@ -43,7 +43,8 @@ export const usersEn = {
   newPasswordOf: (name: string) => `New password for ${name}`,
   newPasswordDetail:
     "The old password and the links that the user shared stop working at once, and the user is signed out everywhere.",
-  publishedPassword: "This user has a published default password, and so has no rights. Set a new password.",
+  publishedPassword: "This user has a published default password, and is refused until you set a new one.",
+  gainsRights: "With the new password, the user gets these rights:",
   remove: (name: string) => `Remove user ${name}?`,
   removeDetail:
     "The user is signed out everywhere, and their service accounts and shared links stop working. Their files stay.",
@@ -54,6 +55,4 @@ export const usersEn = {
     `You have access to ${rights}${more === 0 ? "" : `, and ${count(more)} more on the Access page`}.`,
   noRightsTitle: "You have no rights yet",
   noRightsDetail: "Ask the person who added you to give you a folder. It will then appear here.",
-  ownPublishedPassword:
-    "Your password is a published default, so it gives no rights. Ask the owner of these files to set a new one.",
 };

@@ -44,7 +44,8 @@ export const usersPt: typeof usersEn = {
   newPasswordOf: (name) => `Nova senha para ${name}`,
   newPasswordDetail:
     "A senha antiga e os links que o usuário compartilhou deixam de funcionar imediatamente, e todas as suas sessões são encerradas.",
-  publishedPassword: "Este usuário tem uma senha padrão pública e, por isso, não tem direitos. Defina uma nova senha.",
+  publishedPassword: "Este usuário tem uma senha padrão pública e é recusado até que você defina outra.",
+  gainsRights: "Com a nova senha, o usuário passa a ter estes direitos:",
   remove: (name) => `Remover o usuário ${name}?`,
   removeDetail:
     "As sessões do usuário são encerradas, e suas contas de serviço e links compartilhados deixam de funcionar. Os arquivos permanecem.",
@@ -55,6 +56,4 @@ export const usersPt: typeof usersEn = {
     `Você tem acesso a ${rights}${more === 0 ? "" : ` e mais ${count(more)} na página Acesso`}.`,
   noRightsTitle: "Você ainda não tem direitos",
   noRightsDetail: "Peça uma pasta à pessoa que adicionou você. Ela aparecerá aqui.",
-  ownPublishedPassword:
-    "Sua senha é uma senha padrão pública e, por isso, não dá direitos. Peça ao dono destes arquivos que defina outra.",
 };

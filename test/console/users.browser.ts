@@ -111,6 +111,16 @@ test("Console: the owner manages users, who see only what they may use", async (
     assert.deepEqual(policies, ["writeonly"]);
   });
 
+  await t.test("editing starts from the present rights, not from those in the list", async () => {
+    await row("ana").getByText("taxes/: read only").waitFor();
+    const { rights } = await api.user("ana");
+    await api.setUser("ana", { rights: [{ prefix: "inbox/", actions: presetActions.read }] });
+    await page.getByRole("button", { name: "Edit rights: ana" }).click();
+    assert.equal(await dialog.getByLabel("Folder 1").inputValue(), "inbox/");
+    await api.setUser("ana", { rights });
+    await page.keyboard.press("Escape");
+  });
+
   await t.test("a user without rights is told so, until they get some", async () => {
     await row("ana").getByText("taxes/: read only").waitFor();
     await page.getByRole("button", { name: "Edit rights: ana" }).click();
@@ -141,15 +151,22 @@ test("Console: the owner manages users, who see only what they may use", async (
   });
 
   await t.test("a published password is warned about until it is replaced, also on a phone", async () => {
-    await api.addUser({ name: "console", password: "console123", policies: ["readonly"] });
+    const rights = [{ prefix: "taxes/", actions: presetActions.write }];
+    await api.addUser({ name: "console", password: "console123", rights, policies: ["readonly"] });
     await page.reload();
     await row("console").getByText("This user has a published default password").waitFor();
+    await ana.page.getByLabel("User", { exact: true }).fill("console");
+    await ana.page.getByLabel("Password", { exact: true }).fill("console123");
+    await ana.page.keyboard.press("Enter");
+    await ana.page.locator("form").getByRole("alert").getByText("the owner must set another password").waitFor();
     await owner.assertAccessible();
     await owner.screenshot("users");
     await page.setViewportSize({ width: 360, height: 700 });
     await owner.assertFitsWidth();
     await owner.screenshot("users-phone");
     await owner.choose("Actions for console", "New password");
+    await dialog.getByText("taxes/: read, write and delete").waitFor();
+    await dialog.getByText("Attached policies: readonly").waitFor();
     await dialog.getByRole("button", { name: "Generate" }).click();
     await dialog.getByRole("button", { name: "Save" }).click();
     await dialog.getByRole("button", { name: "I have saved it" }).click();
