@@ -6,6 +6,7 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { dateTime } from "../format.ts";
+import { dismissBatch } from "../state/files/batch.ts";
 import { restoreTrash } from "../state/files/top-folders.ts";
 import { type RestoreOutcome, type RestoreTarget, restorePast } from "../state/history/past.ts";
 import { transferClient } from "../state/session.ts";
@@ -37,6 +38,7 @@ export function RestoreDialog({ timeMs, folder, targets, notes, onRestored, onCl
   const total = plan === undefined ? 0 : plan.revertedNames.length + plan.deletedNames.length;
   const restore = async () => {
     if (api === undefined) return;
+    dismissBatch();
     await restoreTrash(api, plan?.revertedNames ?? []);
     onRestored({ ...(await restorePast(api, targets, { to, onProgress: setDone })), plannedAt: plan?.plannedAt });
   };

@@ -19,7 +19,8 @@ export const actionsEn = {
     refused: "Not changed, because they are locked:",
   },
   bucketsStay: {
-    remove: "These buckets stay, because they have S3 versions or new files, or because you may not delete them:",
+    remove:
+      "These buckets stay, because they have S3 versions, new files, or rules that the files in their trash need, or because you may not delete them:",
     move: "These buckets are empty, but stay with their S3 settings. Delete them if no program needs them:",
   },
   buckets: {
@@ -30,8 +31,7 @@ export const actionsEn = {
     nameRule:
       "S3 programs list a top-level folder only if its name has 3 to 63 lower-case letters, digits, dots or hyphens, with a letter or digit at each end.",
     use: (name: string) => `Use ${name}`,
-    renameDetail:
-      "The folder keeps its rules, its trash period and its files' history. Files that are in the trash stay there under the old name.",
+    renameDetail: "The files keep their history. Files that are in the trash stay there under the old name.",
     merge: "Merge into the existing folder, without replacing its files",
     keep: (period: string) => `Keep deleted and replaced files for ${period}`,
     noTrash: "It will have no trash, because you may not change rules.",
@@ -45,7 +45,9 @@ export const actionsEn = {
     replaceDetail: "There is no trash for these files, so their present content will be lost. This cannot be undone.",
     nothingLost: "No files will be lost.",
     deleted:
-      "A top-level folder is deleted with its rules, its S3 settings and its public links. Restoring its files does not bring those back.",
+      "A top-level folder is deleted with its rules, its S3 settings and its public links. Restoring its files brings back only its trash period.",
+    staysForRules:
+      "If it has other rules, it stays as an empty folder with all its settings. You can delete it once its trash is empty.",
   },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {

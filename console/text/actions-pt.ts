@@ -20,7 +20,8 @@ export const actionsPt: ActionsText = {
     refused: "Não alterados, porque estão bloqueados:",
   },
   bucketsStay: {
-    remove: "Estes buckets ficam, porque têm versões S3 ou arquivos novos, ou porque você não pode excluí-los:",
+    remove:
+      "Estes buckets ficam, porque têm versões S3, arquivos novos ou regras de que os arquivos na lixeira precisam, ou porque você não pode excluí-los:",
     move: "Estes buckets estão vazios, mas ficam com suas configurações S3. Exclua-os se nenhum programa precisar deles:",
   },
   buckets: {
@@ -31,8 +32,7 @@ export const actionsPt: ActionsText = {
     nameRule:
       "Os programas S3 só listam uma pasta de primeiro nível se o nome tiver de 3 a 63 letras minúsculas sem acento, dígitos, pontos ou hifens, com uma letra ou um dígito em cada ponta.",
     use: (name) => `Usar ${name}`,
-    renameDetail:
-      "A pasta mantém as regras, o prazo da lixeira e o histórico dos arquivos. O que está na lixeira fica lá com o nome antigo.",
+    renameDetail: "Os arquivos mantêm o histórico. O que está na lixeira fica lá com o nome antigo.",
     merge: "Juntar à pasta existente, sem substituir os arquivos dela",
     keep: (period) => `Manter arquivos excluídos e substituídos por ${period}`,
     noTrash: "Não haverá lixeira, porque você não pode alterar regras.",
@@ -47,7 +47,9 @@ export const actionsPt: ActionsText = {
       "Não há lixeira para estes arquivos, por isso o conteúdo atual será perdido. Esta ação não pode ser desfeita.",
     nothingLost: "Nenhum arquivo será perdido.",
     deleted:
-      "Uma pasta de primeiro nível é excluída com suas regras, configurações S3 e links públicos. Restaurar os arquivos não os traz de volta.",
+      "Uma pasta de primeiro nível é excluída com suas regras, configurações S3 e links públicos. Restaurar os arquivos traz de volta só o prazo da lixeira.",
+    staysForRules:
+      "Se tiver outras regras, ela fica como pasta vazia, com todas as configurações. Você poderá excluí-la quando a lixeira dela estiver vazia.",
   },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {

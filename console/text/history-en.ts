@@ -15,6 +15,8 @@ export const historyEn = {
       kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
       none: "No rule keeps this folder's deleted or replaced files. What you delete from now on cannot be restored.",
       some: "Only some of the folders here keep deleted and replaced files.",
+      all: (period: string) => `Every folder here keeps deleted and replaced files for at least ${period}.`,
+      expiry: (period: string) => `A rule deletes files here after ${period}, restored ones too.`,
       exceptions: "Some subfolders have their own rule.",
       enable: "Keep deleted files",
       change: "Change",

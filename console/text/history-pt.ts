@@ -17,6 +17,8 @@ export const historyPt: HistoryText = {
       kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta. O que você excluir de agora em diante não poderá ser restaurado.",
       some: "Só algumas das pastas daqui mantêm arquivos excluídos e substituídos.",
+      all: (period) => `Todas as pastas daqui mantêm arquivos excluídos e substituídos por pelo menos ${period}.`,
+      expiry: (period) => `Uma regra exclui os arquivos daqui após ${period}, inclusive os restaurados.`,
       exceptions: "Algumas subpastas têm regra própria.",
       enable: "Manter arquivos excluídos",
       change: "Alterar",

@@ -2,10 +2,12 @@
 
 import { useState } from "preact/hooks";
 import { ruleFor } from "../../client/display/folder-rules.ts";
+import type { FolderRulesJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { may } from "../state/access/own-key.ts";
+import { undoDays } from "../state/files/undo-days.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -17,14 +19,23 @@ interface RetentionNoteProps {
 
 export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const [isOpen, setOpen] = useState(false);
-  const { data: rules } = useQuery(`${isOpen}`, async (signal) => await client.peek()?.rules.list({ signal }));
+  const { data } = useQuery(`${isOpen}`, (signal) => readRetention(folder, signal));
   const { retention: strings } = text.value.versions;
-  if (rules === undefined) return null;
+  if (data === undefined) return null;
+  const { rules, leastDays } = data;
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
   const isOff = days === 0 && !hasExceptions;
-  const summary = days > 0 ? strings.kept(period(days)) : isOff ? strings.none : strings.some;
+  const summary =
+    days > 0
+      ? strings.kept(period(days))
+      : isOff
+        ? strings.none
+        : leastDays > 0
+          ? strings.all(period(leastDays))
+          : strings.some;
+  const expiryDays = ruleFor(rules, folder, "deleteAfterDays")?.value ?? 0;
   const close = () => {
     setOpen(false);
     onChange();
@@ -32,14 +43,31 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   return (
     <div class={isOff ? "history-note warning" : "history-note"}>
       <p>
-        {summary} {days > 0 && hasExceptions && strings.exceptions}
+        {summary} {days > 0 && hasExceptions && strings.exceptions}{" "}
+        {expiryDays > 0 && strings.expiry(period(expiryDays))}
       </p>
       {may("configure", folder) && (
         <button type="button" class={isOff ? "button" : "button quiet"} onClick={() => setOpen(true)}>
-          {days === 0 ? strings.enable : strings.change}
+          {days === 0 && leastDays === 0 ? strings.enable : strings.change}
         </button>
       )}
       {isOpen && <SettingsDialog folder={folder} initial="keepVersionsDays" onClose={close} />}
     </div>
   );
+}
+
+interface Retention {
+  readonly rules: readonly FolderRulesJson[];
+  /** The shortest period of the folder's present entries; 0 if there are too many to tell. */
+  readonly leastDays: number;
+}
+
+async function readRetention(folder: string, signal: AbortSignal): Promise<Retention | undefined> {
+  const api = client.peek();
+  if (api === undefined) return undefined;
+  const rules = await api.rules.list({ signal });
+  if (!may("list", folder)) return { rules, leastDays: 0 };
+  const { records, prefixes, next } = await api.page({ prefix: folder, delimiter: "/", limit: 1000, signal });
+  const entries = [...records.filter(({ name }) => name !== folder), ...prefixes.map((name) => ({ name }))];
+  return { rules, leastDays: next === null ? (undoDays(entries, rules) ?? 0) : 0 };
 }

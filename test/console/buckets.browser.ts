@@ -165,6 +165,54 @@ test("Console: buckets and their trash", async (t) => {
     assert.deepEqual([await names("sub/"), await daysOf("sub/")], [["sub/b"], 30]);
   });
 
+  await t.test("the Trash page says that every folder has a trash while that is so", async () => {
+    await open("trash/");
+    await page.getByText("Every folder here keeps deleted and replaced files for at least 30 days.").waitFor();
+    await client.createBucket("plain");
+    await page.reload();
+    await page.getByText("Only some of the folders here").waitFor();
+  });
+
+  await t.test("a subfolder that brings a period of 0 to the top level gets a trash only on request", async () => {
+    await client.put("work/tmp/c", "c");
+    await client.rules.set({ folder: "work/tmp/", keepVersionsDays: 0 });
+    await open("files/work/");
+    await link("tmp/").dragTo(link("All files"));
+    assert.equal(await box.isChecked(), false);
+    await box.check();
+    await confirm("Move here");
+    await page.getByRole("button", { name: "Undo" }).waitFor();
+    assert.equal(await daysOf("tmp/"), 30);
+  });
+
+  await t.test("a merge that leaves the rules behind offers the destination a trash", async () => {
+    await client.put("plain/z", "z");
+    await client.put("Plain/a", "a");
+    await client.rules.set({ folder: "Plain/", keepVersionsDays: 30 });
+    await open("files/");
+    await page.getByRole("button", { name: "Not in S3" }).click();
+    await keyboard.press("Enter");
+    await dialog.getByLabel("Merge into the existing folder").check();
+    await dialog.getByText("rules stay with the old name").waitFor();
+    assert.doesNotMatch(await dialog.innerText(), /keeps its rules/);
+    assert.equal(await box.isChecked(), true);
+    await confirm("Rename");
+    await page.getByRole("button", { name: "Undo" }).waitFor();
+    assert.deepEqual([await names("plain/"), await daysOf("plain/")], [["plain/a", "plain/z"], 30]);
+  });
+
+  await t.test("the offer to turn on a trash names the period that it sets", async () => {
+    await client.createBucket("older", { trashDays: 90 });
+    for (const name of ["older/a", "older/b"]) await client.put(name, name);
+    await client.remove("older/a");
+    await client.rules.set({ folder: "older/", keepVersionsDays: null });
+    await open("files/older/");
+    await link("b").press("Delete");
+    await dialog.getByLabel(/First turn on the trash for older.* for 90 days/).check();
+    await confirm("Delete");
+    assert.equal(await daysOf("older/"), 90);
+  });
+
   await t.test("a bucket that is made again does not shorten the period of the old one's trash", async () => {
     await client.createBucket("long", { trashDays: 90 });
     await client.put("long/a", "a");
@@ -173,6 +221,7 @@ test("Console: buckets and their trash", async (t) => {
     const trash = await versions("long/");
     await open("files/");
     await startBucket("long");
+    await dialog.getByLabel("Keep deleted and replaced files for 90 days").waitFor();
     await confirm("Create");
     assert.deepEqual([trash.length, await versions("long/")], [1, trash]);
   });
@@ -210,6 +259,12 @@ test("Console: buckets and their trash", async (t) => {
     await dialog.getByText("kept for 7 days").waitFor();
     await confirm("Create");
     assert.equal(await daysOf("short/"), undefined);
+  });
+
+  await t.test("the Trash page warns of a rule that would delete restored files", async () => {
+    await client.rules.set({ folder: "", deleteAfterDays: 7 });
+    await open("trash/");
+    await page.getByText("A rule deletes files here after 7 days, restored ones too.").waitFor();
   });
 
   user.assertNoErrors();

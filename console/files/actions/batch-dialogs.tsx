@@ -13,6 +13,7 @@ import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { areEmptyFolders } from "../../state/files/folders.ts";
 import { isTopFolder } from "../../state/files/names.ts";
+import { hasRulesBesidesTrash } from "../../state/files/top-folders.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { keepsSome, undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
@@ -46,6 +47,7 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   const { data: isEmpty = false } = useQuery("empty", async () => sum.files === 0 && (await areEmptyFolders(names)));
   const { warning, isTurningOn, prepare } = useLossWarning(isEmpty ? [] : names, rules);
   const days = undoDays(entries, rules);
+  const buckets = names.filter((name) => isTopFolder(name) && may("bucket", name));
   const describe = () => {
     if (isEmpty) return actions.buckets.nothingLost;
     if (isTurningOn) return actions.buckets.willBeKept;
@@ -67,7 +69,10 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
       }}
     >
       {warning}
-      {names.some((name) => isTopFolder(name) && may("bucket", name)) && <p class="dim">{actions.buckets.deleted}</p>}
+      {buckets.length > 0 && <p class="dim">{actions.buckets.deleted}</p>}
+      {buckets.some((name) => hasRulesBesidesTrash(rules ?? [], name)) && (
+        <p class="dim">{actions.buckets.staysForRules}</p>
+      )}
     </Confirm>
   );
 }

@@ -6,7 +6,7 @@
 import { useId } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
-import { batchProgress, stopBatch } from "../../state/files/batch.ts";
+import { batchProgress, dismissBatch, stopBatch } from "../../state/files/batch.ts";
 import { text } from "../../text/text.ts";
 
 /** The maximum number of skipped files that are listed. */
@@ -17,9 +17,6 @@ export function BatchTray() {
   const { selection, deposits, actions } = text.value;
   if (job === undefined) return null;
   const { task, total, done, refused, locked, buckets, rules, error, undo, isFinished } = job;
-  const dismiss = () => {
-    batchProgress.value = undefined;
-  };
   return (
     <section class="tray" aria-labelledby="work-title">
       <header>
@@ -31,7 +28,7 @@ export function BatchTray() {
             {selection.undo}
           </button>
         )}
-        <button type="button" class="button quiet" onClick={isFinished ? dismiss : stopBatch}>
+        <button type="button" class="button quiet" onClick={isFinished ? dismissBatch : stopBatch}>
           {isFinished ? deposits.dismiss : deposits.stop}
         </button>
       </header>

@@ -15,11 +15,11 @@ import { text } from "../../text/text.ts";
 import { ConfirmRemove, ConfirmReplicaCount } from "./batch-dialogs.tsx";
 import { pendingCommand } from "./commands.ts";
 import { FolderPicker } from "./folder-picker.tsx";
-import { MoveWarnings } from "./move-warnings.tsx";
+import { MoveWarnings, usePlannedMove } from "./move-warnings.tsx";
 import { NewFolderDialog } from "./new-folder-dialog.tsx";
 import { RenameDialog } from "./rename-dialog.tsx";
 import { ShareDialog } from "./share-dialog.tsx";
-import { TrashBox, useNewTopFolder } from "./trash-box.tsx";
+import { TrashBox, useNewTopFolders } from "./trash-box.tsx";
 
 export function CommandDialog() {
   if (pendingCommand.value === undefined) return null;
@@ -64,7 +64,8 @@ function MoveDialog({ entries, initial, onClose }: MoveProps) {
   const [isCreating, setCreating] = useState(false);
   const [trash, setTrash] = useState<TrashChoice>();
   const names = newNames(entries, destination);
-  const created = useNewTopFolder(promotedFolders(names));
+  const created = useNewTopFolders(promotedFolders(names));
+  const move = usePlannedMove(names);
   const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
   return (
@@ -83,8 +84,10 @@ function MoveDialog({ entries, initial, onClose }: MoveProps) {
           excluded={new Set(entries.map(({ name }) => name))}
           onNewFolder={mayAddTo(destination) ? () => setCreating(true) : undefined}
         />
-        <MoveWarnings names={names} />
-        <TrashBox folder={created} choice={trash} onChange={setTrash} />
+        <MoveWarnings {...move} />
+        {move.plan !== undefined && (
+          <TrashBox folders={created} arriving={move.plan.arriving} choice={trash} onChange={setTrash} />
+        )}
       </Confirm>
       {isCreating && (
         <NewFolderDialog parent={destination} onCreated={setDestination} onClose={() => setCreating(false)} />

@@ -9,7 +9,7 @@ import type { IconName } from "../../components/icon.tsx";
 import { may } from "../../state/access/own-key.ts";
 import { isBatchRunning, promotedFolders } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { moveEntries, newNames, reasonsForRulesToStay, warningsOf } from "../../state/files/move.ts";
+import { moveEntries, newNames, planRulesMove, warningsOf } from "../../state/files/move.ts";
 import { baseNameOf, parentOf } from "../../state/files/names.ts";
 import { mayAddTo, mayMoveAway, mayWithin } from "../../state/files/own-folders.ts";
 import { totalsOf } from "../../state/files/totals.ts";
@@ -152,7 +152,7 @@ export async function dropEntries(entries: readonly Entry[], destination: string
   const names = newNames(entries, destination);
   if (
     warningsOf(names).length + promotedFolders(names).length === 0 &&
-    (await reasonsForRulesToStay(names)).length === 0
+    (await planRulesMove(names)).reasons.length === 0
   )
     return await moveEntries(entries, destination);
   pendingCommand.value = { id: "move", entries, destination };

@@ -31,7 +31,7 @@ export function ConfirmUpload() {
     >
       <NameList names={folders} />
       {folders.some((folder) => !isBucketName(baseNameOf(folder))) && <p class="dim">{strings.nameRule}</p>}
-      <TrashBox folder={folders[0]} choice={choice} onChange={setChoice} />
+      <TrashBox folders={folders} choice={choice} onChange={setChoice} />
     </Confirm>
   );
 }

@@ -3,13 +3,14 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FolderRulesJson } from "../../../client/index.ts";
-import { list, period } from "../../format.ts";
+import { list } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
-import { defaultTrashDays, foldersLackingTrash, turnOnTrash } from "../../state/files/trash-period.ts";
+import { foldersLackingTrash, turnOnTrash } from "../../state/files/trash-period.ts";
 import { undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { NameList } from "./name-list.tsx";
+import { useOfferedPeriod } from "./trash-box.tsx";
 
 const maxFoldersNamed = 3;
 
@@ -20,6 +21,7 @@ export function useLossWarning(names: readonly string[], rules: readonly FolderR
   const strings = text.value.actions.buckets;
   const lost = names.filter((name) => undoDays([{ name }], rules) === 0);
   const folders = foldersLackingTrash(lost, rules ?? [], (folder) => may("configure", folder));
+  const offeredPeriod = useOfferedPeriod(folders) ?? "…";
   const named = folders.slice(0, maxFoldersNamed).map(escapeUnprintable);
   if (folders.length > named.length) named.push(deposits.others(folders.length - named.length));
   const where = folders.length > maxFoldersNamed ? named.join(", ") : list(named);
@@ -33,7 +35,7 @@ export function useLossWarning(names: readonly string[], rules: readonly FolderR
             checked={isTicked}
             onChange={({ currentTarget }) => setTicked(currentTarget.checked)}
           />
-          <span>{strings.turnOn(folders.includes("") ? strings.everywhere : where, period(defaultTrashDays))}</span>
+          <span>{strings.turnOn(folders.includes("") ? strings.everywhere : where, offeredPeriod)}</span>
         </label>
       )}
     </>

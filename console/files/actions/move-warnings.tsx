@@ -3,18 +3,30 @@
 import { useQuery } from "../../components/async-hooks.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { foldersOf } from "../../state/files/batch.ts";
-import { reasonsForRulesToStay, warningsOf } from "../../state/files/move.ts";
+import { planRulesMove, type RulesMovePlan, warningsOf } from "../../state/files/move.ts";
 import { readSettings } from "../../state/rules/rules.ts";
 import { text } from "../../text/text.ts";
 
-/** `names` has the new name of each file and folder. */
-export function MoveWarnings({ names }: { readonly names: ReadonlyMap<string, string> }) {
+interface PlannedMove {
+  /** The new name of each file and folder. */
+  readonly names: ReadonlyMap<string, string>;
+  /** Undefined until the node has answered for these names. */
+  readonly plan: RulesMovePlan | undefined;
+  readonly error: unknown;
+}
+
+export function usePlannedMove(names: ReadonlyMap<string, string>): PlannedMove {
+  const key = JSON.stringify(foldersOf(names));
+  const { key: answered, data, error } = useQuery(key, (signal) => planRulesMove(names, signal));
+  return { names, plan: answered === key && error === undefined ? data : undefined, error };
+}
+
+export function MoveWarnings({ names, plan, error: planError }: PlannedMove) {
   const { error } = useQuery("settings", readSettings);
-  const staying = useQuery(JSON.stringify(foldersOf(names)), (signal) => reasonsForRulesToStay(names, signal));
   const { moveWarnings, rulesStay } = text.value.actions;
   const warnings = [
     ...warningsOf(names).map((warning) => moveWarnings[warning]),
-    ...(staying.data ?? []).map((reason) => rulesStay[reason]),
+    ...(plan?.reasons ?? []).map((reason) => rulesStay[reason]),
   ];
   return (
     <>
@@ -25,7 +37,7 @@ export function MoveWarnings({ names }: { readonly names: ReadonlyMap<string, st
           </p>
         ))}
       </div>
-      <ErrorMessage error={error ?? staying.error} />
+      <ErrorMessage error={error ?? planError} />
     </>
   );
 }

@@ -10,7 +10,7 @@ import { baseNameOf, isBaseName } from "../../state/files/names.ts";
 import type { TrashChoice } from "../../state/files/trash-period.ts";
 import { text } from "../../text/text.ts";
 import { BucketNameNote } from "./bucket-name-note.tsx";
-import { TrashBox, useNewTopFolder } from "./trash-box.tsx";
+import { TrashBox, useNewTopFolders } from "./trash-box.tsx";
 
 interface NewFolderProps {
   readonly parent: string;
@@ -23,7 +23,7 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
   const [takenName, setTakenName] = useState<string>();
   const [trash, setTrash] = useState<TrashChoice>();
   // An address can lead into a folder that does not exist.
-  const missingTop = useNewTopFolder([parent]);
+  const missingTop = useNewTopFolders([parent]);
   const isTop = parent === "";
   const { isBusy, error, submit } = useAction();
   const { actions, cancel } = text.value;
@@ -55,7 +55,7 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
           />
         </label>
         {isTop && <BucketNameNote name={name} onChoose={setTyped} />}
-        <TrashBox folder={isTop ? `${name}/` : missingTop} choice={trash} onChange={setTrash} />
+        <TrashBox folders={isTop ? [`${name}/`] : missingTop} choice={trash} onChange={setTrash} />
         <ErrorMessage error={refusal ?? error} message={refusal} />
         <div class="dialog-actions">
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>

@@ -5,15 +5,20 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { useAction } from "../../components/async-hooks.ts";
 import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { may } from "../../state/access/own-key.ts";
 import { runBatch } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { baseNameOf, isBaseName, isTopFolder, parentOf } from "../../state/files/names.ts";
 import { folderExists } from "../../state/files/top-folders.ts";
 import { totalsOf } from "../../state/files/totals.ts";
+import { type TrashChoice, turnOnTrash } from "../../state/files/trash-period.ts";
+import { keepsSome } from "../../state/files/undo-days.ts";
+import { rules } from "../../state/rules/rules.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { BucketNameNote } from "./bucket-name-note.tsx";
-import { MoveWarnings } from "./move-warnings.tsx";
+import { MoveWarnings, usePlannedMove } from "./move-warnings.tsx";
+import { TrashBox } from "./trash-box.tsx";
 
 interface RenameProps {
   readonly entry: Entry;
@@ -26,6 +31,7 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
   const [typed, setTyped] = useState(suggestion ?? baseName);
   const [takenName, setTakenName] = useState<string>();
   const [mergedName, setMergedName] = useState<string>();
+  const [trash, setTrash] = useState<TrashChoice>();
   const { isBusy, error, submit } = useAction();
   const { selection, actions, cancel } = text.value;
   const { buckets } = actions;
@@ -39,10 +45,13 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
         : undefined;
   const newName = `${parentOf(entry.name)}${name}${entry.type === "folder" ? "/" : ""}`;
   const names = new Map(isBaseName(name) && name !== baseName ? [[entry.name, newName]] : []);
+  const move = usePlannedMove(names);
+  const leavesTrash = isMerging && move.plan?.arriving.length === 0 && keepsSome([entry], rules.value?.folders ?? []);
   const rename = async () => {
     const api = client.peek();
     if (api === undefined || names.size === 0) return onClose();
     if (entry.type === "folder" && !isMerging && (await folderExists(api, newName))) return setTakenName(name);
+    if (leavesTrash && may("configure", newName)) await turnOnTrash(api, [newName], trash);
     void runBatch([entry], { type: "move", names }, totalsOf([entry]).files);
     onClose();
   };
@@ -71,7 +80,8 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
             <span>{buckets.merge}</span>
           </label>
         )}
-        <MoveWarnings names={names} />
+        <MoveWarnings {...move} />
+        {leavesTrash && <TrashBox folders={[newName]} choice={trash} onChange={setTrash} />}
         <div class="dialog-actions">
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>
             {cancel}

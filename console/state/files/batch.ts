@@ -33,7 +33,7 @@ export type BatchTask =
       readonly trash?: TrashChoice;
     };
 
-type Rename = readonly [from: string, to: string];
+export type Rename = readonly [from: string, to: string];
 
 /** What became of the rules of a moved folder. */
 interface FolderRulesMove extends RulesMoved {
@@ -88,6 +88,11 @@ effect(() => {
 /** Stops the task after the requests in flight. The remaining files are left unchanged. */
 export function stopBatch(): void {
   controller.abort();
+}
+
+/** Closes the report of a finished task. Call it also when files are restored otherwise, which outdates its undo. */
+export function dismissBatch(): void {
+  if (!isBatchRunning.peek()) batchProgress.value = undefined;
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
-import type { RulesStayReason } from "../../../client/index.ts";
+import type { FolderRulesJson, RulesStayReason } from "../../../client/index.ts";
 import { client } from "../session.ts";
-import { foldersOf, isBatchRunning, runBatch } from "./batch.ts";
+import { foldersOf, isBatchRunning, type Rename, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
 import { type MoveWarning, moveWarnings } from "./move-warnings.ts";
 import { parentOf } from "./names.ts";
@@ -49,17 +49,36 @@ export function warningsOf(names: ReadonlyMap<string, string>): readonly MoveWar
   return moveWarnings(names, publicFolders.value ?? []);
 }
 
-/** Asks the node why rules of the moved folders would stay behind. */
-export async function reasonsForRulesToStay(
-  names: ReadonlyMap<string, string>,
-  signal?: AbortSignal,
-): Promise<readonly RulesStayReason[]> {
+/** What a move would do with the rules of its folders. */
+export interface RulesMovePlan {
+  /** The folders whose rules would arrive under the new name. */
+  readonly arriving: readonly Rename[];
+  /** Why rules would stay behind. */
+  readonly reasons: readonly RulesStayReason[];
+}
+
+export async function planRulesMove(names: ReadonlyMap<string, string>, signal?: AbortSignal): Promise<RulesMovePlan> {
+  const arriving: Rename[] = [];
   const reasons = new Set<RulesStayReason>();
   for (const [from, to] of foldersOf(names)) {
     const plan = await client.peek()?.rules.move(from, to, { dryRun: true, signal });
+    if (plan?.outcome === "moved" || plan?.outcome === "copied") arriving.push([from, to]);
     if (plan?.reason !== undefined && plan.reason !== "source-has-files") reasons.add(plan.reason);
   }
-  return [...reasons];
+  return { arriving, reasons: [...reasons] };
+}
+
+/** Adds the rules that the moved folders bring along. */
+export function withArrivingRules(
+  rules: readonly FolderRulesJson[],
+  arriving: readonly Rename[],
+): readonly FolderRulesJson[] {
+  const brought = arriving.flatMap(([from, to]) =>
+    rules
+      .filter(({ folder }) => folder.startsWith(from))
+      .map((rule) => ({ ...rule, folder: to + rule.folder.slice(from.length) })),
+  );
+  return [...rules, ...brought];
 }
 
 /** Search results can list a folder beside its own contents. Those move with the folder. */

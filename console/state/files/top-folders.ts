@@ -1,9 +1,11 @@
 /** Top-level folders, which S3 calls buckets. Unlike other folders they can exist without files, through their settings. */
 
-import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
+import { ruleFor } from "../../../client/display/folder-rules.ts";
+import { type DepositoClient, DepositoProblem, type FolderRulesJson } from "../../../client/index.ts";
 import { may } from "../access/own-key.ts";
+import { take } from "../take.ts";
 import { isTopFolder, topFoldersOf } from "./names.ts";
-import { turnOnTrash } from "./trash-period.ts";
+import { defaultTrashDays, longestKeptDays } from "./trash-period.ts";
 
 export async function folderExists(api: DepositoClient, folder: string): Promise<boolean> {
   if ((await api.page({ prefix: folder, limit: 1 })).records.length > 0) return true;
@@ -20,10 +22,17 @@ export async function newTopFolders(api: DepositoClient, names: Iterable<string>
   return missing;
 }
 
-/** A bucket's rules were deleted with it. Call this before its files are restored, so that it has a trash again. */
+/**
+ * A bucket's trash period was deleted with it, but the files in its trash still have it. Call this before they are
+ * restored, so that the bucket gets it back.
+ */
 export async function restoreTrash(api: DepositoClient, names: Iterable<string>): Promise<void> {
   try {
-    await turnOnTrash(api, await newTopFolders(api, names), undefined);
+    for (const folder of await newTopFolders(api, names)) {
+      const inherited = ruleFor(await api.rules.list(), folder, "keepVersionsDays")?.value;
+      const days = Math.max(await longestKeptDays(api, folder), inherited ?? defaultTrashDays);
+      if (days !== inherited) await api.rules.set({ folder, keepVersionsDays: days });
+    }
   } catch (error) {
     // The files matter more. The next deletion offers the trash again.
     if (!(error instanceof DepositoProblem) || error.slug !== "limit-reached") throw error;
@@ -40,12 +49,27 @@ export async function remainingBuckets(api: DepositoClient, emptied: readonly st
 /** `precondition-failed`: below level 5, the trash would go with the bucket's rules. */
 const reasonsToStay = ["bucket-not-empty", "forbidden", "precondition-failed", "invalid-name"];
 
+/** Whether the bucket has rules that `restoreTrash` would not bring back. */
+export function hasRulesBesidesTrash(rules: readonly FolderRulesJson[], bucket: string): boolean {
+  return rules.some(
+    ({ folder, ...kinds }) =>
+      folder.startsWith(bucket) &&
+      (folder !== bucket || Object.keys(kinds).some((kind) => kind !== "keepVersionsDays")),
+  );
+}
+
+/** Without its bucket's rules, a restored file could expire earlier, or have fewer replicas. */
+async function trashNeedsRules(api: DepositoClient, bucket: string): Promise<boolean> {
+  if (!hasRulesBesidesTrash(await api.rules.list(), bucket)) return false;
+  return (await take(api.versions.list({ prefix: bucket, deleted: true }), 1)).length > 0;
+}
+
 /** Deletes emptied buckets with their settings. The files in their trash keep their periods. Returns those that stay. */
 export async function deleteBuckets(api: DepositoClient, buckets: readonly string[]): Promise<readonly string[]> {
   const staying: string[] = [];
   for (const folder of buckets) {
     try {
-      if (may("bucket", folder)) await api.deleteBucket(folder.slice(0, -1));
+      if (may("bucket", folder) && !(await trashNeedsRules(api, folder))) await api.deleteBucket(folder.slice(0, -1));
       else staying.push(folder);
     } catch (error) {
       const slug = error instanceof DepositoProblem ? error.slug : "";

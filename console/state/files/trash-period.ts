@@ -48,16 +48,21 @@ function foldersAround(name: string): readonly string[] {
 }
 
 /**
- * Returns the period to give a folder that has none. The files of a deleted folder with this name may still be in the
- * trash for longer than the default, and setting a period would apply to them too.
+ * Returns the period to give a folder that has none. It may have versions that are kept for longer than the default,
+ * such as S3 versions or the trash of a deleted folder with this name, and setting a period would apply to them too.
  */
-export async function trashDaysFor(api: DepositoClient, folder: string): Promise<number> {
-  const { versions } = await api.rules.plan({ folder, keepVersionsDays: defaultTrashDays });
-  let days = defaultTrashDays;
-  if (versions?.deleted === 0 && versions.shortened === 0) return days;
-  for await (const { endedAt, keptUntil } of api.versions.list({ prefix: folder }))
+export async function trashDaysFor(api: DepositoClient, folder: string, signal?: AbortSignal): Promise<number> {
+  const { versions } = await api.rules.plan({ folder, keepVersionsDays: defaultTrashDays }, { signal });
+  if (versions?.deleted === 0 && versions.shortened === 0) return defaultTrashDays;
+  return Math.max(defaultTrashDays, Math.ceil(await longestKeptDays(api, folder, signal)));
+}
+
+/** The longest period for which one of the folder's noncurrent versions is kept; 0 if it has none. */
+export async function longestKeptDays(api: DepositoClient, folder: string, signal?: AbortSignal): Promise<number> {
+  let days = 0;
+  for await (const { endedAt, keptUntil } of api.versions.list({ prefix: folder, signal }))
     if (endedAt !== null && keptUntil !== null)
-      days = Math.max(days, Math.ceil((Date.parse(keptUntil) - Date.parse(endedAt)) / dayMs));
+      days = Math.max(days, (Date.parse(keptUntil) - Date.parse(endedAt)) / dayMs);
   return Math.min(days, maxDays);
 }
 

@@ -2,6 +2,7 @@
 
 import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
+import { dismissBatch } from "../files/batch.ts";
 import { lockEndMs } from "../files/lock-end.ts";
 import { restoreTrash } from "../files/top-folders.ts";
 import { route } from "../route.ts";
@@ -83,6 +84,7 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
       report(false);
     }
   };
+  dismissBatch();
   report(false);
   if (action === "restore")
     await restoreTrash(
