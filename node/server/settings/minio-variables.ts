@@ -152,6 +152,8 @@ export function translateMinioVariables(variables: Variables): {
     // MinIO starts with any text here, so compose files have URLs and ports in it, which never match a request.
     else if (name === "MINIO_DOMAIN")
       warnings.push(`${name} has no effect: it must list host names, without scheme or port`);
+    // Earlier releases ignored this variable, so a server may have been starting with any text in it.
+    else if (name === "MINIO_BROWSER_REDIRECT_URL") warnings.push(`${name} has no effect: it ${problem}`);
     else throw refusal(`${name} is ${text}: it ${problem}`);
   }
   return { values, warnings };

@@ -151,7 +151,7 @@ test("Server settings: variables that ask for protection are refused together, b
   assert.throws(() => read({ MINIO_SERVER_URL: "minio:9000" }), /MINIO_SERVER_URL is minio:9000: it must be a URL/);
 });
 
-test("Server settings: the console's URL has two names, and a malformed one is refused", () => {
+test("Server settings: the console's URL has two names, and a malformed one is refused only under deposito's", () => {
   const minio = { MINIO_BROWSER_REDIRECT_URL: "https://a.test/minio/" };
   assert.deepEqual(read(minio).node.values, { consoleUrl: "https://a.test/minio/" });
   const both = read({ ...minio, DEPOSITO_CONSOLE_URL: "https://b.test" });
@@ -163,11 +163,12 @@ test("Server settings: the console's URL has two names, and a malformed one is r
     "https://a.test/?a",
     "https://a.test/#a",
     "https://u@a.test",
-  ])
-    assert.throws(
-      () => read({ MINIO_BROWSER_REDIRECT_URL: url }),
-      /MINIO_BROWSER_REDIRECT_URL is .*: it must be a URL/,
-    );
+  ]) {
+    assert.throws(() => read({ DEPOSITO_CONSOLE_URL: url }), /DEPOSITO_CONSOLE_URL is .*: it must be a URL/);
+    const { node, warnings } = read({ MINIO_BROWSER_REDIRECT_URL: url });
+    assert.deepEqual(node.values, {});
+    assert.match(warnings.join(), /^MINIO_BROWSER_REDIRECT_URL has no effect: it must be a URL/);
+  }
 });
 
 test("Server settings: other variables are named in a warning, except those of Kubernetes' services", () => {
