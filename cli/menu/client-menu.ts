@@ -94,7 +94,7 @@ async function promptLogin(session: Session): Promise<Session> {
     secret:
       registered?.secret ??
       (await findSavedSecret({ profiles, signal }, connection, clientId)) ??
-      (await password({ message: questions.secret, mask: true })),
+      (await password({ message: questions.password, mask: true })),
   };
   const profile = `client-${clientOptions.clientId.slice(0, 8)}`;
   const nodes = await discoverNodes({ ...clientOptions, members: [] }, signal);

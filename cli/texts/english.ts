@@ -293,6 +293,7 @@ export const english = {
     example: (name: string, link: string) => `${name}, such as ${link}`,
     noFrontPage: (folder: string) =>
       `Each file in ${folder} has a link, but the folder has none. To get one, add --list, or --index with a page that exists.`,
+    noPage: "A folder's own URL shows no page without --list or an --index page. Append a file's name to get its link.",
     guessedAddress:
       "You reach the server through a proxy or a port mapping, so this link may have the wrong address. An operator can set MINIO_SERVER_URL (s3.url) to the public S3 address.",
     noS3: "No node has S3 enabled, so the folder is not reachable yet.",
@@ -530,8 +531,8 @@ export const english = {
     stopping: "Stopping …",
     serverExited: (log: string) => `The server exited unexpectedly; see ${log}`,
     host: "Host",
-    clientId: "Client identifier, to reconnect (empty: a new client)",
-    clientIdWithDefault: "Client identifier, to reconnect (-: a new client)",
+    clientId: "User or client identifier, to reconnect (empty: a new client)",
+    clientIdWithDefault: "User or client identifier, to reconnect (-: a new client)",
     invalidClientId: "Enter an identifier such as 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
     newClient: (clientId: string) => `You are client ${clientId}. Use this identifier to reconnect.`,
     knownClient: (clientId: string) => `Welcome back, client ${clientId}.`,

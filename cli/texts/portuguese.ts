@@ -290,6 +290,8 @@ export const portuguese: Texts = {
     example: (name, link) => `${name}, por exemplo ${link}`,
     noFrontPage: (folder) =>
       `Cada arquivo em ${folder} tem um link, mas a pasta não. Para ter um, acrescente --list, ou --index com uma página que exista.`,
+    noPage:
+      "A URL da própria pasta não mostra nenhuma página sem --list ou uma página de --index. Acrescente o nome de um arquivo para ter o link dele.",
     guessedAddress:
       "Você acessa o servidor por um proxy ou mapeamento de porta, então este link pode ter o endereço errado. Um operador pode definir MINIO_SERVER_URL (s3.url) com o endereço S3 público.",
     noS3: "Nenhum nó tem S3 ativado, então a pasta ainda não está acessível.",
@@ -528,8 +530,8 @@ export const portuguese: Texts = {
     stopping: "Encerrando …",
     serverExited: (log) => `O servidor encerrou inesperadamente; veja ${log}`,
     host: "Host",
-    clientId: "Identificador do cliente, para reconectar (vazio: novo cliente)",
-    clientIdWithDefault: "Identificador do cliente, para reconectar (-: novo cliente)",
+    clientId: "Usuário ou identificador do cliente, para reconectar (vazio: novo cliente)",
+    clientIdWithDefault: "Usuário ou identificador do cliente, para reconectar (-: novo cliente)",
     invalidClientId: "Digite um identificador como 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
     newClient: (clientId) => `Você é o cliente ${clientId}. Use este identificador para se reconectar.`,
     knownClient: (clientId) => `Bem-vindo de volta, cliente ${clientId}.`,

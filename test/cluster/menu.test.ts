@@ -67,7 +67,7 @@ describe("Menu", () => {
     await terminal.waitFor("? Run as");
     terminal.press("down", "enter");
     await connectTo(terminal, cluster, { host: "Host", port: "Port" });
-    await terminal.waitFor("? Client identifier, to reconnect");
+    await terminal.waitFor("? User or client identifier, to reconnect");
     terminal.press("enter");
     const clientId = await terminal.waitFor(/You are client ([0-9a-f-]{36})/);
 
@@ -111,7 +111,7 @@ describe("Menu", () => {
     await again.waitFor("? Executar como");
     again.press("down", "enter");
     await connectTo(again, cluster, { host: "Host", port: "Porta" });
-    await again.waitFor("? Identificador do cliente, para reconectar");
+    await again.waitFor("? Usuário ou identificador do cliente, para reconectar");
     again.enter(clientId);
     await again.waitFor(`Bem-vindo de volta, cliente ${clientId}`);
     await again.waitFor("? O que deseja fazer?");
@@ -153,11 +153,11 @@ describe("Menu", () => {
     client.press("enter");
     await client.waitFor("? Port");
     client.enter(String(port));
-    await client.waitFor("? Client identifier");
+    await client.waitFor("? User or client identifier");
     client.press("enter");
     await client.waitFor("? Registration is closed. Root user");
     client.enter(user);
-    await client.waitFor("? Client secret");
+    await client.waitFor("? Password");
     client.enter(password);
     await client.waitFor("? What next?");
     client.press("enter");

@@ -27,8 +27,8 @@ export function addPublish(program: Command): void {
       .command("publish [folder]")
       .summary("make a folder public, or list the public folders")
       .description(
-        "Lets anyone read the files in a folder, and prints a link: the folder's if it has a list or an index page, " +
-          "otherwise one file's. --json always has the folder's URL. Requires a node with S3 enabled.\n" +
+        "Lets anyone read the files in a folder, and prints its URL. If that shows no page, a terminal gets " +
+          "a file's link instead. Requires a node with S3 enabled.\n" +
           "  deposito publish site/ --index index.html --error 404.html\n" +
           "Without a folder, lists the public folders.",
       )
@@ -50,6 +50,10 @@ export function addPublish(program: Command): void {
         const folders = await client.publicFolders({ signal });
         if (output.isJson) for (const entry of folders) output.result(entry, "");
         else output.result(folders, await tableOf(session, folders.filter(isAnyPartPublic)));
+        const hasBareUrl = folders.some(
+          (entry) => isAnyPartPublic(entry) && entry.url !== null && !hasFrontPage(entry),
+        );
+        if (hasBareUrl && !process.stdout.isTTY) output.note(output.texts.publishing.noPage);
         return;
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
@@ -62,7 +66,8 @@ export function addPublish(program: Command): void {
       const address = output.isJson ? "" : await describeAddress(session, publication);
       output.result(publication, address);
       if (publication.url === null) output.note(publishing.noS3);
-      else if (!hasFrontPage(publication)) output.note(publishing.noFrontPage(publication.folder));
+      else if (!hasFrontPage(publication))
+        output.note(process.stdout.isTTY ? publishing.noFrontPage(publication.folder) : publishing.noPage);
       if (publication.url !== null && (await isAddressGuessed(session))) output.note(publishing.guessedAddress);
     }),
   );
@@ -138,10 +143,10 @@ function hasFrontPage({ frontPage, list, indexPage }: PublicFolderJson): boolean
   return frontPage === undefined ? list || indexPage !== null : frontPage !== "none";
 }
 
-/** Returns a link that works, or else the public name. */
+/** A program gets the folder's URL, to which it can append names. A person gets a link that works, or the public name. */
 async function describeAddress(session: Session, publication: PublicFolderJson): Promise<string> {
   const { folder, name, url, files } = publication;
-  if (url !== null && hasFrontPage(publication)) return url;
+  if (url !== null && (!process.stdout.isTTY || hasFrontPage(publication))) return url;
   if (url === null || files !== "all") return name;
   // The folder is public whether or not the caller can list it.
   const page = await session

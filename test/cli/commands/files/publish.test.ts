@@ -62,8 +62,22 @@ test("Command line: publish suggests --as if the folder's name is not a valid pu
   assert.doesNotMatch((await run(["publish", "site/a/", "--as", "A"])).stderr, /add --as/);
 });
 
-test("Command line: publish prints the folder's own link only if it shows a page, and otherwise a file's", async () => {
+test("Command line: publish gives a program the folder's URL, and notes that it shows no page", async () => {
   const { client, run } = await startCliUser({ s3: { url: "https://s3.example.org" } });
+  await client.put("photos/cat.jpg", "");
+  for (const folder of ["photos", "empty"]) {
+    const { stdout, stderr } = await run(["publish", folder]);
+    assert.equal(stdout, `https://s3.example.org/${folder}/\n`);
+    assert.match(stderr, /shows no page/);
+  }
+  const { stdout, stderr } = await run(["publish"]);
+  assert.match(stdout, /^photos\/ +https:\/\/s3\.example\.org\/photos\/ +all files$/m);
+  assert.match(stderr, /shows no page/);
+});
+
+test("Command line: in a terminal, publish prints the folder's link if it shows a page, or else a file's", async () => {
+  const { client, run: runAnywhere } = await startCliUser({ s3: { url: "https://s3.example.org" } });
+  const run = (args: readonly string[]) => runAnywhere(args, { isTerminal: true });
   const url = "https://s3.example.org/photos/";
   assert.equal((await run(["publish", "photos"])).stdout, "photos\n");
   for (const name of ["photos/2026/", "photos/a cat.jpg"]) await client.put(name, "");
@@ -82,7 +96,9 @@ test("Command line: the link that publish prints works, and behind a port mappin
   await server.start();
   await server.client().put("photos/a #1.txt", "public");
   const publishAt = (url: string) =>
-    runCommand(["publish", "photos"], environmentOf([url], { clientId: root.id, secret: root.secret }));
+    runCommand(["publish", "photos"], environmentOf([url], { clientId: root.id, secret: root.secret }), {
+      isTerminal: true,
+    });
   const { stdout, stderr } = await publishAt(server.apiUrl);
   assert.equal(await (await fetch(/http:\S+/.exec(stdout)?.[0] ?? "")).text(), "public");
   assert.doesNotMatch(stderr, /MINIO_SERVER_URL/);
