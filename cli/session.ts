@@ -16,6 +16,7 @@ import {
 import { type ExitReason, exitCodes } from "../node/process/exit-codes.ts";
 import { onExitSignal } from "../node/process/exit-signals.ts";
 import { forceExit } from "../node/process/force-exit.ts";
+import type { LocalServer } from "../node/server/server.ts";
 import { CommandError } from "./errors/command-error.ts";
 import { type Failure, isAboutOption, toFailure } from "./errors/failure.ts";
 import type { LocalServers } from "./local/local-server.ts";
@@ -23,7 +24,7 @@ import { Output } from "./output/output.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
 import { addJoinedNodes, isOnThisMachine, pruneRemovedNodes } from "./profile/node-discovery.ts";
 import { type Login, type Profile, Profiles } from "./profile/profiles.ts";
-import { type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
+import { findClusterVariable, type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
 import { UnreachableNodes } from "./profile/unreachable-nodes.ts";
 import { textsFor } from "./texts/texts.ts";
 import { RateLimit } from "./transfer/rate-limit.ts";
@@ -54,7 +55,7 @@ export class Session {
   readonly #reportedEndpoints = new Set<string>();
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
-  /** Set if nothing selects a cluster. */
+  /** Set if the command may use a server on this machine. */
   #localServers: LocalServers | undefined;
   #fetch: ConnectionOptions["fetch"];
   #client: DepositoClient | undefined;
@@ -92,7 +93,25 @@ export class Session {
 
   /** The URLs that options, environment or a profile give, without a look at this machine. */
   get selectedEndpoints(): readonly string[] {
-    return resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts).endpoints;
+    return this.#selectedProfile().endpoints;
+  }
+
+  /** Whether `DEPOSITO_SERVER_DIR` overrides the current profile, because that is not for the server there. */
+  get skipsCurrentProfile(): boolean {
+    if (this.#localServers === undefined) return false;
+    const { current } = this.profiles;
+    return current !== undefined && !this.#localServers.isAt(this.profiles.get(current, this.output.texts).endpoints);
+  }
+
+  #selectedProfile(): Profile {
+    const skipsCurrent = this.skipsCurrentProfile;
+    return resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts, { skipsCurrent });
+  }
+
+  /** Says which server the command uses, unless the user has named it and could expect no other. */
+  noteLocalServer({ layout, apiUrl }: LocalServer): void {
+    if (!this.#environment["DEPOSITO_SERVER_DIR"] || this.skipsCurrentProfile)
+      this.output.note(this.output.texts.local.using(layout.root, apiUrl));
   }
 
   /** Looks for the servers that run on this machine. */
@@ -101,10 +120,11 @@ export class Session {
     return new LocalServers(this.#environment, this.output.texts);
   }
 
-  /** Lets the command use the server on this machine, if it names no cluster and the user has never logged in. */
+  /** Lets a command that names no cluster use a server on this machine: the named one, or any before the first login. */
   async fallBackToLocalServer(): Promise<void> {
-    const isSelected = this.#hasExplicitEndpoints || this.#options.profile !== undefined || !this.profiles.isEmpty;
-    if (!isSelected) this.#localServers = await this.findLocalServers();
+    if (this.#hasExplicitEndpoints || (this.#options.profile ?? this.profiles.environmentProfile) !== undefined) return;
+    if (this.#environment["DEPOSITO_SERVER_DIR"] || this.profiles.isEmpty)
+      this.#localServers = await this.findLocalServers();
   }
 
   get #hasExplicitEndpoints(): boolean {
@@ -264,10 +284,11 @@ export class Session {
 
   #resolveProfile(): Profile {
     if (this.#profile === undefined) {
-      const selected = resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts);
+      const selected = this.#selectedProfile();
       const local = selected.endpoints.length === 0 ? this.#localServers?.connect(selected) : undefined;
       this.#profile = local?.profile ?? selected;
       this.#fetch = local?.fetch;
+      if (local !== undefined) this.noteLocalServer(local.server);
       trustCaCertificates(this.#profile.ca);
     }
     return this.#profile;
@@ -292,7 +313,8 @@ export class Session {
     if (current === undefined && names.length > 0)
       return new CommandError("usage", noCurrentProfile, noCurrentProfileHint(names));
     const [url] = this.#localServers?.urls ?? [];
-    if (url !== undefined) return new CommandError("usage", local.notLoggedIn(url), local.notLoggedInHint);
+    if (url !== undefined && findClusterVariable(this.#environment) === undefined)
+      return new CommandError("usage", local.notLoggedIn(url), local.notLoggedInHint);
     return new CommandError("usage", notLoggedIn, notLoggedInHint);
   }
 

@@ -10,6 +10,6 @@ export function useTemporaryHome(): void {
   process.env["XDG_CONFIG_HOME"] = join(folder, "config");
   process.env["XDG_DATA_HOME"] = join(folder, "data");
   // A command without a login must not find a server that the tests did not start.
-  process.env["DEPOSITO_SERVER_DIR"] = join(folder, "no-server");
+  process.env["DEPOSITO_SERVER_DIR"] = "";
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
 }

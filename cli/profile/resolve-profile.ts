@@ -15,6 +15,16 @@ export interface ProfileSelection {
 }
 
 /**
+ * Returns a variable that is meant to select a cluster. If it is empty or mistyped, the server on this machine must not
+ * take that cluster's place.
+ */
+export function findClusterVariable(environment: NodeJS.ProcessEnv): string | undefined {
+  return ["DEPOSITO_ENDPOINTS", "DEPOSITO_PROFILE", "DEPOSITO_PROFILES"].find(
+    (name) => environment[name] !== undefined,
+  );
+}
+
+/**
  * Each setting comes from the first source that has it: the command line (including a profile named there), the
  * environment, then the profile in use.
  * @throws {CommandError} `usage` if the profile does not exist or an address is invalid
@@ -24,6 +34,7 @@ export function resolveProfile(
   environment: NodeJS.ProcessEnv,
   profiles: Profiles,
   texts: Texts,
+  { skipsCurrent = false }: { readonly skipsCurrent?: boolean } = {},
 ): Profile {
   // Trimmed, because a header value cannot have surrounding spaces or a Windows line break.
   const fromEnvironment = (name: string): string | undefined => environment[name]?.trim() || undefined;
@@ -33,7 +44,7 @@ export function resolveProfile(
     const profile = profiles.get(options.profile, texts);
     return { ...profile, endpoints: explicitEndpoints ?? profile.endpoints, ca: ca ?? profile.ca };
   }
-  const currentName = profiles.current;
+  const currentName = skipsCurrent ? undefined : profiles.current;
   const profile: Profile = currentName === undefined ? { endpoints: [] } : profiles.get(currentName, texts);
   const endpoints = fromEnvironment("DEPOSITO_ENDPOINTS");
   const clientId = fromEnvironment("DEPOSITO_CLIENT_ID") ?? profile.clientId;

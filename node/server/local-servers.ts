@@ -3,8 +3,8 @@
  * start one that looks like a server and names any address. So each result says whether its address is this user's.
  */
 
+import { realpathSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { resolve } from "node:path";
 import { isLoopback } from "../base/addresses.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
@@ -18,11 +18,20 @@ export interface FoundServer extends LocalServer {
 /** Returns the running instances of `deposito server`, one for each disk; with `only`, the one on that directory. */
 export function findLocalServers(only?: string): readonly FoundServer[] {
   return findRunningNodes().flatMap((node) => {
-    if (node.type !== "directory" || (only !== undefined && resolve(only) !== node.directory)) return [];
+    if (node.type !== "directory" || (only !== undefined && !leadsTo(only, node.directory))) return [];
     const server = asUser(node.uid, () => readIfPossible(node.directory));
     if (server === undefined || server.manifest.lent !== undefined) return [];
     return [{ ...server, isOwn: node.uid === process.geteuid?.() && isOwnAddress(server.lastStart.api) }];
   });
+}
+
+/** The kernel reports a server's directory without symbolic links. */
+function leadsTo(path: string, directory: string): boolean {
+  try {
+    return realpathSync(path) === directory;
+  } catch {
+    return false; // missing, or closed to this user
+  }
 }
 
 /** Whether only processes of this user can accept a connection to the address. */

@@ -72,7 +72,7 @@ export function addLogin(program: Command): void {
 async function login(session: Session, urls: readonly string[], options: LoginOptions): Promise<void> {
   const { output, profiles, signal } = session;
   const { texts } = output;
-  const currentName = urls.length === 0 ? profiles.current : undefined;
+  const currentName = urls.length === 0 && !session.skipsCurrentProfile ? profiles.current : undefined;
   const currentProfile = currentName === undefined ? undefined : profiles.get(currentName, texts);
   const local = urls.length === 0 && currentProfile === undefined ? await findLocalLogin(session) : undefined;
   const ca = loadCaCertificates(options.ca, process.env, texts) ?? currentProfile?.ca;

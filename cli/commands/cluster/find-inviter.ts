@@ -51,6 +51,7 @@ export function findInviter(session: Session, directory: string | undefined, opt
   }
   const running = servers.any();
   if (running === undefined) throw new CommandError("usage", texts.joining.noServer, texts.joining.noServerHint);
+  session.noteLocalServer(running);
   // Root may invite to the server of a service's user, which gets nothing but its own token.
   return local(running, running.isOwn ? environment : {});
 }

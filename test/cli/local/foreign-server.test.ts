@@ -40,7 +40,7 @@ async function startForeignServer(t: TestContext) {
   await once(child, "spawn");
   const environment = {
     DEPOSITO_SERVER_DIR: layout.root,
-    DEPOSITO_PROFILES: join(layout.root, "profiles.json"),
+    XDG_CONFIG_HOME: join(layout.root, "config"),
     DEPOSITO_ADMIN_TOKEN: "the token of root",
     DEPOSITO_ROOT_USER: "admin",
     DEPOSITO_ROOT_PASSWORD: "the password of root",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { serverLayout } from "../../../node/server/directory/server-directory.ts";
@@ -17,7 +17,7 @@ const lacksProc = process.platform !== "linux" && "servers are found in /proc";
 function newcomerAt(machine: TestMachine) {
   const environment = {
     DEPOSITO_SERVER_DIR: machine.path("data"),
-    DEPOSITO_PROFILES: machine.path("profiles.json"),
+    XDG_CONFIG_HOME: machine.path("config"),
     LC_ALL: "C",
   };
   const { clientId, secret } = machine.rootKey;
@@ -69,6 +69,34 @@ test("Local server: commands find it without a login", { skip: lacksProc }, asyn
     writeFileSync(lastStart, stored);
     for (const { code, stderr } of results) assert.deepEqual([code, /was not used/.test(stderr)], [2, true], stderr);
     assert.equal(isOwnAddress({ host: "elsewhere.invalid", port: machine.apiPort }), false);
+  });
+
+  await t.test("it is not used if a variable says that another cluster was meant", async () => {
+    for (const variable of [{ DEPOSITO_ENDPOINTS: "" }, { DEPOSITO_PROFILES: machine.path("typo.json") }])
+      for (const line of ["rm a", "status", "login"]) {
+        const { code, stderr } = await run(line, { ...rootKey, ...variable });
+        assert.deepEqual([code, stderr.includes(Object.keys(variable).join())], [2, true], stderr);
+      }
+  });
+
+  await t.test("a symbolic link may name its directory", async () => {
+    symlinkSync(machine.path("data"), machine.path("link"));
+    const result = await run("cat a", { ...rootKey, DEPOSITO_SERVER_DIR: machine.path("link") });
+    assert.deepEqual(result, { code: 0, stdout: "text", stderr: "" });
+  });
+
+  await t.test("its directory overrides the current profile, and a note says so", async () => {
+    const { client, environment } = await startCliUser();
+    await client.put("a", "elsewhere");
+    const { DEPOSITO_ENDPOINTS: endpoint, DEPOSITO_CLIENT_ID: id, DEPOSITO_CLIENT_SECRET: secret = "" } = environment;
+    assert.equal((await run(`login ${endpoint} --only --client-id ${id}`, { DEPOSITO_CLIENT_SECRET: secret })).code, 0);
+
+    const { stdout, stderr } = await run("cat a", rootKey);
+    assert.deepEqual([stdout, stderr], ["text", `Using the server on ${machine.path("data")}, at ${url}.\n`]);
+    assert.match((await run("invite")).stdout, / --join dep1/);
+    assert.equal((await run("cat a --profile default")).stdout, "elsewhere");
+    const stopped = await run("rm a", { DEPOSITO_SERVER_DIR: machine.path("stopped") });
+    assert.deepEqual([stopped.code, /no server runs on/.test(stopped.stderr)], [2, true], stopped.stderr);
   });
 
   await t.test("login needs no address", async () => {
