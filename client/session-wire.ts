@@ -30,6 +30,9 @@ export type SessionJson = z.infer<typeof session>;
 export const linkRequest = z
   .strictObject({
     expiresInSeconds: z.int().min(1).max(maxLinkSeconds).meta({ description: "How long the link is valid" }),
+    throughProxy: z.boolean().default(false).meta({
+      description: "Sign for the `proxyShareUrl` of `GET /v1/cluster`, if the node reports one",
+    }),
   })
   .meta({ id: "LinkRequest" });
 

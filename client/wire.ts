@@ -715,6 +715,11 @@ export const clusterStatus = z
       description: "The URL for which share links are signed, if that is not `s3`",
       example: "http://n1:9001",
     }),
+    proxyShareUrl: z.url().optional().meta({
+      description:
+        "Given instead of `shareUrl` to a caller behind a proxy. Sign a link for this host, and begin it with the URL at which you reach this API",
+      example: "http://files.example.org",
+    }),
   })
   .meta({ id: "ClusterStatus" });
 export type ClusterStatusJson = z.infer<typeof clusterStatus>;

@@ -12,6 +12,8 @@ import type { LinkJson } from "../session-wire.ts";
 export interface SharedFile {
   /** The URL at which links are served. The signature does not cover its path, which a proxy removes. */
   readonly s3: string;
+  /** The URL with which the link begins, if that is not `s3`. */
+  readonly base?: string | undefined;
   readonly clientId: string;
   readonly secret: string;
   readonly name: string;
@@ -27,11 +29,11 @@ const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text))
  * Returns a link that retrieves one file without credentials until it expires. The link is signed locally, with no
  * request.
  */
-export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFile): string {
+export function shareLink({ s3, base = s3, clientId, secret, name, seconds, now }: SharedFile): string {
   const signedAt = now.toISOString().replace(/[-:]|\.\d{3}/g, "");
   const date = signedAt.slice(0, 8);
   const scope = `${date}/us-east-1/s3/aws4_request`;
-  const url = new URL(s3);
+  const url = new URL(base);
   const path = `/all-files/${escapedName(name)}`;
   const parameters = {
     "X-Amz-Algorithm": "AWS4-HMAC-SHA256",
@@ -43,7 +45,7 @@ export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFi
   const query = Object.entries(parameters)
     .map(([key, value]) => `${key}=${escaped(value)}`)
     .join("&");
-  const request = ["GET", path, query, `host:${url.host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
+  const request = ["GET", path, query, `host:${new URL(s3).host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
   const text = ["AWS4-HMAC-SHA256", signedAt, scope, hexOf(sha256(bytesOf(request)))].join("\n");
   const key = [date, "us-east-1", "s3", "aws4_request"].reduce(sign, bytesOf(`AWS4${secret}`));
   return `${url.origin}${url.pathname.replace(/\/$/, "")}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
@@ -68,17 +70,19 @@ export async function createLink(connection: Connection, options: ShareOptions):
       endpoint: open.endpoint,
     }),
   );
-  const s3 = status.shareUrl ?? status.s3;
+  const apiUrl = status.shareUrl ?? status.proxyShareUrl;
+  const s3 = apiUrl ?? status.s3;
   if (s3 === undefined || s3 === null)
     throw new TypeError("the node does not serve S3: its configuration has no S3 address");
   const reachable = (link: string, base: string) =>
-    status.shareUrl === undefined ? link : base + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
+    apiUrl === undefined ? link : base + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
   if (isSessionToken(secret)) {
     // The node signs, because S3 accepts no signature that is made with a session token.
     const request = {
       method: "POST",
       path: `/v1/links/${encodeName(name)}`,
-      json: { expiresInSeconds: seconds },
+      // A node of an earlier release refuses the field.
+      json: { expiresInSeconds: seconds, ...(status.proxyShareUrl !== undefined && { throughProxy: true }) },
       signal,
     };
     return await connection.request(request, async (open) =>

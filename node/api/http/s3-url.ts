@@ -2,6 +2,7 @@
 
 import type { Request } from "express";
 import { baseUrlOf, isWildcardAddress } from "../../base/addresses.ts";
+import { pathStyleHost } from "../bucket-host.ts";
 import type { ApiOptions } from "../options.ts";
 import { namesPort } from "../proxy-signs.ts";
 
@@ -24,27 +25,41 @@ export function s3Url(
   const requestedHost = URL.parse(`http://${host ?? ""}`)?.hostname.replace(/^\[|\]$/g, "");
   const hasOwnName = api !== undefined && api.host !== s3.host && !isWildcardAddress(s3.host);
   return baseUrlOf(
-    { host: hasOwnName ? s3.host : (requestedHost ?? s3.host), port: s3.port },
+    { host: pathStyleHost(hasOwnName ? s3.host : (requestedHost ?? s3.host), config?.s3?.domains), port: s3.port },
     { isSecure: certificate !== undefined },
   );
 }
 
-/**
- * Returns the URL by which the request arrived if share links should use it, and undefined if they use `s3Url`. Behind
- * an untrusted proxy, only its host is right, which is all that a signature covers.
- */
-export function shareUrl(
+/** Where the API port serves share links to one caller. */
+export interface LinkAddress {
+  /** The URL by which the request arrived. Behind an untrusted proxy, only its host is right. */
+  readonly url: string;
+  /** The same URL, with the host for which links are signed. */
+  readonly signedUrl: string;
+  /**
+   * False if only a proxy is the reason to use the API port. A caller must then ask for such links, because only the
+   * caller knows the proxy's scheme and path.
+   */
+  readonly isConfigured: boolean;
+}
+
+/** Returns undefined if share links use `s3Url`. */
+export function linkAddress(
   options: S3UrlOptions,
   { protocol, host = "" }: Partial<Pick<Request, "protocol" | "host">>,
-): string | undefined {
+): LinkAddress | undefined {
   const { config, shareLinks, self, endpoints, certificate } = options;
   if (shareLinks === undefined || config?.s3?.url !== undefined) return undefined;
   const api = endpoints?.().find(({ id }) => id === self)?.api;
   const isDirect = api === undefined || namesPort(host, api.port, certificate !== undefined);
-  if (isDirect && config?.s3?.linksOnApiPort !== true) return undefined;
-  return (
-    requestedConsoleUrl(options, host) ?? URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin
-  );
+  const isConfigured = config?.s3?.linksOnApiPort === true;
+  if (isDirect && !isConfigured) return undefined;
+  const url =
+    requestedConsoleUrl(options, host) ?? URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;
+  if (url === undefined) return undefined;
+  const signed = new URL(url);
+  signed.hostname = pathStyleHost(signed.hostname, config?.s3?.domains);
+  return { url, signedUrl: signed.href.replace(/\/$/, ""), isConfigured };
 }
 
 /** Returns the configured `consoleUrl` if `host` is its host. The server may be reached at other addresses too. */

@@ -140,7 +140,10 @@ class S3Protocol implements Protocol {
     const isRead = /^(?:GET|HEAD)$/.test(request.method);
     const isPublic = isRead && isUnsigned(exchange);
     const { domains } = this.#options.settings;
-    const address = isPublic ? parseUnsignedAddress(exchange, domains) : parseAddress(target, request.headers, domains);
+    const isPathStyle = this.#options.shareLinks?.hasPassed(request) === true;
+    const address = isPublic
+      ? parseUnsignedAddress(exchange, domains)
+      : parseAddress(target, request.headers, domains, { isPathStyle });
     const { bucket, key } = address;
     if (bucket === "" && isStsCall(exchange)) {
       response.locals.route = "s3 STS";

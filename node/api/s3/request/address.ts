@@ -4,6 +4,7 @@
  */
 
 import type { IncomingHttpHeaders } from "node:http";
+import { bucketFromHost } from "../../bucket-host.ts";
 import type { Exchange } from "../../exchange.ts";
 import { percentDecode, type RequestTarget } from "../../request-target.ts";
 import { varyBy } from "../../response.ts";
@@ -20,21 +21,25 @@ export interface Address {
 
 /**
  * Parses `/<bucket>/<key>`, or `/<key>` if the host is `<bucket>.<domain>`. Trusts `X-Forwarded-Host` from any peer, so
- * use it for requests whose signature covers the host.
+ * use it for requests whose signature covers the host. With `isPathStyle`, the host names no bucket, and a signature for
+ * a host that would name one is not accepted.
  * @throws {DepositoError} `invalid-name` if the path is not percent-encoded UTF-8
  */
 export function parseAddress(
   { path }: Pick<RequestTarget, "path">,
   headers: IncomingHttpHeaders,
   domains: readonly string[],
+  { isPathStyle = false }: { readonly isPathStyle?: boolean } = {},
 ): Address {
   const { host = "", "x-forwarded-host": forwardedHost = "", "x-forwarded-port": forwardedPort = "" } = headers;
   const [firstForwarded = ""] = String(forwardedHost).split(",");
   const forwarded = firstForwarded.trim();
   const usesForwardedHost =
     bucketFromHost(host, domains) === undefined && bucketFromHost(forwarded, domains) !== undefined;
-  const bucketOfHost = bucketFromHost(usesForwardedHost ? forwarded : host, domains);
-  const ports = [/:\d+$/.exec(host)?.[0], `:${String(forwardedPort)}`].filter((port) => /^:\d+$/.test(port ?? ""));
+  const bucketOfHost = isPathStyle ? undefined : bucketFromHost(usesForwardedHost ? forwarded : host, domains);
+  const ports = [/:\d+$/.exec(host)?.[0], /:\d+$/.exec(forwarded)?.[0], `:${String(forwardedPort)}`].filter((port) =>
+    /^:\d+$/.test(port ?? ""),
+  );
   const domainHosts = domains.flatMap((domain) => ["", ...ports].map((port) => `${domain}${port ?? ""}`));
   // Accept a different host in the signature only if it addresses the same object.
   const others = [forwarded, ...domainHosts].filter((candidate) => candidate !== "" && candidate !== host);
@@ -55,13 +60,4 @@ export function parseUnsignedAddress({ request, response, target }: Exchange, do
   // Even a trusted proxy may forward the value that its client sent.
   if (domains.length > 0) varyBy(response, "X-Forwarded-Host");
   return parseAddress(target, { host: request.headers.host, "x-forwarded-host": request.host }, domains);
-}
-
-function bucketFromHost(host: string, domains: readonly string[]): string | undefined {
-  const name = host.replace(/:\d+$/, "").toLowerCase();
-  // One domain may be a subdomain of another, so the longest match wins.
-  const [domain] = domains
-    .filter((candidate) => `.${name}`.endsWith(`.${candidate}`))
-    .sort((one, other) => other.length - one.length);
-  return domain === undefined || domain === name ? undefined : name.slice(0, -domain.length - 1);
 }

@@ -34,7 +34,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson, sendJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
-import { s3Url, shareUrl } from "../../s3-url.ts";
+import { linkAddress, s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
 
@@ -50,10 +50,11 @@ export function clusterStatusRoute(options: ApiOptions): Route {
       responses: { 200: jsonResponse("The status as seen by this node", clusterStatus) },
     },
     async handle(exchange, grant) {
+      const links = linkAddress(options, exchange.request);
       const status = {
         ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? [], grant),
         s3: s3Url(options, exchange.request.headers.host),
-        shareUrl: shareUrl(options, exchange.request),
+        ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),
       };
       sendJson(exchange, 200, grant === undefined ? status : roundForClients(status));
     },

@@ -15,7 +15,7 @@ import { sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { fileNameParameter, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
-import { s3Url, shareUrl } from "../../s3-url.ts";
+import { linkAddress, s3Url } from "../../s3-url.ts";
 
 export function linkRoute(options: ApiOptions): Route {
   const { service, config, clock } = options;
@@ -32,9 +32,11 @@ export function linkRoute(options: ApiOptions): Route {
     async handle(exchange, grant) {
       const { request, response } = exchange;
       const name = fileNameOf(exchange, "/v1/links/");
-      const { expiresInSeconds } = await readJson(exchange, linkRequest, config.limits);
+      const { expiresInSeconds, throughProxy } = await readJson(exchange, linkRequest, config.limits);
       await service.record(grant, name);
-      const s3 = shareUrl(options, request) ?? s3Url(options, request.headers.host);
+      const offered = linkAddress(options, request);
+      const address = offered?.isConfigured || throughProxy ? offered : undefined;
+      const s3 = address?.signedUrl ?? s3Url(options, request.headers.host);
       if (s3 === null)
         throw new DepositoError("forbidden", "links need S3, which this node does not serve: give it an S3 address");
       if (!URL.canParse(s3)) throw new DepositoError("invalid-request", "the Host header is not a valid host");
@@ -43,7 +45,15 @@ export function linkRoute(options: ApiOptions): Route {
       const nowMs = 1000 * Math.floor(clock.wallMs() / 1000);
       const keySeconds = Math.floor(((grant.key?.endsAt ?? Number.POSITIVE_INFINITY) - nowMs) / 1000);
       const seconds = Math.max(1, Math.min(expiresInSeconds, keySeconds));
-      const url = shareLink({ s3, clientId: grant.publicId, secret, name, seconds, now: new Date(nowMs) });
+      const url = shareLink({
+        s3,
+        base: address?.url,
+        clientId: grant.publicId,
+        secret,
+        name,
+        seconds,
+        now: new Date(nowMs),
+      });
       const json: LinkJson = { url, expiresAt: isoTime(nowMs + 1000 * seconds) };
       response.setHeader("Cache-Control", "no-store");
       sendJson(exchange, 201, json);

@@ -12,7 +12,7 @@ import { plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { send, sendEmpty, varyBy } from "../../../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts";
 import type { Route } from "../../route.ts";
-import { requestedConsoleUrl, type S3UrlOptions, s3Url, shareUrl } from "../../s3-url.ts";
+import { linkAddress, requestedConsoleUrl, type S3UrlOptions, s3Url } from "../../s3-url.ts";
 
 /** `GET /console`, its assets and the redirects to it; none if the console is turned off. */
 export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
@@ -53,7 +53,7 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
         const origins = {
           nodeOrigins: clusterOrigins(options, host),
           s3Origin:
-            shareUrl(options, exchange.request) === undefined
+            linkAddress(options, exchange.request) === undefined
               ? URL.parse(s3Url(options, host) ?? "")?.origin
               : "'self'",
         };

@@ -1,10 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linkExpiryMs } from "../../../../../client/operations/share-link.ts";
-import { InProcessServer, mapApiPort, root } from "../../../../server/in-process-server.ts";
+import { request } from "undici";
+import { basic } from "../../../../../client/base/headers.ts";
+import { DepositoClient } from "../../../../../client/index.ts";
+import { linkExpiryMs, shareLink } from "../../../../../client/operations/share-link.ts";
+import { InProcessServer, mapApiPort, root, rootVariables, secrets } from "../../../../server/in-process-server.ts";
 import { startApi } from "../../../support/running-api.ts";
 
 const weekSeconds = 7 * 86_400;
+
+/** Sends a request to the server at `address`, as if the host of `url` led there. */
+async function send(address: string, url: string, options: { method?: string; body?: string } = {}) {
+  const { host, pathname, search } = new URL(url);
+  const authorization = search === "" ? { authorization: basic(root.id, root.secret) } : {};
+  const headers = { host, "content-type": "application/json", ...authorization };
+  return await (await request(address + pathname + search, { ...options, headers, reset: true })).body.text();
+}
+
+async function linkFrom(address: string, url: string, name: string): Promise<string> {
+  const body = JSON.stringify({ expiresInSeconds: 60 });
+  return JSON.parse(await send(address, `${url}/v1/links/${name}`, { method: "POST", body })).url;
+}
 
 test("Links: a session shares files behind a port mapping, after a restart, for as long as its key lasts", async (t) => {
   const server = await InProcessServer.create(t);
@@ -42,4 +58,43 @@ test("Links: a node without S3 refuses, and says why", async () => {
 
   assert.equal(response.status, 403);
   assert.match(response.body.detail, /links need S3/);
+});
+
+test("Links: behind a proxy, only a caller who asks for it gets a link to the API port", async (t) => {
+  const server = await InProcessServer.configured(t, "n1");
+  server.serve({}, { nodes: [{ ...server.self, s3: { host: "127.0.0.1", port: server.ports.s3 } }] });
+  await server.untilMembers(["n1"]);
+  const { clientId: id, secret } = await DepositoClient.register({ endpoints: [server.apiUrl], ...secrets });
+  const mapped = await mapApiPort(t, server);
+  const client = server.client({ id, secret }, mapped);
+  await client.put("a", "shared");
+
+  assert.equal((await client.cluster()).shareUrl, undefined, "earlier clients would begin their links with it");
+  const response = await fetch(`${mapped}/v1/links/a`, {
+    method: "POST",
+    headers: { authorization: basic(id, secret), "content-type": "application/json" },
+    body: JSON.stringify({ expiresInSeconds: 60 }),
+  });
+  assert.equal(new URL(JSON.parse(await response.text()).url).origin, server.s3Url);
+  for (const each of [secret, (await client.openSession()).token]) {
+    const link = await server.client({ id, secret: each }, mapped).share("a", { seconds: 60 });
+    assert.deepEqual([new URL(link).origin, await (await fetch(link)).text()], [mapped, "shared"]);
+  }
+});
+
+test("Links: they work if the API's host is under an S3 domain, where it would name a bucket", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...rootVariables(), MINIO_DOMAIN: "example.test" });
+  await server.client().put("docs/a", "shared");
+  const url = "http://console.example.test:8080";
+  const signedFor = (s3: string) =>
+    shareLink({ s3, clientId: root.id, secret: root.secret, name: "docs/a", seconds: 60, now: new Date() });
+
+  const link = await linkFrom(server.apiUrl, url, "docs/a");
+  assert.deepEqual([new URL(link).origin, await send(server.apiUrl, link)], [url, "shared"]);
+  const { shareUrl, s3 } = JSON.parse(await send(server.apiUrl, `${url}/v1/cluster`));
+  assert.equal(await send(server.apiUrl, url + signedFor(shareUrl).slice(shareUrl.length)), "shared");
+  assert.equal(await send(server.s3Url, signedFor(s3)), "shared");
+  // This is also the presigned URL of the key all-files/docs/a in the bucket console, so it must not open docs/a.
+  assert.match(await send(server.apiUrl, signedFor(url)), /SignatureDoesNotMatch/);
 });
