@@ -82,6 +82,10 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
   }
   steps.push(["List what you deposited", `curl -u $C '${firstUrl}/v1/records'`]);
   steps.push(["Show the cluster status", `curl -u $C ${firstUrl}/v1/cluster`]);
+  steps.push([
+    "Use the command (npm run build && npm install --global .); the password is the secret",
+    `deposito login ${firstUrl} --user ${credentials.clientId}`,
+  ]);
   // Two nodes lose their majority if one is killed, and a leader that was not started here has no known process id.
   if (survivor !== undefined && leaderPid !== undefined && count > 2) {
     steps.push([

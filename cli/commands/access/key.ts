@@ -84,17 +84,17 @@ export function addKey(program: Command): void {
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
-      await output.list(
-        await session.client().keys({ signal }),
-        ({ keyId, label, can, folder, endsAt, lastUsedAt }) => ({
-          key: keyId,
-          label,
-          can,
-          folder: folder || null,
-          ends: endsAt && timeText(endsAt),
-          lastUsed: lastUsedAt && timeText(lastUsedAt),
-        }),
-      );
+      const keys = await session.client().keys({ signal });
+      const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
+      await output.list(keys, ({ keyId, label, can, folder, endsAt, lastUsedAt, user }) => ({
+        key: keyId,
+        label,
+        can,
+        folder: folder || null,
+        ends: endsAt && timeText(endsAt),
+        lastUsed: lastUsedAt && timeText(lastUsedAt),
+        ...(hasServiceAccounts && { user }),
+      }));
     }),
   );
   withCommonOptions(

@@ -2,6 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCliUser } from "../../support/cli-user.ts";
 
+test("Command line: key ls names the user of a service account", async () => {
+  const { api, client, run } = await startCliUser();
+  await client.addUser({ name: "ann", password: "a long password" });
+  await api.service.users.addServiceAccount(await api.service.authenticate(api.client), { parent: "ann" });
+  assert.match((await run(["key", "ls"])).stdout, / user\n.* ann\n$/);
+});
+
 test("Command line: a key is created with its limits, listed without its secret, and removed", async () => {
   const { run } = await startCliUser();
   const made = await run(["key", "add", "phone", "--can", "read", "--folder", "photos", "--expires", "30d"]);
