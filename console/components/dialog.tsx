@@ -44,6 +44,8 @@ interface ConfirmProps {
   /** Optional form fields. */
   readonly children?: ComponentChildren;
   readonly onClose: () => void;
+  /** Returns a message that says it better than the error's own. */
+  readonly messageOf?: (error: unknown) => string | undefined;
   /** If this rejects, the dialog stays open and shows the error. */
   readonly onConfirm: (form: HTMLFormElement) => Promise<unknown>;
 }
@@ -57,6 +59,7 @@ export function Confirm({
   isReady = true,
   children,
   onClose,
+  messageOf,
   onConfirm,
 }: ConfirmProps) {
   const { isBusy, error, submit } = useAction();
@@ -69,7 +72,7 @@ export function Confirm({
       <form class="fields" onSubmit={submit(confirm)}>
         <p>{detail}</p>
         {children}
-        <ErrorMessage error={error} />
+        <ErrorMessage error={error} message={messageOf?.(error)} />
         <div class="dialog-actions">
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>
             {text.value.cancel}

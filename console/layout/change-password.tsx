@@ -1,6 +1,7 @@
 /** The dialogs in which users change their own password. */
 
 import { useId, useRef, useState } from "preact/hooks";
+import { DepositoProblem } from "../../client/index.ts";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
 import { changePassword } from "../state/session.ts";
@@ -51,6 +52,9 @@ function PasswordForm({ user, onClose, onChanged }: ChangePasswordProps & { read
       action={strings.changePassword}
       isReady={password === repeated}
       onClose={onClose}
+      messageOf={(error) =>
+        error instanceof DepositoProblem && error.slug === "forbidden" ? strings.wrongCurrentPassword : undefined
+      }
       onConfirm={async (form) => {
         await changePassword({ current: fieldValue(form, "current"), password });
         onChanged();

@@ -85,6 +85,7 @@ export const en = {
       "You stay signed in here, and are signed out everywhere else. The links that you shared stop working.",
     currentPassword: "Current password",
     repeatPassword: "Repeat the new password",
+    wrongCurrentPassword: "The current password is wrong.",
     passwordsDiffer: "The two passwords differ.",
     passwordChanged: "Password changed",
     passwordChangedDetail: "Enter the new password in the S3 programs that used the old one.",

@@ -84,6 +84,7 @@ export const pt: Text = {
       "Sua sessão continua aqui, e as demais são encerradas. Os links que você compartilhou deixam de funcionar.",
     currentPassword: "Senha atual",
     repeatPassword: "Repita a nova senha",
+    wrongCurrentPassword: "A senha atual está errada.",
     passwordsDiffer: "As duas senhas são diferentes.",
     passwordChanged: "Senha alterada",
     passwordChangedDetail: "Informe a nova senha nos programas S3 que usavam a antiga.",

@@ -58,6 +58,7 @@ test("Console: buckets and their trash", async (t) => {
 
   await t.test("an empty bucket is deleted", async () => {
     await link("my-docs/").press("Delete");
+    await dialog.getByRole("heading", { name: "Delete my-docs/?" }).waitFor();
     await dialog.getByText("No files will be lost.").waitFor();
     await confirm("Delete");
     await page.getByText("1 of 1 deleted").waitFor();

@@ -46,7 +46,7 @@ test("Console: folders and search", async (t) => {
     await page.getByText("1 of 1 moved").waitFor();
     await page.getByLabel("Select Ideas").check();
     await keyboard.press("Delete");
-    await page.getByRole("dialog", { name: "Delete 1 folder?" }).getByRole("button", { name: "Delete" }).click();
+    await page.getByRole("dialog", { name: "Delete Ideas/?" }).getByRole("button", { name: "Delete" }).click();
     await page.getByText("1 of 1 deleted").waitFor();
     assert.deepEqual([await names("Plans"), await names("Ideas")], [[], []]);
   });

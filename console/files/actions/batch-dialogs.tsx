@@ -4,6 +4,7 @@
  */
 
 import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -12,7 +13,7 @@ import { may } from "../../state/access/own-key.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { areEmptyFolders } from "../../state/files/folders.ts";
-import { isTopFolder } from "../../state/files/names.ts";
+import { baseNameOf, isTopFolder } from "../../state/files/names.ts";
 import { hasRulesBesidesTrash } from "../../state/files/top-folders.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { keepsSome, undoDays } from "../../state/files/undo-days.ts";
@@ -36,10 +37,6 @@ interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
 
 export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
   const { selection, file, actions } = text.value;
-  const summary =
-    sum.files === 0
-      ? actions.onlyFolders.deleteTitle(entries.length)
-      : selection.deleteTitle(sum.files, bytes(sum.size));
   const names = entries.map(({ name }) => name);
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
@@ -57,7 +54,7 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   };
   return (
     <Confirm
-      title={title ?? summary}
+      title={title ?? removalTitle(names, sum)}
       detail={key === undefined ? "" : describe()}
       action={file.delete}
       isDestructive
@@ -75,6 +72,16 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
       )}
     </Confirm>
   );
+}
+
+function removalTitle(names: readonly string[], { files, size }: RemoveProps["sum"]): string {
+  const { selection, file, actions, trash } = text.value;
+  const [name = ""] = names;
+  if (names.length === 1 && name.endsWith("/")) {
+    const content = files === 0 ? "" : ` (${trash.sum(files, bytes(size))})`;
+    return file.deleteTitle(`${escapeUnprintable(baseNameOf(name))}/${content}`);
+  }
+  return files === 0 ? actions.onlyFolders.deleteTitle(names.length) : selection.deleteTitle(files, bytes(size));
 }
 
 export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps & { readonly sum: SelectionTotals }) {
