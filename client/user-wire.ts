@@ -67,7 +67,16 @@ export type NewUser = z.infer<typeof newUser>;
 
 /** The body of `PATCH /v1/users/{name}`. Omitted fields are unchanged, and a list replaces the previous one. */
 export const userEdit = z
-  .strictObject({ password, rights: givenRights, disabled: z.boolean(), policies: givenPolicies })
+  .strictObject({
+    password,
+    rights: givenRights,
+    disabled: z.boolean(),
+    policies: givenPolicies,
+    ifRights: givenRights.meta({
+      description: "The `rights` that were read. If the user has others, the answer is `precondition-failed`",
+    }),
+    ifPolicies: givenPolicies.meta({ description: "The same precondition for `policies`" }),
+  })
   .partial()
   .meta({ id: "UserEdit" });
 export type UserEdit = z.infer<typeof userEdit>;

@@ -52,7 +52,8 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
     // Unchanged policies are not sent, so that one that was attached meanwhile stays.
     await client.setUser(user.name, {
       rights: rightsOf(rows),
-      ...(policies.length < user.policies.length && { policies }),
+      ifRights: user.rights,
+      ...(policies.length < user.policies.length && { policies, ifPolicies: user.policies }),
     });
     onSaved();
   };
@@ -91,7 +92,8 @@ export function NewPasswordDialog({
   const { name } = user;
   const save = async (form: HTMLFormElement) => {
     const password = fieldValue(form, "password");
-    await client.setUser(name, { password });
+    const shown = user.hasPublishedPassword && { ifRights: user.rights, ifPolicies: user.policies };
+    await client.setUser(name, { password, ...shown });
     onSaved({ name, password });
   };
   return (

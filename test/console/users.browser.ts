@@ -79,7 +79,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     await form.getByText("The two passwords differ.").waitFor();
     await form.getByLabel("Repeat").fill(chosen);
     await form.getByRole("button", { name: "Change password" }).click();
-    await form.getByRole("alert").waitFor();
+    await form.getByRole("alert").getByText("The current password is wrong.", { exact: true }).waitFor();
     await ana.assertAccessible();
     await ana.screenshot("change-password");
     await form.getByLabel("Current password").fill(password);
@@ -111,13 +111,15 @@ test("Console: the owner manages users, who see only what they may use", async (
     assert.deepEqual(policies, ["writeonly"]);
   });
 
-  await t.test("editing starts from the present rights, not from those in the list", async () => {
+  await t.test("editing starts from the present rights, and is refused if they change meanwhile", async () => {
     await row("ana").getByText("taxes/: read only").waitFor();
     const { rights } = await api.user("ana");
     await api.setUser("ana", { rights: [{ prefix: "inbox/", actions: presetActions.read }] });
     await page.getByRole("button", { name: "Edit rights: ana" }).click();
     assert.equal(await dialog.getByLabel("Folder 1").inputValue(), "inbox/");
     await api.setUser("ana", { rights });
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await dialog.getByRole("alert").getByText("changed meanwhile").waitFor();
     await page.keyboard.press("Escape");
   });
 

@@ -146,6 +146,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   if (mistyped !== undefined) throw new CommandError("conflict", users.nothingToRevoke(name, mistyped), users.listHint);
   const edit = {
     rights: before && [...withoutFolders(before, folders), ...given],
+    ifRights: before,
     password: chosen?.password,
     disabled: disable || enable ? disable : undefined,
   };

@@ -1,5 +1,6 @@
 /** Decides the commands that change users and policies, and that end sessions. */
 
+import { isDeepStrictEqual } from "node:util";
 import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { EditUserCommand } from "../commands/user-commands.ts";
@@ -19,6 +20,11 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   if (refusal !== undefined) return refusal;
   const user = readUser(draft, clientId, edit.keyId);
   if (user === undefined) return refuseMissingUser();
+  if (!isAsSeen(user, edit))
+    return refuse(
+      "precondition-failed",
+      "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
+    );
   const { rights = user.rights, isDisabled = user.isDisabled, policies: base = user.policies ?? [] } = edit;
   const policies = [...new Set([...base, ...attach])].filter((name) => !detach.includes(name)).sort();
   if (policies.length > maxAttachedPolicies)
@@ -38,6 +44,11 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   });
   countAttachments(draft, clientId, { before: user.policies, after: policies });
   return { type: "done" };
+}
+
+function isAsSeen({ rights = [], policies = [] }: AccessKey, edit: EditUserCommand): boolean {
+  const { ifRights = rights, ifPolicies = policies } = edit;
+  return isDeepStrictEqual([ifRights, ifPolicies], [rights, policies]);
 }
 
 /** A published password is no proof of who asks, so its user cannot replace it. */

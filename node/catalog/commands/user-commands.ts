@@ -23,6 +23,9 @@ export interface UserChange {
   readonly policies?: readonly string[] | undefined;
   readonly attach?: readonly string[] | undefined;
   readonly detach?: readonly string[] | undefined;
+  /** Preconditions: the user's own rights, and its policies in sorted order, as the sender saw them. */
+  readonly ifRights?: Rights | undefined;
+  readonly ifPolicies?: readonly string[] | undefined;
 }
 
 /** `sealedSecret` and `hasPublishedPassword` belong to the new password, and count only with `secretHash`. */
@@ -67,6 +70,8 @@ export const userCommandLayouts = {
       policies: { number: 8, ...policyNames },
       attach: { number: 9, ...policyNames },
       detach: { number: 10, ...policyNames },
+      ifRights: { number: 11, level, ...rightsField },
+      ifPolicies: { number: 12, ...policyNames },
     },
   },
   "set-policy": {

@@ -220,7 +220,7 @@ async function editUser(
   requireDone(outcome);
 }
 
-function checkChange({ rights, isDisabled, policies, attach, detach }: UserChange): UserChange {
+function checkChange({ rights, isDisabled, policies, attach, detach, ifRights, ifPolicies }: UserChange): UserChange {
   const checkNames = (names: readonly string[] | undefined): readonly string[] | undefined => {
     if (names !== undefined && names.length > maxAttachedPolicies)
       throw new DepositoError("invalid-body", `a user can have at most ${maxAttachedPolicies} policies`);
@@ -232,6 +232,8 @@ function checkChange({ rights, isDisabled, policies, attach, detach }: UserChang
     policies: checkNames(policies),
     attach: checkNames(attach),
     detach: checkNames(detach),
+    ifRights: ifRights && checkRights(ifRights),
+    ifPolicies: checkNames(ifPolicies),
   };
 }
 

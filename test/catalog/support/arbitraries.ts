@@ -424,6 +424,8 @@ const userCommands = [
       policies: anyPolicyNames,
       attach: anyPolicyNames,
       detach: anyPolicyNames,
+      ifRights: anyRights,
+      ifPolicies: anyPolicyNames,
     },
   ),
   withOptional(

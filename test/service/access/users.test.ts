@@ -38,6 +38,17 @@ test("Users: rights are the user's own and those of its policies, and a change e
   assert.equal(other.isValid(attached), false);
 });
 
+test("Users: a change is refused as a whole if the rights or policies are no longer those that were seen", async () => {
+  const seen = [...reads("a/"), ...reads("secret/")];
+  await newUser("stale", seen);
+  await other.users.set(cluster.grant, "stale", { rights: reads("a/"), ifRights: seen.toReversed(), ifPolicies: [] });
+  for (const condition of [{ ifRights: seen }, { ifRights: [] }, { ifPolicies: ["readonly"] }])
+    await assert.rejects(users.set(cluster.grant, "stale", { rights: seen, isDisabled: true, ...condition }), {
+      code: "precondition-failed",
+    });
+  assert.deepEqual((await signIn("stale")).rights, reads("a/"));
+});
+
 test("Users: a name is taken once in the cluster, and bad input creates nobody", async () => {
   await newUser("taken");
   await assert.rejects(users.add(cluster.grant, { name: "taken", password }), { code: "name-taken" });

@@ -87,6 +87,21 @@ test("user set: replaces the rights on and inside the folders that it names, and
   assert.equal(await rights(), "read photos/");
 });
 
+test("user set: does not give back a right that was taken away while it ran", async (t) => {
+  const { addAna, api, client, rights, run } = await startOwner();
+  await addAna("--read secret");
+  const { users } = api.service;
+  const { set } = users;
+  t.mock.method(users, "set").mock.mockImplementationOnce(async (...request) => {
+    await client.setUser("ana", { rights: [] });
+    return await set(...request);
+  });
+  const { code, stderr } = await run("user set ana --read docs");
+  assert.deepEqual([code, /changed meanwhile/.test(stderr)], [5, true], stderr);
+  await run("user set ana --read docs");
+  assert.equal(await rights(), "read docs/");
+});
+
 test("user set: warns if a parent folder or a policy still allows more", async () => {
   const { addAna, client, run } = await startOwner();
   await addAna("--add /");
