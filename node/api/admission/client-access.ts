@@ -5,7 +5,6 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { hasChangingRights } from "../../catalog/tables/access-keys.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { ApiResponse, CredentialGuard } from "../exchange.ts";
@@ -43,20 +42,17 @@ export class ClientAccess {
    */
   admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     const { anonymous, clientId, key } = grant;
-    const isUser = key !== undefined && hasChangingRights(key);
     if (anonymous === undefined)
       response.locals.requester = { client: clientId, ...(grant.key && { key: grant.publicId }) };
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
     if (key?.hasPublishedPassword) throw new DepositoError("forbidden", publishedPasswordMessage);
-    // Anonymous readers and users have slots of their own, so that they cannot shut out the owner.
-    const share = anonymous ? `everyone ${anonymous.name}` : isUser ? `users of ${clientId}` : clientId;
-    if (!acquireSlot(this.#options.admission.clients, share, response))
+    if (!acquireSlot(this.#options.admission.clients, grant.share, response))
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     grant.onChange = response.locals.audit?.onChange;
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
     // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
-    if (isUser) response.once("close", response.locals.access.watch());
+    if (grant.preset === undefined) response.once("close", response.locals.access.watch());
   }
 
   /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */

@@ -7,7 +7,6 @@ import type { ServerResponse } from "node:http";
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
-import type { ClientId } from "../../base/ids.ts";
 import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
 
@@ -37,12 +36,12 @@ export class EventStreams {
 
   /**
    * Streams events until either side closes or `isAuthorized` returns false. `subscribe` returns a function that
-   * unsubscribes. `client` is undefined for an operator.
+   * unsubscribes. `client` is its `Grant.share`, and undefined for an operator.
    * @throws {DepositoError} `too-many-requests`
    */
   serve(
     { request, response, clock }: Exchange,
-    { client, isAuthorized }: { readonly client: ClientId | undefined; readonly isAuthorized: () => boolean },
+    { client, isAuthorized }: { readonly client: string | undefined; readonly isAuthorized: () => boolean },
     subscribe: (emit: (event: ServerSentEvent) => void) => () => void,
   ): void {
     // The connection closed during authentication, so no `close` event will follow.

@@ -170,7 +170,7 @@ class S3Protocol implements Protocol {
     Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
     requireOwner(request, grant);
     if (key === "" && request.method === "GET") {
-      await this.#admission.largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await this.#admission.largeRequests.acquire(grant.share, response, largeResponseBytes);
       await this.#admission.transfers.next();
     }
     const s3Exchange = {

@@ -5,7 +5,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, ClientId, LogIndex, NodeId, WriteSequence } from "../../base/ids.ts";
+import type { BlobId, LogIndex, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Copy } from "../../catalog/commands/command-types.ts";
 import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
@@ -18,7 +18,8 @@ import type { RequestContext } from "../types.ts";
 
 /** Where the bytes of a deposit go. */
 export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
-  readonly clientId: ClientId;
+  /** See `Grant.share`. */
+  readonly share: string;
   readonly blobId: BlobId;
   /** Live nodes with enough space, best first. Those after the first `count` are spares. */
   readonly candidates: readonly NodeId[];

@@ -106,7 +106,7 @@ async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promi
   const [first] = writes;
   if (first === undefined) return [];
   const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);
-  const release = await options.clients.transferMemory.acquire(first.plan.clientId, sizeBytes, {
+  const release = await options.clients.transferMemory.acquire(first.plan.share, sizeBytes, {
     onAbort: onAllAborted(writes),
   });
   const copies = await storeSmallCopies(options, writes).finally(release);

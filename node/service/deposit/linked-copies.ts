@@ -25,11 +25,11 @@ import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooF
 export function planForUpload(
   options: ServiceOptions,
   plan: CopyPlan,
-  { completes, spool }: Pick<DepositRequest, "completes" | "spool">,
+  { grant, completes, spool }: Pick<DepositRequest, "grant" | "completes" | "spool">,
 ): CopyPlan {
   const { replication } = options;
   if (spool !== undefined) return mayLink(options) ? { ...plan, spool } : plan;
-  const upload = completes && readFile(replication.catalog, plan.clientId, completes.name);
+  const upload = completes && readFile(replication.catalog, grant.clientId, completes.name);
   if (upload === undefined) return plan;
   const members = replication.members();
   const isUsable = (node: NodeId) =>

@@ -121,7 +121,7 @@ export class PendingDeposit {
     requireCandidates(this.#options, chosen, minCopies, sizeBytes);
     const { candidates, ranking, epochs } = chosen;
     const plan = {
-      clientId: grant.clientId,
+      share: grant.share,
       onAbort,
       hasUnreadBytes,
       blobId,

@@ -43,8 +43,8 @@ export async function streamCopies(
   const fanOut = new CopyFanOut();
   const checksums = new BlockTable(blobId);
   const { clock, clients } = options;
-  const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.clientId });
-  const fullBytes = reservePieces(clients.pieceMemory, plan.clientId, expectedBytes);
+  const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.share });
+  const fullBytes = reservePieces(clients.pieceMemory, plan.share, expectedBytes);
   let sentBytes = 0;
   const wantedBytes = () => {
     if (permit.isContended) return pieceBytes.small;
@@ -97,7 +97,7 @@ export async function streamCopies(
     throw error;
   } finally {
     permit.release();
-    clients.pieceMemory.release(plan.clientId, fullBytes);
+    clients.pieceMemory.release(plan.share, fullBytes);
     logFailures(options, fanOut.failed);
   }
 }

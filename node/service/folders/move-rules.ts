@@ -74,6 +74,9 @@ export async function moveRules(
     .filter(({ folder }) => folder.startsWith(from))
     .map((row) => ({ ...row, folder: to + row.folder.slice(from.length) }));
   if (moving.length === 0) return { outcome: "stayed", reason: "s3-settings" };
+  // Such a key may be refused a count that changes with age, which a dry run could not find out.
+  if (!grant.hasFullAccess && moving.some(({ later }) => later !== undefined))
+    return { outcome: "stayed", reason: "restricted-key" };
   for (const { folder } of moving) if (folder.endsWith("/")) parseFileName(folder);
   const isAtDestination = (folder: string) => folder.startsWith(to) && !folder.startsWith(from);
   const atDestination = (rules: readonly FolderRules[]) =>

@@ -54,7 +54,7 @@ export function planCopy(
   requireReserve(chosen, count);
   requireCandidates(options, chosen, minCopies, sizeBytes);
   const { candidates, ranking, epochs } = chosen;
-  return { clientId: grant.clientId, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
+  return { share: grant.share, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
 }
 
 /**

@@ -101,6 +101,15 @@ export class Grant {
     return this.key?.keyId ?? this.clientId;
   }
 
+  /**
+   * Whose share of a node's slots, queues and memory the request takes. Anonymous readers and users have shares of
+   * their own, so that they cannot shut out the owner.
+   */
+  get share(): string {
+    if (this.anonymous !== undefined) return `everyone ${this.anonymous.name}`;
+    return this.preset === undefined ? `users of ${this.clientId}` : this.clientId;
+  }
+
   /** The id in the credentials. */
   get publicId(): string {
     return this.key === undefined ? this.clientId : publicIdOf(this.key);

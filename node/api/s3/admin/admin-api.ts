@@ -66,12 +66,12 @@ export class AdminApi {
   }
 
   /**
-   * Whether such a request means an object in the caller's bucket `minio`. An unknown call of `mc` never does, because
-   * storing its body would report success.
+   * Whether such a request means an object in the caller's bucket `minio`. Only a read does: a write would
+   * report success for a call that was not made.
    */
   async meansObject({ request, target }: Exchange, grant: Grant): Promise<boolean> {
     const isKnown = calls.has(`${request.method} ${target.path.replace("/minio/admin/v3/", "")}`);
-    if (isKnown || request.headers["user-agent"]?.includes("madmin-go/") === true) return false;
+    if (isKnown || (request.method !== "GET" && request.method !== "HEAD")) return false;
     return await bucketExists(this.#options, { grant, bucket: "minio" });
   }
 

@@ -240,7 +240,7 @@ async function assembleObject(
     ...uploads.context,
     idempotency,
     // A disconnect does not abort the completion: the client will retry and expects to find the object.
-    isAborted: undefined,
+    isAborted: () => !options.service.isValid(uploads.context.grant),
     onAbort: undefined,
     sendContinue: () => undefined,
   });

@@ -31,7 +31,7 @@ export async function readDocument<S extends DocumentShape>(
   requireRights(exchange);
   const { grant, response, largeRequests } = exchange;
   const bytes = estimateMemoryBytes(exchange.request);
-  if (bytes > 0) await largeRequests.acquire(grant.clientId, response, bytes);
+  if (bytes > 0) await largeRequests.acquire(grant.share, response, bytes);
   const reader = xmlReader(shape);
   for await (const text of streamText(options, exchange)) {
     await exchange.throttle.next();

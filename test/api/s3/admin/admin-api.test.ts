@@ -186,13 +186,12 @@ test("mc admin: every call and field that is not honoured is refused by name", a
   assert.equal((await s3.request("PUT", `${base}add-service-account`, { body: nested })).status, 400);
 });
 
-test("mc admin: a bucket named minio keeps its objects, but an unknown call of mc is not stored in it", async () => {
+test("mc admin: an object in a bucket named minio can be read, but no unknown call is stored there", async () => {
   await s3.request("PUT", "/minio");
-  const path = `${base}set-config-kv`;
-  const headers = { "user-agent": "MinIO (linux; amd64) madmin-go/3.0.70 mc/DEVELOPMENT" };
-  assert.equal((await s3.request("PUT", path, { body: "text", headers })).status, 501);
-  assert.equal((await s3.request("GET", path)).status, 404);
-  assert.equal((await s3.request("PUT", path, { body: "text" })).status, 200);
-  assert.equal((await s3.request("DELETE", path)).status, 204);
+  await s3.request("PUT", `/all-files${base}old`, { body: "text" });
+  assert.equal((await s3.request("GET", `${base}old`)).text, "text");
+  await refused(/^501 .*set-config-kv is not supported.*deposito status/, "PUT set-config-kv", "text");
+  await refused(/^501 /, "DELETE del-config-kv");
+  await s3.request("DELETE", `/all-files${base}old`);
   assert.equal((await s3.request("DELETE", "/minio")).status, 204);
 });

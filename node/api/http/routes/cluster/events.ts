@@ -53,7 +53,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
           service.clusterEvents((event) => emit(toServerSentEvent(event))),
         );
       // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
-      streams.serve(exchange, { client: client?.clientId, isAuthorized: () => service.isValid(grant) }, (send) => {
+      streams.serve(exchange, { client: client?.share, isAuthorized: () => service.isValid(grant) }, (send) => {
         const emit = (event: ClusterEvent | FileEvent) => send(toServerSentEvent(event));
         const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
         const unsubscribers = [

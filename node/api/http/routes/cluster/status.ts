@@ -259,7 +259,7 @@ export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: Requ
     },
     async handle(exchange, grant) {
       const { after } = readQuery(exchange, trafficQuery);
-      if (grant !== undefined) await largeRequests.acquire(grant.clientId, exchange.response, largeResponseBytes);
+      if (grant !== undefined) await largeRequests.acquire(grant.share, exchange.response, largeResponseBytes);
       const samples = traffic.after(after === undefined ? undefined : Date.parse(after));
       const json: ClusterTrafficJson = {
         everyMs: sampleEveryMs,

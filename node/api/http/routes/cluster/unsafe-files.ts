@@ -45,7 +45,7 @@ export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: Ap
       const { state, after: text, limit } = readQuery(exchange, unsafeFilesQuery);
       const after = text === undefined ? undefined : await cursors.open(text);
       const isAborted = () => exchange.response.destroyed;
-      if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);
+      if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
       const { files, next } = await service.unsafeFiles({ grant, state, after, limit, isAborted });
       const json: UnsafeFilePage = {
         files: files.map((file) =>

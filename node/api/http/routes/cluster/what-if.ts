@@ -46,7 +46,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
       const others = names.filter((name) => !remotes.some((remote) => isNamed(remote, name)));
       const nameOf = machineNamer(members, endpoints?.() ?? [], grant);
       const nodes = [...new Set(others.flatMap((name) => nodesNamed(name, members, nameOf)))];
-      if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);
+      if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
       const forecast = await service.whatIf({
         grant,
         nodes,

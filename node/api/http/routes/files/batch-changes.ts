@@ -64,7 +64,7 @@ export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQue
     },
     async handle(exchange, grant) {
       const { response } = exchange;
-      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await largeRequests.acquire(grant.share, response, largeResponseBytes);
       const { uploadIdleMs } = config.limits;
       const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: maxBodyBytes });
       let isCopying = false;

@@ -63,7 +63,7 @@ async function receive(
   const context = batchContextOf(exchange, grant);
   const body = fileBody(options, exchange, []);
   const archive = decodeArchive(exchange, body, digests, (extraBytes) =>
-    largeRequests.acquire(grant.clientId, response, receiverMemoryBytes + extraBytes),
+    largeRequests.acquire(grant.share, response, receiverMemoryBytes + extraBytes),
   );
   const receiver = new ArchiveReceiver(
     options,

@@ -81,7 +81,7 @@ export function recordRoute({ service }: ApiOptions): Route {
         throw new DepositoError("precondition-failed", `the entity tag of the record is now ${etag}`);
       if (verify) {
         const verification = queue
-          .acquire(grant.clientId, exchange.response)
+          .acquire(grant.share, exchange.response)
           .then(() => verifyRecord(service, exchange, record));
         return await respondWithKeepAlive(exchange, verification, {
           headers: jsonHeaders,
@@ -210,7 +210,7 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
     async handle(exchange, grant) {
       const { prefix, delimiter, after, limit, search, words = [] } = readQuery(exchange, recordsQuery);
       const { response } = exchange;
-      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await largeRequests.acquire(grant.share, response, largeResponseBytes);
       await exchange.throttle.next();
       const isAborted = () => response.destroyed;
       const names = { grant, prefix, delimiter, after, limit, isAborted };

@@ -29,8 +29,8 @@ export function retrieveArchiveRoutes(
   metrics: HttpMetrics,
   largeRequests: RequestQueue,
 ): readonly Route[] {
-  const reserveMemory = (exchange: Exchange, { clientId }: Grant) =>
-    largeRequests.acquire(clientId, exchange.response, senderMemoryBytes);
+  const reserveMemory = (exchange: Exchange, { share }: Grant) =>
+    largeRequests.acquire(share, exchange.response, senderMemoryBytes);
   const send = async (
     exchange: Exchange,
     grant: Grant,

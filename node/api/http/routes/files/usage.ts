@@ -31,7 +31,7 @@ export function usageRoute({ service }: ApiOptions): Route {
     async handle(exchange, grant) {
       const { prefix, delimiter, after, limit } = readQuery(exchange, listQuery);
       const isAborted = () => exchange.response.destroyed;
-      await queue.acquire(grant.clientId, exchange.response);
+      await queue.acquire(grant.share, exchange.response);
       const { folders, next, ...sums } = await service.usage({ grant, prefix, delimiter, after, limit, isAborted });
       const json: UsagePage = {
         ...sums,
