@@ -24,7 +24,7 @@ test("Changed machine: a voter that was rolled back and has run alone gives way 
   await site.deposit();
   await site.healthy();
   for (const server of [other, voter]) await server.stop();
-  replaceDirectory(voter.directory, snapshot);
+  await site.rollBack(voter, snapshot);
 
   await site.start(voter);
   await site.start(other);

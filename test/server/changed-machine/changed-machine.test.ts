@@ -16,7 +16,7 @@ test("Changed machine: a rolled-back voter that has made more changes than it lo
   await site.remove(voter);
   await site.healthy();
   for (const server of [other, voter]) await server.stop();
-  replaceDirectory(voter.directory, snapshot);
+  await site.rollBack(voter, snapshot);
 
   await site.start(voter);
   for (const _ of [1, 2]) await site.remove(voter);

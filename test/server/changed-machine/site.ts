@@ -68,6 +68,16 @@ export class Site {
       .catch(() => undefined);
   }
 
+  /**
+   * Puts a stopped server's snapshot back, and waits for the clock to pass the lost terms. Terms count seconds, and only
+   * a test can start, stop and roll back a machine within one.
+   */
+  async rollBack(server: InProcessServer, snapshot: string): Promise<void> {
+    replaceDirectory(server.directory, snapshot);
+    const lost = Math.max(...server.log.map((line) => Number(/"term":(\d+)/.exec(line)?.[1] ?? 0)));
+    await until("the clock has passed the lost terms", () => Math.floor(Date.now() / 1000) > lost);
+  }
+
   operator({ directory, apiUrl }: Endpoint): OperatorClient {
     return new OperatorClient({ endpoints: [apiUrl], adminToken: adminTokenOf(directory), retry: { timeoutMs: 5000 } });
   }

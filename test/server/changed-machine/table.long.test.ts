@@ -80,7 +80,7 @@ const returns: Readonly<Record<string, Return>> = {
       if (site.machines.length > 1) await site.deposit();
       await site.healthy();
       await server.stop();
-      replaceDirectory(server.directory, snapshot);
+      await site.rollBack(server, snapshot);
       await site.start(server);
       if (site.machines.length === 1) return;
       await site.serves(server);
