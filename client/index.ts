@@ -7,6 +7,7 @@ import type { Publishing as PublishOptions } from "./publish-wire.ts";
 import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
+export type { Right } from "./base/rights.ts";
 export { type Action, allows, presetActions } from "./base/rights.ts";
 export type { Bytes, Source } from "./base/source.ts";
 export type {
@@ -70,7 +71,7 @@ export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts"
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
-export type { NewUser, PasswordChange, Right, User, UserEdit } from "./user-wire.ts";
+export type { NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";
 export type { FileVersion, HistoryEvent, PastFile, PastPage } from "./versions-wire.ts";
 export type { WhatIfJson } from "./what-if-wire.ts";
 export type {

@@ -4,8 +4,6 @@ import { z } from "zod";
 import { right, rights } from "./right-wire.ts";
 import { lastUsedAt, time } from "./wire.ts";
 
-export type { Right } from "./base/rights.ts";
-
 const maxRights = 100;
 const maxPolicies = 10;
 
