@@ -49,11 +49,22 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
       const { page } = visitor;
       await visitor.signInAsClient(credentials);
       await page.keyboard.press("2");
+      // A picture that the browser cannot decode is replaced at once, but its address would still open in a tab.
+      await page.evaluate(() =>
+        new MutationObserver((changes) => {
+          for (const { target } of changes) {
+            const picture = (target as Element).querySelector<HTMLImageElement>("figure.preview img");
+            if (picture !== null) document.body.dataset["previewed"] = picture.src;
+          }
+        }).observe(document.body, { childList: true, subtree: true }),
+      );
       for (const { name } of documents) {
         await page.getByRole("link", { name, exact: true }).click();
-        const preview = page.getByRole("complementary", { name }).locator("figure.preview");
-        await preview.locator("img, pre").waitFor({ state: "attached" });
-        const address = await preview.evaluate((shown) => shown.querySelector("img")?.src);
+        const details = page.getByRole("complementary", { name });
+        await details.locator("figure.preview :is(img, pre), p.preview.none svg").waitFor({ state: "attached" });
+        const address = await page.evaluate(() => document.body.dataset["previewed"]);
+        await page.evaluate(() => delete document.body.dataset["previewed"]);
+        if (name === "page.png") assert.notEqual(address, undefined);
         if (address !== undefined) assert.notEqual(await ranAs(page.context(), address), origin, `${name} in a tab`);
         assert.equal(
           await ranAs(page.context(), `${urlWithCredentials}/v1/files/${name}`),

@@ -63,12 +63,11 @@ test("Console: a folder is published, and made private again", async (t) => {
 
   assert.deepEqual(visitor.externalRequests, []);
 
-  await t.test("a restricted key gets a message that it cannot publish", async () => {
+  await t.test("a restricted key is not offered to publish", async () => {
     const { keyId, secret } = await client.addKey({ can: "write", folder: "photos/" });
     const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });
-    await other.choose("Folder", "Publish");
-    await other.page.getByText("This key cannot publish folders.").waitFor();
-    assert.equal(await other.page.getByRole("dialog").getByRole("button").count(), 1);
+    await other.page.getByRole("button", { name: "Folder", exact: true }).click();
+    assert.equal(await other.page.getByRole("menuitem", { name: "Publish", exact: true }).isDisabled(), true);
   });
 });
