@@ -34,7 +34,7 @@ const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
 
 const isInBucket = (prefix: string) => /\/./.test(prefix);
 
-/** Keeps what a policy can say. It has no action for `add`, and sets up only whole buckets. */
+/** Keeps what a policy can say. It has no action for `add`, sets up only whole buckets, and needs `lock` for that. */
 export function expressible(rights: Rights): Rights {
   return rights
     .map(({ prefix, actions }) => ({
@@ -42,6 +42,10 @@ export function expressible(rights: Rights): Rights {
       actions: actions.filter(
         (each) => each !== "add" && !(isInBucket(prefix) && ["bucket", "configure"].includes(each)),
       ),
+    }))
+    .map(({ prefix, actions }) => ({
+      prefix,
+      actions: actions.includes("configure") ? [...new Set([...actions, "lock" as const])] : actions,
     }))
     .filter(({ actions }) => actions.length > 0);
 }
