@@ -348,11 +348,23 @@ const clients = [
   route("PATCH /v1/users/{name}", async (account) =>
     withJson({ password, disabled: true, ...userRights(account.bucket) }, await userParams(account)),
   ),
+  route(
+    "PATCH /v1/users/{name}",
+    async (account) => {
+      const { rights, policies } = userRights(account.bucket);
+      const name = `seen-${account.bucket}`;
+      await account.setUpJson("POST /v1/users", { name, password, rights, policies });
+      return withJson({ rights, ifRights: rights, ifPolicies: policies }, { params: { name } });
+    },
+    { name: "conditional" },
+  ),
   route("DELETE /v1/users/{name}", userParams),
   route("PUT /v1/password", () => withJson({ current: password, password: "another password" }), { key: "user" }),
   route("DELETE /v1/sessions"),
   route("POST /v1/sessions", () => withJson({ expiresInSeconds: 60 })),
-  route("POST /v1/links/{name}", (account) => withJson({ expiresInSeconds: 60 }, fileParams(account))),
+  route("POST /v1/links/{name}", (account) =>
+    withJson({ expiresInSeconds: 60, throughProxy: true }, fileParams(account)),
+  ),
   route("GET /v1/keys"),
   route("POST /v1/keys", ({ bucket }) =>
     withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future }),
