@@ -49,6 +49,14 @@ function packagesOf(file) {
 
 function runNpmCi(root) {
   return new Promise((resolve) => {
+    // After a gentler signal npm may keep running for minutes, and collide with the next start. That start replaces any
+    // partial installation.
+    const end = (_signal, number) => {
+      npm.on("exit", () => process.exit(128 + number));
+      npm.kill("SIGKILL");
+    };
+    // Registered first, because a signal just after the spawn would otherwise leave npm running.
+    for (const signal of endSignals) process.once(signal, end);
     const npm = spawn("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error", "--fetch-retries=1"], {
       cwd: root,
       // npm must not run on the Node binary in node_modules that it is about to replace. Running from source needs no
@@ -66,13 +74,6 @@ function runNpmCi(root) {
       output += `\ngave up after ${limitSeconds} s`;
       npm.kill("SIGTERM");
     }, limitSeconds * 1000);
-    // After a gentler signal npm may keep running for minutes, and collide with the next start. That start replaces any
-    // partial installation.
-    const end = (_signal, number) => {
-      npm.on("exit", () => process.exit(128 + number));
-      npm.kill("SIGKILL");
-    };
-    for (const signal of endSignals) process.once(signal, end);
     const finish = (result) => {
       clearTimeout(timer);
       for (const signal of endSignals) process.off(signal, end); // from here on, signals belong to the script that runs next

@@ -51,7 +51,8 @@ test("Scripts: a script receives SIGTERM even if the same run installed the pack
 test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", async (t) => {
   const { root, run, exited } = start(t, slowNpm);
   const file = join(root, "npm.pid");
-  while (!existsSync(file)) await Promise.race([once(run.stderr, "data"), delay(20)]);
+  while (!existsSync(file) || readFileSync(file, "utf8") === "")
+    await Promise.race([once(run.stderr, "data"), delay(20)]);
   const pid = Number(readFileSync(file, "utf8"));
   run.kill("SIGINT");
   const [code] = await exited;
