@@ -3,9 +3,7 @@
  * but never touches a server directory.
  */
 
-import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { type CertificateFiles, readCertificate } from "../../config/certificate.ts";
+import type { CertificateFiles } from "../../config/certificate.ts";
 import { secretVariables } from "../../config/config.ts";
 import type { ServerFlags } from "../flags.ts";
 import { refusal } from "../refusal.ts";
@@ -14,6 +12,7 @@ import { readBucketList, type WantedBucket } from "./bucket-list.ts";
 import { translateMinioVariables } from "./minio-variables.ts";
 import { mergeSettings, type NodeSettings, readNodeSettings } from "./node-settings.ts";
 import { type RootKey, readRootKey } from "./root-key.ts";
+import { readTls } from "./tls.ts";
 import { readVariables, type Variables } from "./variables.ts";
 
 /** Plain data, which survives JSON. It contains secrets. */
@@ -53,6 +52,7 @@ export function readServerSettings(
   const minio = translateMinioVariables(variables);
   const { values, file } = readNodeSettings(flags.config);
   const { directories, warnings } = readDirectories(operands, variables);
+  const tls = readTls(flags, variables, environment["HOME"]);
   return {
     directories,
     s3: readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000),
@@ -69,7 +69,7 @@ export function readServerSettings(
     join: flags.join ?? variables["DEPOSITO_JOIN"],
     isExisting: flags.existing === true,
     isSeparate: flags.separate === true,
-    tls: readTls(flags, variables, environment["HOME"]),
+    tls: tls.files,
     rootKey: readRootKey(variables),
     buckets: readBucketList(variables),
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
@@ -77,7 +77,7 @@ export function readServerSettings(
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
     isAnonymous: flags.anonymous === true,
-    warnings: [...warnings, ...minio.warnings],
+    warnings: [...warnings, ...tls.warnings, ...minio.warnings],
   };
 }
 
@@ -125,28 +125,4 @@ function readDirectories(
     ...(bitnami !== undefined && bitnami !== used ? [`MINIO_DATA_DIR has no effect: the data is in ${used}`] : []),
   ];
   return { directories: [...directories], warnings };
-}
-
-/** MinIO serves plain HTTP if the files are missing. Here, asking for TLS yields TLS or an error. */
-function readTls(
-  { certsDir, configDir }: ServerFlags,
-  variables: Variables,
-  home: string | undefined,
-): CertificateFiles | undefined {
-  const { MINIO_SCHEME: scheme = "http", MINIO_CERTS_DIR: bitnamiDir } = variables;
-  if (!/^https?$/i.test(scheme)) throw refusal(`MINIO_SCHEME is ${scheme}: it must be http or https`);
-  const required = certsDir ?? (/^https$/i.test(scheme) ? (bitnamiDir ?? "/certs") : undefined);
-  // MinIO finds certificates in its configuration directory without being asked.
-  const minioDir = configDir ?? (home ? join(home, ".minio") : undefined);
-  const folder = required ?? bitnamiDir ?? (minioDir && join(unquote(minioDir), "certs"));
-  if (folder === undefined) return undefined;
-  const files = { certificate: resolve(unquote(folder), "public.crt"), key: resolve(unquote(folder), "private.key") };
-  const missing = [files.certificate, files.key].filter((path) => !existsSync(path));
-  if (required === undefined && missing.length === 2) return undefined;
-  if (missing.length > 0)
-    throw refusal(
-      `${missing[0]} is missing or cannot be reached: TLS needs public.crt and private.key in that directory`,
-    );
-  readCertificate(files);
-  return files;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { withMinioOptions, withServerFirst } from "../../../cli/node/server-command.ts";
@@ -202,6 +202,19 @@ test("Server settings: asking for TLS never yields plain HTTP", (t) => {
   writeFileSync(join(HOME, ".minio/certs/public.crt"), "");
 
   assert.throws(() => read({ HOME }), /private\.key is missing/);
+});
+
+test("Server settings: only the folder that MinIO's Helm charts always name may lack its certificate", {
+  skip: existsSync("/etc/minio/certs") && "NOT RUN: this machine has /etc/minio/certs",
+}, () => {
+  for (const certsDir of ["/etc/minio/certs/", "/etc/minio/certs"]) {
+    const { tls, warnings } = read({}, { certsDir });
+    assert.equal(tls, undefined);
+    assert.match(warnings.join(), /serves plain HTTP/);
+    assert.throws(() => read({ MINIO_SCHEME: "https" }, { certsDir }), /public\.crt is missing/);
+  }
+  for (const certsDir of ["/etc/minio/certs/tls", "/etc/minio/certs2", "/etc/minio"])
+    assert.throws(() => read({}, { certsDir }), /public\.crt is missing/);
 });
 
 test("Server settings: the file of --config may not set what the command derives", (t) => {
