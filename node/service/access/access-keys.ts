@@ -45,13 +45,13 @@ import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
-const maxKeys = 1000;
+export const maxKeys = 1000;
 
 const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] as const;
 export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 type ServiceAccountFields = Pick<
   AccessKey,
-  "parent" | "rights" | "description" | "policyDocument" | "hasPublishedPassword"
+  "parent" | "rights" | "description" | "policyDocument" | "hasPublishedPassword" | "isDisabled"
 >;
 
 /** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */

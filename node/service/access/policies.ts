@@ -41,7 +41,7 @@ export interface PolicyOperations {
 }
 
 /** Small enough to list without paging. */
-const maxPolicies = 1000;
+export const maxPolicies = 1000;
 
 const builtInActions: Readonly<Record<string, readonly string[]>> = {
   consoleAdmin: ["s3:*"],

@@ -30,7 +30,11 @@ export interface NewServiceAccount extends ChosenCredentials {
   readonly description?: string | undefined;
   readonly endsAt?: WallMs | undefined;
   readonly policy?: CompiledPolicy | undefined;
+  /** For an account that was disabled in another store. It keeps its id taken, and can only be removed. */
+  readonly isDisabled?: true | undefined;
 }
+
+export const expiryInPast = "the expiry is in the past: give a later time";
 
 export interface ServiceAccount {
   readonly key: AccessKey;
@@ -53,13 +57,12 @@ export function serviceAccountOperations(
 ): ServiceAccountOperations {
   const { catalog } = options.replication;
   return {
-    async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt }) {
+    async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt, isDisabled }) {
       requireFullAccess(grant, "manage keys");
       requireUserLevel(catalog);
-      checkText("name", label, maxLabelLength);
-      checkText("description", description, maxDescriptionLength);
+      checkAccountTexts({ label, description });
       if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
-        throw new DepositoError("invalid-body", "the expiry is in the past: give a later time");
+        throw new DepositoError("invalid-body", expiryInPast);
       const { document: policyDocument, rights } = policy === undefined ? {} : checkPolicy(policy);
       const fields = {
         id,
@@ -67,6 +70,7 @@ export function serviceAccountOperations(
         label,
         description,
         endsAt,
+        isDisabled,
         policyDocument,
         rights,
         ...markIfPublished(options.logger, id, secret),
@@ -96,6 +100,12 @@ function parentNameOf(catalog: CatalogView, { clientId, parent }: AccessKey): st
   if (parent === undefined) return undefined;
   const key = parent === clientId ? readRootKey(catalog) : readAccessKey(catalog, parent);
   return key?.clientId === clientId ? publicIdOf(key) : parent;
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkAccountTexts({ label, description }: Pick<NewServiceAccount, "label" | "description">): void {
+  checkText("name", label, maxLabelLength);
+  checkText("description", description, maxDescriptionLength);
 }
 
 function checkText(what: string, text: string | undefined, maxLength: number): void {

@@ -33,15 +33,20 @@ export function checkPassword(password: string): void {
 }
 
 /**
- * Returns the mark for the credentials of MinIO's Helm chart, and warns about them. The chart creates the user unless its
- * values say otherwise, and has the service account as an example.
+ * Whether these are the credentials of MinIO's Helm chart. The chart creates the user unless its values say otherwise,
+ * and has the service account as an example.
  */
+export function isPublishedPassword(name: string | undefined, password: string | undefined): boolean {
+  return password === "console123" && (name === "console" || name === "console-svcacct");
+}
+
+/** Returns the mark for a published password, and warns about it. */
 export function markIfPublished(
   logger: Logger,
   name: string | undefined,
   password: string | undefined,
 ): Pick<AccessKey, "hasPublishedPassword"> {
-  if (password !== "console123" || (name !== "console" && name !== "console-svcacct")) return {};
+  if (!isPublishedPassword(name, password)) return {};
   const step = name === "console" ? "set another with `deposito user set console --password`" : "replace the key";
   logger.warn({ id: name }, `this id has the default password of MinIO's Helm chart, and so gets no rights: ${step}`);
   return { hasPublishedPassword: true };

@@ -102,7 +102,8 @@ async function createBucket(
   requireBucketCreate(grant, bucket, wanted);
   await checkFolderLimit(replication.catalog, clientId, "rules", wanted.hasLocks === undefined ? 0 : 1);
   await checkFolderLimit(replication.catalog, clientId, "publication", wanted.listedAs === undefined ? 0 : 1);
-  const command = { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs(), ...wanted } as const;
+  const { createdAt: at = clock.wallMs(), ...fields } = wanted;
+  const command = { type: "create-bucket", clientId, folder: bucket, at, ...fields } as const;
   try {
     if (await tryLegacyWrite(options, () => createMarkedBucket(options, grant, bucket, wanted, context))) return;
     await proposeSetting(replication, command, context, grant);

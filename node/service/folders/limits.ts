@@ -11,7 +11,7 @@ import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { encodeRules, type FolderRules } from "../../catalog/tables/rules.ts";
 
-const folderLimits = {
+export const folderLimits = {
   rules: { max: 1000, refusal: "folders already have rules, which is the limit: remove the rules of some" },
   publication: { max: 100, refusal: "folders are already public, which is the limit: unpublish some" },
 } as const;

@@ -4,7 +4,7 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import type { RulesChange } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
@@ -22,7 +22,10 @@ export interface FolderOptions extends ServiceOptions {
   };
 }
 
-export type NewBucket = Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs">;
+export interface NewBucket extends Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs"> {
+  /** For a bucket that comes from another store, from level 4 on. Defaults to now. */
+  readonly createdAt?: WallMs | undefined;
+}
 export interface CreateBucketContext extends SettingContext {
   /** Returns the context for one step. Level 3 needs several commands, and each needs its own idempotency id. */
   readonly step?: ((name: string) => SettingContext) | undefined;

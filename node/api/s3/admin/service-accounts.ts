@@ -84,7 +84,7 @@ function accountJson({ key, parent }: ServiceAccount): object {
   return {
     accessKey: publicIdOf(key),
     parentUser: parent,
-    accountStatus: "on",
+    accountStatus: key.isDisabled ? "off" : "on",
     impliedPolicy: key.policyDocument === undefined,
     name: key.label,
     description: key.description,

@@ -45,6 +45,8 @@ const statementSchema = z.strictObject({
 const policySchema = z.strictObject({
   Version: z.string().optional(),
   Id: z.string().optional(),
+  // MinIO stores and returns `Id` in this spelling.
+  ID: z.string().optional(),
   Statement: oneOrMore(statementSchema),
 });
 const effectsSchema = z.object({ Statement: oneOrMore(z.object({ Effect: z.string() })) });

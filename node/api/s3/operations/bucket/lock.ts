@@ -19,7 +19,7 @@ const dayMs = 86_400_000;
 const yearMs = 365.2425 * dayMs;
 const maxYears = 100;
 
-const lockDocument = documentShape("ObjectLockConfiguration", {
+export const lockDocument = documentShape("ObjectLockConfiguration", {
   ObjectLockEnabled: text(),
   Rule: group({
     DefaultRetention: group({
@@ -69,7 +69,7 @@ export async function putBucketLock(options: S3Options, exchange: S3Exchange): P
  * Returns undefined if the document sets no default retention.
  * @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod`
  */
-function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRetention | undefined {
+export function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRetention | undefined {
   if (Rule?.DefaultRetention === undefined) return undefined;
   const { Mode, Days: days, Years: years } = Rule.DefaultRetention;
   const mode = parseLockMode(Mode);

@@ -5,6 +5,7 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
+import type { S3Versions } from "../../../../catalog/tables/rules.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
@@ -12,13 +13,13 @@ import { prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, text, unsupported } from "../../xml/shape.ts";
+import { documentShape, type Parsed, text, unsupported } from "../../xml/shape.ts";
 import { changeSettings, readSettings, requireRealBucket } from "./settings.ts";
 
 const mfaDelete = unsupported("use an add-only key", ["", "Disabled"]);
 const wholeBucketAdvice =
   "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
-const versioningDocument = documentShape("VersioningConfiguration", {
+export const versioningDocument = documentShape("VersioningConfiguration", {
   Status: text(),
   MfaDelete: mfaDelete,
   // The remaining elements are MinIO extensions. Some MinIO libraries use this spelling of `MfaDelete`.
@@ -43,10 +44,8 @@ function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange
 
 /** PutBucketVersioning */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucketOrRules);
-  if (status !== "Enabled" && status !== "Suspended")
-    throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
-  const s3Versions = status === "Enabled" ? "enabled" : "suspended";
+  const document = await readDocument(options, exchange, versioningDocument, requireChangeBucketOrRules);
+  const s3Versions = parseVersioning(document);
   if (s3Versions === "suspended" && versioningOf(options, exchange) === undefined)
     await changeSettings(options, exchange, { isSuspended: true });
   else if (!(await changeVersioning(options, exchange, { s3Versions })))
@@ -55,6 +54,12 @@ export async function putVersioning(options: S3Options, exchange: S3Exchange): P
       "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.",
     );
   sendEmpty(exchange, 200);
+}
+
+/** @throws {S3Error} `MalformedXML` */
+export function parseVersioning({ Status: status }: Parsed<typeof versioningDocument>): S3Versions {
+  if (status === "Enabled" || status === "Suspended") return status === "Enabled" ? "enabled" : "suspended";
+  throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
 }
 
 /**

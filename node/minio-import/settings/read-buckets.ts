@@ -1,0 +1,157 @@
+/** Translates the settings of MinIO's buckets with the parsers of the S3 operations, and checks the limits on them. */
+
+import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../api/s3/exchange.ts";
+import { lifecycleDocument, type RuleElement } from "../../api/s3/lifecycle/document.ts";
+import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
+import { lockDocument, parseDefaultRetention } from "../../api/s3/operations/bucket/lock.ts";
+import { parseVersioning, versioningDocument } from "../../api/s3/operations/bucket/versioning.ts";
+import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations/tagging.ts";
+import { type PolicyPermissions, parseBucketPolicy } from "../../api/s3/public/bucket-policy.ts";
+import { parseXml } from "../../api/s3/xml/reader.ts";
+import { documentShape, text } from "../../api/s3/xml/shape.ts";
+import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
+import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
+import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
+import { checkRulesSize, folderLimits } from "../../service/folders/limits.ts";
+import type { Volume } from "../format/types.ts";
+import type { ProblemKind, ReportProblem } from "../problems.ts";
+import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
+import { attempt, Refusal } from "./system-files.ts";
+
+export interface Bucket {
+  readonly name: string;
+  readonly createdAt: number | undefined;
+  readonly s3Versions: S3Versions | undefined;
+  readonly hasLocks: boolean;
+  readonly retention: DefaultRetention | undefined;
+  readonly tags: Tags | undefined;
+  readonly publication: (PolicyPermissions & { readonly policy: string }) | undefined;
+  readonly lifecycle: LifecycleConfiguration | undefined;
+}
+
+const storedLifecycle = documentShape(lifecycleDocument.root, {
+  ...lifecycleDocument.children,
+  ExpiryUpdatedAt: text(),
+});
+/** Whatever the bucket had, its versions and their locks can be stored with these settings. */
+const unknownMetadata: BucketMetadata = { createdAt: undefined, hasLocks: true, documents: {} };
+/** The documents that are read, and the targets of replication, which do nothing by themselves. */
+const knownDocuments = /^(?:Policy|Lifecycle|ObjectLock|Versioning|Tagging|BucketTargets)Config/;
+/** What the documents have that MinIO keeps for a feature that is switched off. */
+const switchedOn: Readonly<Record<string, RegExp>> = {
+  QuotaConfigJSON: /[1-9]/,
+  NotificationConfigXML: /<Event>/,
+};
+
+/** The buckets to import, by name. */
+export async function readBuckets(volume: Volume, report: ReportProblem): Promise<readonly Bucket[]> {
+  const buckets: Bucket[] = [];
+  for (const name of (await volume.buckets()).toSorted())
+    if (isBucketName(name)) buckets.push(await readBucket(volume, report, name));
+    else {
+      const reason = `deposito cannot use this name: a bucket needs ${bucketNameRule}, and all-files is reserved`;
+      report({ kind: "unsupported", subject: `bucket ${name}`, reason });
+    }
+  return withinLimits(buckets, report);
+}
+
+async function readBucket(volume: Volume, report: ReportProblem, name: string): Promise<Bucket> {
+  const reportUnknown: ReportProblem = ({ reason, ...problem }) =>
+    report({ ...problem, reason: `${reason}. The bucket would be private, with versioning and Object Lock on` });
+  const { createdAt, hasLocks, documents } =
+    (await attempt(reportUnknown, "setting", `settings of bucket ${name}`, () => readBucketMetadata(volume, name))) ??
+    unknownMetadata;
+  for (const [field, document] of Object.entries(documents)) {
+    if (knownDocuments.test(field) || switchedOn[field]?.test(document) === false) continue;
+    const what = field.replace(/Config\w*$/, "").toLowerCase();
+    report({
+      kind: "setting",
+      subject: `${what} of bucket ${name}`,
+      reason: "deposito's buckets have no such setting",
+    });
+  }
+  const read = async <Value>(field: string, kind: ProblemKind, what: string, parse: (document: string) => Value) => {
+    const document = documents[field];
+    return document === undefined
+      ? undefined
+      : attempt(report, kind, `${what} of bucket ${name}`, () => parse(document));
+  };
+  const status = await read("VersioningConfigXML", "setting", "versioning exceptions", (xml) =>
+    parseVersioning(parseXml(xml, versioningDocument)),
+  );
+  return {
+    name,
+    createdAt,
+    // MinIO allows excluded prefixes only while versioning is enabled. Without them, more is kept.
+    s3Versions: hasLocks || (status === undefined && "VersioningConfigXML" in documents) ? "enabled" : status,
+    hasLocks,
+    retention: await read("ObjectLockConfigXML", "setting", "default retention", (xml) =>
+      parseDefaultRetention(parseXml(xml, lockDocument)),
+    ),
+    tags: await read("TaggingConfigXML", "setting", "tags", (xml) => {
+      const { TagSet } = parseXml(xml, taggingDocument);
+      return TagSet?.Tag && parseTagSet(TagSet, "bucket");
+    }),
+    publication: await read("PolicyConfigJSON", "policy", "policy", (policy) => parsePublication(policy, name)),
+    lifecycle: await read("LifecycleConfigXML", "rule", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
+  };
+}
+
+function parsePublication(policy: string, bucket: string): Bucket["publication"] {
+  if (Buffer.byteLength(policy) > maxPolicyBytes)
+    throw new Refusal(`a policy can have at most ${maxPolicyBytes} bytes`);
+  const { reads, lists } = parseBucketPolicy(policy, bucket);
+  if (reads.some((pattern) => pattern.includes("?")))
+    throw new Refusal("? in a Resource is one byte in MinIO and one character in deposito, so more would be public");
+  return { reads, lists, policy };
+}
+
+/** The earliest of all matching rules acts, so leaving one out never makes anything expire earlier. */
+async function parseLifecycle(xml: string, bucket: string, report: ReportProblem): Promise<Bucket["lifecycle"]> {
+  const parse = (Rule: readonly RuleElement[]) =>
+    parseLifecycleRules({ Rule }, prefixOf(bucket), { domains: [], storageClasses: {} });
+  const accepted: RuleElement[] = [];
+  for (const [index, rule] of (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter).entries())
+    await attempt(report, "rule", `lifecycle rule ${rule.ID || index + 1} of bucket ${bucket}`, () => {
+      if (rule.Status === "Enabled" && rule.Transition !== undefined)
+        throw new Refusal("its Transition names a tier of MinIO, and tiers are not imported");
+      parse([rule]);
+      accepted.push(rule);
+    });
+  if (accepted.length === 0) return undefined;
+  const lifecycle = { rules: parse(accepted) };
+  checkRulesSize(withConfiguration([], prefixOf(bucket), lifecycle), [], "the bucket");
+  return lifecycle;
+}
+
+/** S3 wants either a Filter or a Prefix. MinIO stores rules with neither, and an empty Filter beside a Prefix. */
+function withOneFilter({ Filter = {}, ...rule }: RuleElement): RuleElement {
+  return rule.Prefix !== undefined && Object.keys(Filter).length === 0 ? rule : { Filter, ...rule };
+}
+
+/** Versioning and lifecycle rules share one limit. Versioning comes first, because a bucket cannot do without it. */
+function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readonly Bucket[] {
+  const used = { rules: 0, publication: 0 };
+  const fits = (limit: keyof typeof used, count: number, kind: ProblemKind, subject: string): boolean => {
+    const { max, refusal } = folderLimits[limit];
+    const hasRoom = used[limit] + count <= max;
+    if (hasRoom) used[limit] += count;
+    else report({ kind, subject, reason: `${max} ${refusal}` });
+    return hasRoom;
+  };
+  return buckets
+    .filter(({ name, s3Versions }) => s3Versions === undefined || fits("rules", 1, "unsupported", `bucket ${name}`))
+    .map((bucket) => {
+      const { name, s3Versions, lifecycle, publication } = bucket;
+      const rows = lifecycle ? withConfiguration([], prefixOf(name), lifecycle).length - (s3Versions ? 1 : 0) : 0;
+      const hasRules = fits("rules", rows, "rule", `lifecycle of bucket ${name}`);
+      const isPublic = fits("publication", publication ? 1 : 0, "policy", `policy of bucket ${name}`);
+      return {
+        ...bucket,
+        lifecycle: hasRules ? lifecycle : undefined,
+        publication: isPublic ? publication : undefined,
+      };
+    });
+}

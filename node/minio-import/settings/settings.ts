@@ -1,0 +1,79 @@
+/**
+ * Takes over everything but the objects. `readSettings` decides what is kept, with the parsers and limits of the S3 and
+ * admin routes, so that the service refuses nothing later. What it leaves out never gives access or shortens a period.
+ */
+
+import { prefixOf } from "../../api/s3/exchange.ts";
+import { hasCode } from "../../base/errors.ts";
+import type { PublicName } from "../../catalog/model/names.ts";
+import { expiryInPast } from "../../service/access/service-accounts.ts";
+import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
+import type { Grant } from "../../service/request/grant.ts";
+import type { Service } from "../../service/service.ts";
+import type { Volume } from "../format/types.ts";
+import type { ReportProblem } from "../problems.ts";
+import { type Bucket, readBuckets } from "./read-buckets.ts";
+import { checkServerConfig } from "./read-server-config.ts";
+import { type Identities, readIdentities } from "./read-users.ts";
+
+/** Plain data that depends only on MinIO's settings and on `rootUser`. It holds secrets, so never log it. */
+export interface Settings extends Identities {
+  readonly buckets: readonly Bucket[];
+}
+
+interface Context {
+  readonly service: Service;
+  /** The root key's. */
+  readonly grant: Grant;
+}
+
+/** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. */
+export async function readSettings(
+  volume: Volume,
+  report: ReportProblem,
+  { rootUser }: { readonly rootUser: string | undefined },
+): Promise<Settings> {
+  await checkServerConfig(volume, report);
+  return { buckets: await readBuckets(volume, report), ...(await readIdentities(volume, report, rootUser)) };
+}
+
+/** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
+export async function createBuckets({ service, grant }: Context, { buckets }: Settings): Promise<void> {
+  for (const { name, createdAt, tags, s3Versions, hasLocks } of buckets) {
+    await service.buckets.create(grant, prefixOf(name), { createdAt, ...(tags && { settings: { tags } }) });
+    if (s3Versions !== undefined)
+      await service.rules.set(grant, prefixOf(name), { s3Versions, ...(hasLocks && { hasLocks }) });
+  }
+}
+
+/** Sets the rest, once the objects are in. Idempotent. */
+export async function applySettings(context: Context, settings: Settings): Promise<void> {
+  const { service, grant } = context;
+  await addIdentities(context, settings);
+  for (const { name, publication, retention } of settings.buckets) {
+    if (publication)
+      await service.publications.set(grant, prefixOf(name), { name: name as PublicName, ...publication });
+    if (retention) await service.rules.set(grant, prefixOf(name), { retention });
+  }
+  // Last, because objects begin to expire.
+  for (const { name, lifecycle } of settings.buckets) {
+    const bucket = prefixOf(name);
+    if (lifecycle)
+      await service.rules.replace(grant, bucket, (rules) => withConfiguration(rules, bucket, lifecycle), {
+        isLifecycle: true,
+      });
+  }
+}
+
+async function addIdentities({ service, grant }: Context, identities: Identities): Promise<void> {
+  for (const policy of identities.policies) await service.policies.set(grant, policy);
+  // One command creates each key whole, so one that exists is from an interrupted run.
+  for (const user of identities.users) if (!service.isKnownId(user.name)) await service.users.add(grant, user);
+  for (const { parent = grant.clientId, ...account } of identities.serviceAccounts) {
+    if (service.isKnownId(account.id)) continue;
+    await service.users.addServiceAccount(grant, { ...account, parent }).catch((error: unknown) => {
+      // MinIO deletes an expired account too.
+      if (!hasCode(error, "invalid-body") || error.message !== expiryInPast) throw error;
+    });
+  }
+}
