@@ -12,6 +12,7 @@ import type {
   DeleteMarker,
   DepositOutcome,
   FileRecord,
+  Imported,
   MemberRecord,
   NodeTotals,
 } from "../catalog/model/types.ts";
@@ -103,6 +104,8 @@ export interface OptimisticGrant {
 export interface RemoveRequest extends Preconditions, RequestContext {
   /** See `allowsMissing` in the `remove` command. */
   readonly needsNoFile?: true | undefined;
+  /** As in `DepositRequest`, for the delete marker. */
+  readonly imported?: Imported | undefined;
 }
 
 /** `marker` is the S3 delete marker that the removal created. It is unknown in the response to a retry. */

@@ -21,6 +21,7 @@ import { followRemoteRule } from "../remotes/follow-rule.ts";
 import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readFile, readFileByBlob } from "../tables/read-rows.ts";
+import { refuseImport } from "../versions/imported-entries.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { withAclEpoch } from "./decide-edit.ts";
 import {
@@ -67,6 +68,7 @@ function decideFile(draft: Draft, context: FileContext, deposit: Deposit): Outco
   const refusal =
     refuseByClient(client, deposit) ??
     refuseByUpload(draft, deposit) ??
+    refuseImport(draft, target) ??
     refuseByCount(deposit.replicas, cluster.members, remoteByRule(draft, target.rules)) ??
     refuseByFile(deposit.preconditions, current, cluster.level);
   if (refusal !== undefined) return refusal;
@@ -136,7 +138,7 @@ function isProtected({ rules, time }: WriteTarget, current: FileRecord): boolean
 }
 
 function makesVersion(target: WriteTarget, deposit: Deposit, current: FileRecord): boolean {
-  if (deposit.isRevert === true) return true;
+  if (deposit.isRevert === true || deposit.imported !== undefined) return true;
   if (!isProtected(target, current)) return false;
   const metadata = metadataForSameBytes(deposit, current);
   const isUnchangedForReaders =

@@ -15,6 +15,7 @@ import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
 import { expiresAt, periodOf } from "../versions/expiry.ts";
 import { readMarkerPositions } from "../versions/history-entries.ts";
+import { refuseImport } from "../versions/imported-entries.ts";
 import { readEntry } from "../versions/read-history.ts";
 import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
@@ -33,8 +34,8 @@ type RemoveEntry = CommandOf<"remove-entry">;
 export function decideRemove(draft: Draft, context: FileContext, remove: Remove): Outcome {
   const change = writeTargetOf(draft, context, remove, remove.name);
   const { client, current: file, rules } = change;
-  const clientRefusal = refuseByClient(client, remove);
-  if (clientRefusal !== undefined) return clientRefusal;
+  const earlyRefusal = refuseByClient(client, remove) ?? refuseImport(draft, change);
+  if (earlyRefusal !== undefined) return earlyRefusal;
   if (file === undefined) {
     const leavesMarker = remove.allowsMissing === true && remove.preconditions.ifMatch === undefined;
     return leavesMarker && rules.s3Versions !== undefined ? markDeleted(draft, change) : refuseMissingFile();

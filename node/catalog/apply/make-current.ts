@@ -6,6 +6,7 @@
 import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
 import { epochForAcl } from "../folders/public-access.ts";
 import { rulesOfClient } from "../folders/read-folders.ts";
+import { importedAgeStart } from "../folders/rule-actions.ts";
 import { cancelBucketDeletion } from "../folders/write-folders.ts";
 import { maxDateMs, withAttributes } from "../model/attributes.ts";
 import { pickReplicaCount, type StoredMetadata, type StoredReplicaCount } from "../model/file-metadata.ts";
@@ -20,6 +21,7 @@ import type {
   FileAttributes,
   FileContext,
   FileRecord,
+  Imported,
   MemberRecord,
   Mutable,
   Outcome,
@@ -31,10 +33,12 @@ import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readLevel, readNoncurrentNull } from "../tables/read-rows.ts";
 import { defaultReplicaCount, type Rules } from "../tables/rules.ts";
 import { namedAtOf } from "../versions/history-entries.ts";
+import { rulesForImport } from "../versions/imported-entries.ts";
 import { entryOf } from "../versions/read-history.ts";
 import {
   addDeleteMarker,
   addMoveEvent,
+  addsOwnId,
   asDisplaced,
   asNoncurrent,
   displaceNullVersion,
@@ -60,6 +64,7 @@ export interface WriteTarget extends NameChange {
 interface WriteCommand extends CommandTime {
   readonly clientId: ClientId;
   readonly isRevert?: true | undefined;
+  readonly imported?: Imported | undefined;
 }
 
 export function writeTargetOf(
@@ -68,9 +73,10 @@ export function writeTargetOf(
   command: WriteCommand,
   name: FileName,
 ): WriteTarget {
-  const { clientId } = command;
+  const { clientId, imported } = command;
   const client = readClient(view, clientId);
-  const rules = rulesOfClient(view, client, name);
+  const inForce = rulesOfClient(view, client, name);
+  const rules = imported === undefined ? inForce : rulesForImport(inForce);
   const isRevert = command.isRevert === true;
   const mustKeep = actor.mayOnlyAdd || isRevert;
   const displaced = rules.s3Versions === "suspended" ? readNoncurrentNull(view, clientId, name) : undefined;
@@ -79,8 +85,9 @@ export function writeTargetOf(
     clientId,
     name,
     rules,
-    time: command,
+    time: imported ?? command,
     mustKeep,
+    importedId: imported?.id,
     isRevert,
     isStrict: client?.quotaBytes !== undefined && hasFeature(readLevel(view), "strictEviction"),
     client,
@@ -149,7 +156,7 @@ export function makeCurrent(
   content: NewVersion,
   { source, requested }: { readonly source?: FileRecord | undefined; readonly requested: FileAttributes | undefined },
 ): FileRecord {
-  const { index, clientId, name, rules, time, current } = target;
+  const { index, clientId, name, rules, time, current, importedId } = target;
   const at = Math.max(time.at, current?.updatedAt ?? 0, source?.updatedAt ?? 0);
   const { createdAt = current?.createdAt ?? time.at, attributes: given } = content;
   const namedAt =
@@ -173,7 +180,9 @@ export function makeCurrent(
   if (content.cappedFrom !== undefined) record.cappedFrom = content.cappedFrom;
   if (attributes !== undefined) record.attributes = attributes;
   if (namedAt !== createdAt) record.namedAt = namedAt;
-  if (rules.s3Versions === "enabled") record.s3Version = "own";
+  if (addsOwnId(target)) record.s3Version = "own";
+  if (importedId !== undefined) record.importedId = importedId;
+  if (importedId !== undefined && importedAgeStart(at) > at) record.renewedAt = importedAgeStart(at);
   if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
   if (content.remote !== undefined) record.remote = content.remote;
   if (source !== undefined && hasFeature(draft.cluster.level, "moveOrigins")) {

@@ -49,12 +49,12 @@ import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } 
 import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { permissions } from "../model/rights.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
-import type { FileAttributes } from "../model/types.ts";
+import type { FileAttributes, Imported } from "../model/types.ts";
 import { chosenKeyFields, userKeyFields } from "../tables/access-keys.ts";
 import { invitationUseFields } from "../tables/invitations.ts";
 import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
-import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
+import { fileNameOf, importedIdField, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
 import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
@@ -137,6 +137,7 @@ const attributes = {
   read: attributesOf,
 } as const;
 const completed = rowOf({ name, partsBytes: integer });
+const imported = rowOf<Imported>({ id: importedIdField, at });
 const file = { clientId, name };
 const blobOfFile = { ...file, blobId };
 const bucket = { clientId, folder: text(maxNameBytes) };
@@ -221,6 +222,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isRevert: { number: 9, level: 4, ...flag },
       aclAsOf: { number: 10, level: 5, ...logIndex },
       aclOf: { number: 11, level: 5, ...blobId },
+      imported: { number: 12, level: 5, ...imported },
     },
   },
   edit: {
@@ -259,6 +261,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isRevert: { number: 10, level: 4, ...flag },
       isEviction: { number: 11, level: 4, ...flag },
       isExpiry: { number: 12, level: 5, ...flag },
+      imported: { number: 13, level: 5, ...imported },
     },
   },
   "report-replicas": { level: 1, fields: { node, membershipEpoch, position: integer, reports: repeated(report) } },

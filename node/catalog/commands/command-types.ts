@@ -17,7 +17,7 @@ import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { KeptPeriod } from "../folders/kept-periods.ts";
 import type { FileName, PublicName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
-import type { BlobInfo, FileAttributes, MemberInfo, WallMs } from "../model/types.ts";
+import type { BlobInfo, FileAttributes, Imported, MemberInfo, WallMs } from "../model/types.ts";
 import type { MemberSettings } from "../placement/members.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import type { InvitationUse } from "../tables/invitations.ts";
@@ -214,6 +214,8 @@ export type Command =
       readonly aclAsOf?: LogIndex | undefined;
       /** The version from which a copy inherits its public ACL. That version must still have it, and be current unless this is a revert. */
       readonly aclOf?: BlobId | undefined;
+      /** The version comes from another store, and keeps its id and time (`versions/imported-entries.ts`). */
+      readonly imported?: Imported | undefined;
       /** Stores the response for retries, for as long as the command's id is remembered (`stored-responses.ts`). */
       readonly storesResponse?: true | undefined;
       /** The fingerprint of the secret that authenticated the request. A secret that was replaced is refused. */
@@ -296,6 +298,8 @@ export type Command =
       readonly isEviction?: true | undefined;
       /** The removal is refused unless the period of this noncurrent version has ended. */
       readonly isExpiry?: true | undefined;
+      /** As in `deposit`, for the delete marker. */
+      readonly imported?: Imported | undefined;
       /** As in `deposit`. */
       readonly expiryAt?: WallMs | undefined;
     }

@@ -22,6 +22,11 @@ export function dueAt(fromMs: WallMs, ageMs: number): WallMs {
   return ageMs > 0 && ageMs % dayMs === 0 ? Math.ceil(dueMs / dayMs) * dayMs : dueMs;
 }
 
+/** When the age of an imported entry starts. MinIO rounds midnight itself up to the next one, which `dueAt` does not. */
+export function importedAgeStart(at: WallMs): WallMs {
+  return at % dayMs === 0 ? at + 1 : at;
+}
+
 type AgedFile = Pick<FileRecord, "name" | "blob" | "modifiedAt" | "updatedAt" | "renewedAt">;
 
 function isOlderThan(file: AgedFile, ageMs: number, nowMs: WallMs): boolean {

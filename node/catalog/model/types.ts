@@ -135,13 +135,15 @@ export interface FileRecord {
   /**
    * The version's id in S3.
    *
-   * - `own`: it has its own id, which is its blob id.
+   * - `own`: it has its own id, which is its blob id unless it was imported with one.
    * - `null`: it is S3's `null` version, written while versioning was not enabled.
    * - `displaced`: it was the `null` version, and was replaced or deleted while versioning was suspended.
    *
    * S3 lists neither `displaced` versions nor noncurrent versions that omit this field.
    */
   readonly s3Version?: "own" | "null" | "displaced" | undefined;
+  /** Set on a version that was imported from another store, from level 5 on (`versions/imported-entries.ts`). */
+  readonly importedId?: ImportedId | undefined;
   /** Set only on a noncurrent version: how and when it stopped being current (`versions/history-entries.ts`). */
   readonly ended?: VersionEnd | undefined;
   /** The log entry that made the version noncurrent, from level 5 on. Kept periods depend on it. */
@@ -162,6 +164,15 @@ export interface FileRecord {
    * one (`holders.ts`).
    */
   readonly holders: readonly Holder[];
+}
+
+/** An entry's S3 version id in the store that it was imported from. It has a blob id's form, but names no blob. */
+export type ImportedId = BlobId | "null";
+
+/** The version id and the time that a version or delete marker brings from another store. */
+export interface Imported {
+  readonly id: ImportedId;
+  readonly at: WallMs;
 }
 
 /** A position in the version history of a name. */
@@ -535,6 +546,8 @@ export interface EventBase {
   readonly namedAt: WallMs | undefined;
   /** See `FileRecord.s3Version`. For a move, it only selects the rule by which the entry expires. */
   readonly s3Version: FileRecord["s3Version"];
+  /** See `FileRecord.importedId`. A move has none. */
+  readonly importedId?: ImportedId | undefined;
 }
 
 /** Records that no file existed under the name from `at` on. */

@@ -23,6 +23,8 @@ import type {
 } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
 import { changeRemoteReplica } from "../remotes/write-remotes.ts";
+import { indexImportedId } from "../versions/imported-entries.ts";
+import { entryOf } from "../versions/read-history.ts";
 import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
 import {
   accessKeyKey,
@@ -190,6 +192,8 @@ export class Draft extends Overlay {
     this.write(fileKey(clientId, name), after === undefined ? undefined : this.fileRow(after));
     this.#changeBlob(before, after);
     this.#updateExpiryIndex(before, after);
+    if (before?.importedId !== after?.importedId)
+      indexImportedId(this, before && entryOf(before), after && entryOf(after));
     if (before !== undefined) this.#scheduleDeletions(before, after);
     if (after !== undefined) this.#scheduleReplicas(before, after);
     if ((before?.remote ?? after?.remote) !== undefined) changeRemoteReplica(this, this.index, before, after);

@@ -29,6 +29,7 @@
  *   32 clientId:16 name:UTF-8           version                        a name with a noncurrent S3 `null` version
  *   33 clientId:16 name:UTF-8           two positions                  a name with S3 delete markers
  *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent history entry (the expiry index)
+ *   35 clientId:16 id:16 name:UTF-8     kind, position                 an entry with an imported S3 version id
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
@@ -80,6 +81,7 @@ export const table = {
   nullVersion: 0x32,
   markers: 0x33,
   expiry: 0x34,
+  importedId: 0x35,
   event: 0x36,
   task: 0x40,
   blob: 0x44,

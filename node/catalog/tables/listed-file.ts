@@ -19,6 +19,7 @@ import {
   type FileRecord,
   type HistoryPlace,
   type Holder,
+  type ImportedId,
   type Origin,
   type VersionEnd,
   type WallMs,
@@ -70,6 +71,7 @@ const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
 
 const hasDefaultCountField = (cursor: RowCursor): boolean => fileExtras.find("hasDefaultCount", cursor);
 const hasMovedFromField = (cursor: RowCursor): boolean => fileExtras.find("movedFrom", cursor);
+const hasImportedIdField = (cursor: RowCursor): boolean => fileExtras.find("importedId", cursor);
 const hasHistoryFields = (cursor: RowCursor): boolean =>
   fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
 /** The encoded optional fields of most files: only `hasDefaultCount`. */
@@ -186,6 +188,10 @@ export class ListedFile implements FileRecord {
 
   get movedFrom(): HistoryPlace | undefined {
     return this.#optional(hasMovedFromField) === true ? this.#decoded.movedFrom : undefined;
+  }
+
+  get importedId(): ImportedId | undefined {
+    return this.#optional(hasImportedIdField) === true ? this.#decoded.importedId : undefined;
   }
 
   get s3Version(): FileRecord["s3Version"] {

@@ -29,7 +29,7 @@ import {
   uuidField,
   writeSequenceOf,
 } from "../codec/fields.ts";
-import { choice, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { attributeFields, attributesOf } from "../model/attributes.ts";
 import { maxContentTypeLength, maxLabelLength, maxSealedSecretBytes } from "../model/limits.ts";
@@ -44,6 +44,7 @@ import type {
   FolderTotals,
   HistoryPlace,
   Holder,
+  ImportedId,
   LastReport,
   NoncurrentTotals,
   Origin,
@@ -90,6 +91,10 @@ const clientExtras = new OptionalFields<ClientSettings>({
   sessionEpoch: { number: 10, level: 5, ...integer },
 });
 export const historyPlaceField = rowOf<HistoryPlace>({ name: verbatim(fileNameOf), position: verbatim(versionOf) });
+export const importedIdField: Field<ImportedId> = {
+  write: (id) => (id === "null" ? true : uuidField(id)),
+  read: (value) => (value === true ? "null" : idOf<BlobId>(value)),
+};
 export const fileExtras = new OptionalFields<
   Pick<
     FileRecord,
@@ -107,6 +112,7 @@ export const fileExtras = new OptionalFields<
     | "remote"
     | "endedBy"
     | "movedFrom"
+    | "importedId"
   >
 >({
   modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
@@ -127,6 +133,7 @@ export const fileExtras = new OptionalFields<
   remote: { number: 12, level: 4, ...remoteReplicaField },
   endedBy: { number: 13, level: 5, ...verbatim(logIndexOf) },
   movedFrom: { number: 14, level: 5, ...historyPlaceField },
+  importedId: { number: 15, level: 5, ...importedIdField },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

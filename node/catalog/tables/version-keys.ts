@@ -1,9 +1,9 @@
 /**
- * Builds and parses the catalog keys of version histories: delete markers, moves, S3 `null` versions, and the expiry
- * index, which sorts noncurrent entries by time.
+ * Builds and parses the catalog keys of version histories: delete markers, moves, S3 `null` versions, imported
+ * version ids, and the expiry index, which sorts noncurrent entries by time.
  */
 import type { BlobId, ClientId, Version } from "../../base/ids.ts";
-import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
+import { isUuidV4, uuidSizeBytes, uuidText, uuidToBytes, writeUuid } from "../codec/uuid-bytes.ts";
 import type { FileName } from "../model/names.ts";
 import type { WallMs } from "../model/types.ts";
 import {
@@ -31,6 +31,10 @@ export function nullVersionKey(clientId: ClientId, name: FileName): Uint8Array {
 
 export function markersKey(clientId: ClientId, name: FileName): Uint8Array {
   return textKey(table.markers, clientId, name);
+}
+
+export function importedIdKey(clientId: ClientId, name: FileName, id: BlobId): Uint8Array {
+  return Buffer.concat([uuidKey(table.importedId, clientId), uuidToBytes(id), Buffer.from(name)]);
 }
 
 /** The position is inverted, so that a name's newest entry sorts first. */

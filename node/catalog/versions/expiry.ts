@@ -4,8 +4,9 @@
  */
 import { type KeptPeriod, keptPeriodsOf, readKeptPeriods, setsPeriod } from "../folders/kept-periods.ts";
 import { enclosingRules } from "../folders/read-folders.ts";
+import { dueAt, importedAgeStart } from "../folders/rule-actions.ts";
 import { originalName } from "../model/names.ts";
-import type { CatalogView, FileRecord, WallMs } from "../model/types.ts";
+import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type FolderRules, rulesFor } from "../tables/rules.ts";
 import { type HistoryEvent, historyRetentionMs, isS3Version } from "./history-entries.ts";
@@ -27,7 +28,15 @@ export function periodOf(view: CatalogView, entry: Noncurrent): number {
 }
 
 /** Like `periodOf`, under the given settings. */
-export function periodUnder({ rules, kept }: Periods, entry: Noncurrent): number {
+export function periodUnder(periods: Periods, entry: Noncurrent): number {
+  const periodMs = periodByRules(periods, entry);
+  if (entry.importedId === undefined || periodMs === 0 || !isS3Version(entry)) return periodMs;
+  // MinIO counts to the next midnight, and an imported entry must not expire earlier than it would have there.
+  const endedAt = "type" in entry ? entry.at : (entry.ended as VersionEnd).at;
+  return dueAt(importedAgeStart(endedAt), periodMs) - endedAt;
+}
+
+function periodByRules({ rules, kept }: Periods, entry: Noncurrent): number {
   const name = originalName(entry.name) ?? entry.name;
   const inForceMs = historyRetentionMs(rulesFor(rules, name), entry);
   if (kept.length === 0) return inForceMs;

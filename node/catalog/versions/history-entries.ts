@@ -8,19 +8,20 @@
  *   32 clientId name                                which noncurrent version is S3's `null` version
  *   33 clientId name                                which delete marker is the newest, and which one is `null`
  *   34 clientId time id                             the expiry index: all noncurrent entries, by age
+ *   35 clientId id name                             which entry has this imported S3 version id
  *
  * Entries are added only at the newest end, and never change their position, id or time.
  */
 import { hash } from "node:crypto";
 import { type BlobId, type ClientId, type Version, version } from "../../base/ids.ts";
 import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, optionalOf } from "../codec/fields.ts";
-import { choice, type Field, integer, optional, rowOf, verbatim } from "../codec/layouts.ts";
-import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { choice, type Field, integer, type Layout, optional, rowOf, verbatim } from "../codec/layouts.ts";
+import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { uuidFrom, uuidToBytes } from "../codec/uuid-bytes.ts";
 import type { FileName } from "../model/names.ts";
 import type { CatalogView, DeleteMarker, EventBase, FileRecord, HistoryPlace, WallMs } from "../model/types.ts";
 import type { Row } from "../tables/read-rows.ts";
-import { fileNameOf, historyPlaceField } from "../tables/row-codec.ts";
+import { fileNameOf, historyPlaceField, importedIdField } from "../tables/row-codec.ts";
 import type { FileRules } from "../tables/rules.ts";
 import { eventKey, markersKey, parseEventKey } from "../tables/version-keys.ts";
 
@@ -51,6 +52,9 @@ export type HistoryEntry =
   | HistoryEvent
   | { readonly type: "version"; readonly name: FileName; readonly position: Version; readonly record: FileRecord };
 
+/** The kinds of entry that S3 knows. */
+export type S3Entry = Exclude<HistoryEntry, MoveEvent>;
+
 /** The positions of two S3 delete markers of a name. They are stored because `decide` cannot scan for them. */
 export interface MarkerPositions {
   /** The last marker that was the name's latest entry. A version may have been added since. */
@@ -68,21 +72,29 @@ const common = {
   s3Version: optional(choice(["own", "null", "displaced"] as const)),
 };
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
-const markerRow = rowOf<Stored<DeleteMarker>>({ ...common, movedTo: optional(name) });
-const movedColumns = { ...common, since: integer, to: historyPlaceField };
-const movedBase = rowOf<Omit<Stored<MoveEvent>, "movedFrom">>(movedColumns);
-const movedExtras = new OptionalFields<Pick<MoveEvent, "movedFrom">>({
-  movedFrom: { number: 1, level: 5, ...historyPlaceField },
-});
-const movedRow: Field<Stored<MoveEvent>> = {
-  write: (event) => movedExtras.appendTo(movedBase.write(event) as unknown[], event),
-  read(value) {
-    const { length } = Object.keys(movedColumns);
-    const fields = fieldsWithExtrasOf(value, length);
-    return movedExtras.readTrailing(fields[length], movedBase.read(fields.slice(0, length)));
-  },
-};
+const markerRow = rowWithExtrasOf<Omit<Stored<DeleteMarker>, "importedId">, Pick<DeleteMarker, "importedId">>(
+  { ...common, movedTo: optional(name) },
+  { importedId: { number: 1, level: 5, ...importedIdField } },
+);
+const movedRow = rowWithExtrasOf<Omit<Stored<MoveEvent>, "movedFrom" | "importedId">, Pick<MoveEvent, "movedFrom">>(
+  { ...common, since: integer, to: historyPlaceField },
+  { movedFrom: { number: 1, level: 5, ...historyPlaceField } },
+);
 export const entryRefField = rowOf<EntryRef>({ type: choice(entryTypes), position });
+
+function rowWithExtrasOf<Columns extends object, Extras extends object>(
+  columns: Layout<Columns>,
+  definitions: Definitions<Extras>,
+): Field<Columns & Extras> {
+  const [row, extras, { length }] = [rowOf(columns), new OptionalFields(definitions), Object.keys(columns)];
+  return {
+    write: (event) => extras.appendTo(row.write(event) as unknown[], event),
+    read(value) {
+      const fields = fieldsWithExtrasOf(value, length);
+      return extras.readTrailing(fields[length], row.read(fields.slice(0, length)));
+    },
+  };
+}
 
 export function encodeEvent(event: HistoryEvent): Uint8Array {
   return encodeFields((event.type === "marker" ? markerRow.write(event) : movedRow.write(event)) as unknown[]);

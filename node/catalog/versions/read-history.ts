@@ -6,8 +6,8 @@ import type { ClientId, Version } from "../../base/ids.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
 import type { CatalogView, FileRecord, HistoryPlace, WallMs } from "../model/types.ts";
-import { readFile } from "../tables/read-rows.ts";
-import { type EntryRef, type HistoryEntry, readEvent } from "./history-entries.ts";
+import { readFile, readNoncurrentNull } from "../tables/read-rows.ts";
+import { type EntryRef, type HistoryEntry, readEvent, readMarkerPositions, type S3Entry } from "./history-entries.ts";
 
 export function entryOf(record: FileRecord): Extract<HistoryEntry, { type: "version" }> {
   return {
@@ -39,6 +39,17 @@ export function readEntry(
   if (ref.type !== "version") return readEvent(view, clientId, name, ref);
   const record = readVersionAt(view, clientId, name, ref.position);
   return record && entryOf(record);
+}
+
+/** Reads the version or delete marker whose S3 version id is `null`. */
+export function readNullEntry(view: CatalogView, clientId: ClientId, name: FileName): S3Entry | undefined {
+  const current = readFile(view, clientId, name);
+  const record =
+    current !== undefined && current.s3Version !== "own" ? current : readNoncurrentNull(view, clientId, name);
+  if (record !== undefined) return entryOf(record);
+  const position = readMarkerPositions(view, clientId, name).null;
+  const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+  return marker?.type === "marker" ? marker : undefined;
 }
 
 /** The maximum number of moves and reverts through which a version is followed. */

@@ -8,7 +8,7 @@ import { hasFeature } from "../model/level.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
-import type { CatalogView, DeleteMarker, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
+import type { CatalogView, DeleteMarker, FileRecord, ImportedId, VersionEnd, WallMs } from "../model/types.ts";
 import { mayHaveBytes } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readNoncurrentNull } from "../tables/read-rows.ts";
@@ -28,6 +28,7 @@ import {
   readEvent,
   readMarkerPositions,
 } from "./history-entries.ts";
+import { indexImportedId } from "./imported-entries.ts";
 
 /** The context of a change to one name. */
 export interface NameChange {
@@ -38,6 +39,13 @@ export interface NameChange {
   readonly time: CommandTime;
   /** The change must not destroy any version, because it is a revert or uses an add-only key. */
   readonly mustKeep: boolean;
+  /** Set if the change adds an entry from another store. */
+  readonly importedId?: ImportedId | undefined;
+}
+
+/** Whether the version or delete marker that the change adds has an id of its own in S3, and not `null`. */
+export function addsOwnId({ rules, importedId }: NameChange): boolean {
+  return rules.s3Versions === "enabled" && importedId !== "null";
 }
 
 /** Replaces the event `before` with `after` at the same position; undefined means no event. */
@@ -48,6 +56,7 @@ export function changeEvent(draft: Draft, before: HistoryEvent | undefined, afte
   draft.write(keyOfEvent(clientId, name, event), after && encodeEvent(after), before === undefined);
   // Indexed one millisecond after the version that the event ended, so that the version expires first.
   draft.write(expiryKey(clientId, event.at + 1, event.id), after && encodeEventExpiry(after), before === undefined);
+  if (before?.importedId !== after?.importedId) indexImportedId(draft, before, after);
   if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
   const { latest, null: nullPosition } = readMarkerPositions(draft, clientId, name);
   const unlessThis = (other: typeof latest) => (other === position ? undefined : other);
@@ -191,8 +200,8 @@ export function addDeleteMarker(
   ended: FileRecord | undefined,
   movedTo?: FileName,
 ): DeleteMarker | undefined {
-  const { clientId, name, rules, time } = change;
-  const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
+  const { clientId, name, rules, time, importedId } = change;
+  const s3Version = rules.s3Versions && (addsOwnId(change) ? "own" : "null");
   // Without S3 versioning, a move needs no marker: its move event is enough.
   if (s3Version === undefined && (movedTo !== undefined || historyRetentionMs(rules, {}) === 0)) return undefined;
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
@@ -208,6 +217,7 @@ export function addDeleteMarker(
     namedAt,
     s3Version,
     movedTo,
+    ...(importedId && { importedId }),
   };
   changeEvent(draft, undefined, marker);
   if (s3Version !== undefined) makeLatest(draft, marker);

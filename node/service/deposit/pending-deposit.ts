@@ -154,7 +154,7 @@ export class PendingDeposit {
   command(bytes: BytesFields): CommandOf<"deposit"> {
     const { grant, name, metadata, computedAttributes, isNewVersion, completes, keepsNoncurrent, isRevert } =
       this.request;
-    const { aclAsOf, aclOf } = this.request;
+    const { aclAsOf, aclOf, imported } = this.request;
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
     const contentType = metadata.contentType ?? this.#typeToSet();
@@ -176,6 +176,7 @@ export class PendingDeposit {
       completes,
       keepsNoncurrent,
       isRevert,
+      imported,
       ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
       ...bytes,
     };

@@ -16,7 +16,7 @@ import type { RemoveRequest, RemoveResult } from "../types.ts";
 export async function remove(
   { replication, clock }: Pick<ServiceOptions, "replication" | "clock">,
   name: FileName,
-  { ifMatch, ifNoneMatch, needsNoFile: allowsMissing, ...request }: RemoveRequest,
+  { ifMatch, ifNoneMatch, needsNoFile: allowsMissing, imported, ...request }: RemoveRequest,
 ): Promise<RemoveResult> {
   requireRemoval(request.grant, name);
   const preconditions = { ifMatch, ifNoneMatch };
@@ -29,7 +29,8 @@ export async function remove(
       // command.
       if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
       const { clientId } = request.grant;
-      const command = { type: "remove", clientId, name, preconditions, allowsMissing, at: clock.wallMs() } as const;
+      const at = clock.wallMs();
+      const command = { type: "remove", clientId, name, preconditions, allowsMissing, imported, at } as const;
       const limits = await removalLimits(replication.catalog, request.grant, name, consistency);
       const outcome = await proposeChange(replication, { ...command, ...limits }, context, consistency);
       if (outcome.type === "refused") throw refusalError(outcome);

@@ -5,6 +5,7 @@ import { isHidden, originalName, versionInName } from "../../catalog/model/names
 import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
 import { publicIdOf } from "../../catalog/tables/access-keys.ts";
+import { versionIdOf } from "../versions/s3-version-id.ts";
 
 export interface AuditChange {
   readonly change:
@@ -90,13 +91,14 @@ function entryChanges(
   if (entry.type === "moved") return [];
   const { removed, current } = entries ?? {};
   const change = entry.type === "marker" ? "delete-marker" : "delete-version";
-  const deleted: AuditChange = { change, name, version: entry.position, versionId: versionIdOf(removed) };
+  const deleted: AuditChange = { change, name, version: entry.position, versionId: ownIdOf(removed) };
   if (current === undefined) return [deleted];
-  return [deleted, { change: "restore", name, version: originOf(current).version, versionId: versionIdOf(current) }];
+  return [deleted, { change: "restore", name, version: originOf(current).version, versionId: ownIdOf(current) }];
 }
 
-function versionIdOf(record: FileRecord | undefined): BlobId | undefined {
-  return record?.s3Version === "own" ? record.blob.blobId : undefined;
+function ownIdOf(record: FileRecord | undefined): BlobId | undefined {
+  const id = record && versionIdOf(record);
+  return id === "null" ? undefined : id;
 }
 
 function fileChanges(
@@ -108,7 +110,7 @@ function fileChanges(
   if (isHidden(name)) return [];
   const isNoncurrent = name !== command.name;
   const version = isNoncurrent ? versionInName(command.name) : record && originOf(record).version;
-  const ids = { version, versionId: versionIdOf(record) };
+  const ids = { version, versionId: ownIdOf(record) };
   switch (command.type) {
     case "deposit":
       return [{ change: "deposit", name, ...ids }];

@@ -6,7 +6,7 @@ import type { BlobId, LogIndex, Sha256 } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord, Imported } from "../../catalog/model/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
 import type { RequestContext } from "../types.ts";
 
@@ -75,6 +75,8 @@ export interface DepositRequest extends RequestContext {
   readonly aclAsOf?: LogIndex | undefined;
   /** The version from which a copy inherits its public ACL, if the request itself does not ask for one. */
   readonly aclOf?: BlobId | undefined;
+  /** See `imported` in the `deposit` command. Only the importer sets it: a client must not choose a version's time. */
+  readonly imported?: Imported | undefined;
   /** The deposit only restores the lost bytes of its own earlier attempt, which even an add-only key may do. */
   readonly restoresLostBytes?: boolean;
   /** The client waits before sending the body (`Expect: 100-continue`), so identical bytes need not be sent. */

@@ -5,21 +5,20 @@
 import type { BlobId, ClientId } from "../../base/ids.ts";
 import { isMigrated } from "../../catalog/apply/migrate.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
-import { readFile, readFileByBlob, readNoncurrentNull } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import {
   type EntryRef,
   type HistoryEntry,
   isS3Version,
-  type MoveEvent,
   readEvent,
-  readMarkerPositions,
+  type S3Entry,
 } from "../../catalog/versions/history-entries.ts";
-import { entryOf } from "../../catalog/versions/read-history.ts";
+import { readImported } from "../../catalog/versions/imported-entries.ts";
+import { entryOf, readNullEntry } from "../../catalog/versions/read-history.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
-import type { VersionId } from "./s3-version-id.ts";
+import { type VersionId, versionIdOf } from "./s3-version-id.ts";
 
-export type S3Entry = Exclude<HistoryEntry, MoveEvent>;
+export type { S3Entry };
 
 /** A file name of a client. The name need not have a current file. */
 export interface NamedFile {
@@ -70,13 +69,13 @@ export async function findS3Entry(source: HistorySource, file: NamedFile, id: Ve
   const { catalog } = source;
   switch (id.type) {
     case "null": {
-      const entry = nullEntry(catalog, file);
+      const entry = readNullEntry(catalog, file.clientId, file.name);
       return id.seen === undefined || id.seen === (entry && uniqueIdOf(entry)) ? entry : undefined;
     }
     case "version": {
       const record = readFileByBlob(catalog, id.blobId);
-      const entry = record?.clientId === file.clientId && record.s3Version === "own" ? entryOf(record) : undefined;
-      return entry?.name === file.name ? entry : undefined;
+      const entry = record?.clientId === file.clientId && versionIdOf(record) === id.blobId && entryOf(record);
+      return entry && entry.name === file.name ? entry : readImported(catalog, file.clientId, file.name, id.blobId);
     }
     case "marker": {
       const marker = readEvent(catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
@@ -88,16 +87,6 @@ export async function findS3Entry(source: HistorySource, file: NamedFile, id: Ve
 /** Returns an id that distinguishes the entry from any other past or future entry with the version id `null`. */
 export function uniqueIdOf(entry: S3Entry): BlobId {
   return entry.type === "version" ? entry.record.blob.blobId : entry.id;
-}
-
-function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | undefined {
-  const current = readFile(view, clientId, name);
-  const record =
-    current !== undefined && current.s3Version !== "own" ? current : readNoncurrentNull(view, clientId, name);
-  if (record !== undefined) return entryOf(record);
-  const position = readMarkerPositions(view, clientId, name).null;
-  const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
-  return marker?.type === "marker" ? marker : undefined;
 }
 
 /** A level 3 delete marker has no row until its version is migrated, so only `HistoryReader` can produce it. */

@@ -2,11 +2,12 @@
 
 import { type BlobId, parseBlobId, type Version, version } from "../../base/ids.ts";
 import type { DeleteMarker, FileRecord } from "../../catalog/model/types.ts";
+import { ownImportedId } from "../../catalog/versions/imported-entries.ts";
 
 /**
  * The three forms of a version id:
  *
- *   3f0c…           the version with this blob id
+ *   3f0c…           the version with this blob id, or the version or delete marker that was imported with this id
  *   null            the version or delete marker created while versioning was not enabled
  *   3f0c…-gone-1a   the delete marker with this id, at history position 1a (hexadecimal)
  */
@@ -27,10 +28,11 @@ export function parseVersionId(text: string): VersionId | undefined {
   return { type: "marker", id, position: version(Number.parseInt(position, 16)) };
 }
 
-export function versionIdOf(record: Pick<FileRecord, "s3Version" | "blob">): string {
-  return record.s3Version === "own" ? record.blob.blobId : "null";
+export function versionIdOf(record: FileRecord): BlobId | "null" {
+  return record.s3Version === "own" ? (ownImportedId(record) ?? record.blob.blobId) : "null";
 }
 
-export function markerIdOf({ s3Version, id, position }: DeleteMarker): string {
-  return s3Version === "null" ? "null" : `${id}-gone-${position.toString(16)}`;
+export function markerIdOf(marker: DeleteMarker): string {
+  const { s3Version, id, position } = marker;
+  return s3Version === "null" ? "null" : (ownImportedId(marker) ?? `${id}-gone-${position.toString(16)}`);
 }

@@ -178,6 +178,9 @@ const anyHolder: fc.Arbitrary<Holder> = fc.oneof(
 const anyBlobInfo = record({ blobId: anyBlobId, sizeBytes: anyInteger, sha256: anySha256 });
 
 const anyEndReason = fc.constantFrom("replaced" as const, "removed" as const);
+const anyImportedId = fc.oneof(anyBlobId, fc.constant("null" as const));
+const anyImported = record({ id: anyImportedId, at: anyInteger });
+
 type FileExtras = Pick<
   FileRecord,
   | "modifiedAt"
@@ -192,6 +195,7 @@ type FileExtras = Pick<
   | "aclEpoch"
   | "endedBy"
   | "movedFrom"
+  | "importedId"
   | "cappedFrom"
 >;
 export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, keyof FileExtras>, FileExtras>(
@@ -219,6 +223,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     aclEpoch: anyInteger,
     endedBy: anyInteger.map(logIndex),
     movedFrom: record({ name: anyName, position: anyInteger.map(version) }),
+    importedId: anyImportedId,
     cappedFrom: anyCount,
   },
 );
@@ -588,6 +593,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isRevert: anyTrue,
       aclAsOf: anyInteger.map(logIndex),
       aclOf: anyBlobId,
+      imported: anyImported,
       completes: record({ name: anyName, partsBytes: anyInteger }),
       expiryAt: anyInteger,
       keepsNoncurrent: fc.constant(true as const),
@@ -642,6 +648,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isRevert: anyTrue,
       isEviction: anyTrue,
       isExpiry: anyTrue,
+      imported: anyImported,
       expiryAt: anyInteger,
       blobId: anyBlobId,
       bypassesGovernance: fc.constant(true as const),

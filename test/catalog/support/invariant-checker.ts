@@ -1,6 +1,6 @@
 /** Checks the invariants of a catalog by recomputing them from its rows. */
 import assert from "node:assert/strict";
-import type { ClientId } from "../../../node/base/ids.ts";
+import type { BlobId, ClientId } from "../../../node/base/ids.ts";
 import { isRecentCommand } from "../../../node/catalog/apply/apply.ts";
 import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import { uuidText } from "../../../node/catalog/codec/uuid-bytes.ts";
@@ -31,6 +31,7 @@ import {
   isS3Version,
   readMarkerPositions,
 } from "../../../node/catalog/versions/history-entries.ts";
+import { ownImportedId, readImported } from "../../../node/catalog/versions/imported-entries.ts";
 import type { TestCatalog } from "./fixture.ts";
 import { checkRemotes } from "./remote-invariants.ts";
 
@@ -43,6 +44,7 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkExpiryRows(catalog, files);
   checkNoncurrentNulls(catalog, files);
   checkMarkers(catalog, files);
+  checkImportedIds(catalog, files);
   checkFolders(catalog);
   checkPublications(catalog);
   checkRemotes(
@@ -158,6 +160,21 @@ function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void 
     assert.equal(readMarkerPositions(catalog, clientId, name).null, position);
     const isNull = (file: FileRecord) => file.s3Version === "null" && originalName(file.name) === name;
     assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `${name} has two null entries`);
+  }
+}
+
+/** The index of imported ids leads to exactly the entries that have one. */
+function checkImportedIds(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  const entries = [...files, ...allEvents(catalog)].filter((entry) => ownImportedId(entry) !== undefined);
+  assert.equal(catalog.range({ from: Buffer.of(0x35), before: Buffer.of(0x36) }).length, entries.length);
+  for (const entry of entries) {
+    const found = readImported(
+      catalog,
+      entry.clientId,
+      originalName(entry.name) ?? entry.name,
+      entry.importedId as BlobId,
+    );
+    assert.deepEqual(found?.type === "version" ? found.record : found, entry);
   }
 }
 
