@@ -12,7 +12,7 @@ export { createChecksum, type RunningChecksum } from "../../../base/hash/digests
 
 export type ChecksumAlgorithm = Checksum["algorithm"];
 
-const digestBytes: Readonly<Record<ChecksumAlgorithm, number>> = {
+export const digestBytes: Readonly<Record<ChecksumAlgorithm, number>> = {
   crc32: 4,
   crc32c: 4,
   crc64nvme: 8,

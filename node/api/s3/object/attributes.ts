@@ -89,7 +89,8 @@ function stripAwsChunked(field: string): string | undefined {
   return codings.filter((coding) => coding !== "" && coding.toLowerCase() !== "aws-chunked").join(", ") || undefined;
 }
 
-function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
+/** @throws {S3Error} `MetadataTooLarge`, `InvalidArgument` */
+export function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
   const fields = Object.entries(headers).flatMap(([name, value]) =>
     name.startsWith(metadataPrefix) && typeof value === "string"
       ? [[name.slice(metadataPrefix.length), value] as const]

@@ -1,0 +1,64 @@
+/** Decides, without reading any bytes, what each version of a key becomes in deposito, or why it cannot be imported. */
+
+import { S3Error } from "../../api/s3/errors.ts";
+import { fileNameOf } from "../../api/s3/exchange.ts";
+import { hasCode } from "../../base/errors.ts";
+import { parseBlobId } from "../../base/ids.ts";
+import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { Imported } from "../../catalog/model/types.ts";
+import type { StoredObject, StoredVersion } from "../format/types.ts";
+import { type Problem, UnreadableError } from "../problems.ts";
+import { metadataOf } from "./metadata.ts";
+
+export interface ObjectLimits {
+  readonly maxFileBytes: number;
+}
+
+export interface PlannedVersion {
+  readonly name: FileName;
+  readonly imported: Imported;
+  /** Undefined for a delete marker. */
+  readonly metadata: FileMetadata | undefined;
+}
+
+/** At most one problem for each version, oldest first. */
+export function checkObject(object: StoredObject, limits: ObjectLimits): readonly Problem[] {
+  return planObject(object, limits).filter((plan) => "kind" in plan);
+}
+
+/** One item for each version, oldest first. */
+export function planObject(object: StoredObject, limits: ObjectLimits): readonly (PlannedVersion | Problem)[] {
+  const ids = new Set<string | undefined>();
+  return object.versions.map((version) => {
+    const isRepeated = ids.has(version.id);
+    ids.add(version.id);
+    if (version.unreadable !== undefined) return problemOf(object, version, version.unreadable);
+    try {
+      if (isRepeated) throw new UnreadableError("unsupported", "an older version has the same id");
+      return planVersion(object, version, limits);
+    } catch (error) {
+      if (!(error instanceof UnreadableError || error instanceof S3Error || hasCode(error, "invalid-name")))
+        throw error;
+      return problemOf(object, version, { kind: "unsupported", reason: error.message });
+    }
+  });
+}
+
+function planVersion(object: StoredObject, version: StoredVersion, { maxFileBytes }: ObjectLimits): PlannedVersion {
+  const id = version.id === undefined ? "null" : parseBlobId(version.id);
+  if (id === undefined) throw new UnreadableError("unsupported", "its id is not a UUID of version 4");
+  if (version.modifiedAtMs < 0) throw new UnreadableError("unsupported", "it is dated before 1970");
+  if (version.sizeBytes > maxFileBytes)
+    throw new UnreadableError("unsupported", `it has more than the ${maxFileBytes} bytes that maxFileBytes allows`);
+  const metadata = version.isMarker ? undefined : metadataOf(version);
+  return { name: fileNameOf(object), imported: { id, at: version.modifiedAtMs }, metadata };
+}
+
+export function problemOf(
+  { bucket, key }: StoredObject,
+  { id }: StoredVersion,
+  { kind, reason }: Omit<Problem, "subject">,
+): Problem {
+  return { kind, subject: `${bucket}/${key}${id === undefined ? "" : ` (version ${id})`}`, reason };
+}

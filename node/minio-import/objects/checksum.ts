@@ -1,0 +1,49 @@
+/**
+ * Reads the checksum that a client sent with an upload, which MinIO stores as:
+ *
+ *   flags:varint  digest  [ number of parts:varint  [ the digest of each part ] ]
+ */
+
+import { type ChecksumAlgorithm, digestBytes, joinPartChecksums } from "../../api/s3/body/checksums.ts";
+import type { FileAttributes } from "../../catalog/model/types.ts";
+import { UnreadableError } from "../problems.ts";
+
+const flags = { trailer: 0x1, multipart: 0x40, partDigests: 0x80, fullObject: 0x200 } as const;
+/** By the flags that are left without those above. */
+const algorithms: Readonly<Record<number, ChecksumAlgorithm>> = {
+  2: "sha256",
+  4: "sha1",
+  8: "crc32",
+  16: "crc32c",
+  256: "crc64nvme",
+};
+
+/** @throws {UnreadableError} `unsupported` */
+export function checksumAttributes(stored: Uint8Array): Pick<FileAttributes, "checksum" | "partChecksums"> {
+  const unknown = () => new UnreadableError("unsupported", "its checksum has an unknown format");
+  let offset = 0;
+  const take = (sizeBytes: number): Buffer => {
+    if (offset + sizeBytes > stored.length) throw unknown();
+    offset += sizeBytes;
+    return Buffer.from(stored.subarray(offset - sizeBytes, offset));
+  };
+  // Two bytes hold all flags, and any number of parts.
+  const takeVarint = (): number => {
+    const low = take(1).readUInt8();
+    return low < 0x80 ? low : low - 0x80 + 0x80 * take(1).readUInt8();
+  };
+  const type = takeVarint();
+  const algorithm = algorithms[type & ~(flags.trailer | flags.multipart | flags.partDigests | flags.fullObject)];
+  if (algorithm === undefined) throw unknown();
+  const takeDigest = () =>
+    ({ algorithm, value: take(digestBytes[algorithm]).toString("base64"), of: "bytes" }) as const;
+  const whole = takeDigest();
+  const partCount = type & flags.multipart ? takeVarint() : 0;
+  const parts = Array.from({ length: type & flags.partDigests ? partCount : 0 }, takeDigest);
+  if (offset < stored.length) throw unknown();
+  const isComposite = (type & (flags.multipart | flags.fullObject)) === flags.multipart;
+  return {
+    checksum: isComposite ? { algorithm, value: `${whole.value}-${partCount}`, of: "parts" } : whole,
+    partChecksums: joinPartChecksums(parts),
+  };
+}

@@ -1,0 +1,82 @@
+/** Translates what MinIO stored with a version into a file's metadata, so that S3 answers with the same headers. */
+
+import { storedHeaders } from "../../api/headers/file-headers.ts";
+import { checkTags, parseUserMetadata, toHeaderValue } from "../../api/s3/object/attributes.ts";
+import { parseLockHeaders } from "../../api/s3/object/lock.ts";
+import { withAttributes } from "../../catalog/model/attributes.ts";
+import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
+import { maxAttributeLength, maxContentTypeLength, maxFileParts } from "../../catalog/model/limits.ts";
+import type { StoredVersion } from "../format/types.ts";
+import { UnreadableError } from "../problems.ts";
+import { checksumAttributes } from "./checksum.ts";
+
+const contentHeaders = Object.entries(storedHeaders).map(([name, field]) => [name, field.toLowerCase()] as const);
+/** Besides the user's metadata. Any other header is one that MinIO would send and deposito would not. */
+const translated: ReadonlySet<string> = new Set([
+  ...contentHeaders.map(([, field]) => field),
+  "content-type",
+  "etag",
+  "md5sum", // the ETag of MinIO's first releases
+  "x-amz-object-lock-legal-hold",
+  "x-amz-object-lock-mode",
+  "x-amz-object-lock-retain-until-date",
+  "x-amz-storage-class",
+  "x-amz-tagging",
+]);
+/** MinIO's notes about its own work, and the entries that it hides from clients. */
+const bookkeeping =
+  /^(?:x-minio-(?:internal|replication|multipart)-|x-amz-meta-x-amz-unencrypted-content-(?:length|md5)$|x-amz-restore|(?:x-amz-replication-status|purgestatus|last-modified)$)/;
+
+/** @throws {UnreadableError} `unsupported`; {S3Error} for what deposito would refuse in an upload */
+export function metadataOf(version: StoredVersion): FileMetadata {
+  const headers = headersOf(version);
+  const { "x-amz-storage-class": storageClass = "STANDARD", etag = headers["md5sum"] } = headers;
+  if (storageClass !== "STANDARD") throw unsupported(`it has the storage class ${storageClass}`);
+  const checksum = version.internal["x-minio-internal-crc"];
+  const tagging = version.headers["x-amz-tagging"];
+  const attributes = withAttributes(undefined, {
+    ...Object.fromEntries(contentHeaders.map(([name, field]) => [name, headers[field]])),
+    expires: servedExpires(headers["expires"]),
+    s3Tag: etag,
+    partSizes: partSizesOf(version, etag),
+    metadata: parseUserMetadata(headers),
+    tags: tagging ? checkTags([...new URLSearchParams(tagging)]) : undefined,
+    ...parseLockHeaders(headers),
+    ...(checksum !== undefined && checksum.length > 0 && checksumAttributes(checksum)),
+  });
+  return { contentType: headers["content-type"] ?? "binary/octet-stream", attributes };
+}
+
+/** The headers as Node would deliver them in an upload. */
+function headersOf(version: StoredVersion): Readonly<Record<string, string>> {
+  const headers: Record<string, string> = {};
+  for (const [name, text] of Object.entries(version.headers)) {
+    const isUserMetadata = name.startsWith("x-amz-meta-");
+    // MinIO removes a retention or the tags by storing empty values.
+    if (bookkeeping.test(name) || (text === "" && !isUserMetadata)) continue;
+    if (!isUserMetadata && !translated.has(name)) throw unsupported(`it has the header ${name}`);
+    if (text.includes("\ufffd")) throw unsupported(`its header ${name} is not valid UTF-8`);
+    if (name === "x-amz-tagging") continue;
+    const value = toHeaderValue(name, text);
+    const maxBytes = name === "content-type" ? maxContentTypeLength : maxAttributeLength;
+    if (value.length > maxBytes) throw unsupported(`its header ${name} has more than ${maxBytes} bytes`);
+    headers[name] = value;
+  }
+  return headers;
+}
+
+/** MinIO stores any `Expires`, but sends only an HTTP date, and formats it anew. */
+function servedExpires(stored = ""): string | undefined {
+  const timeMs = /^\w{3}, \d\d? \w{3} \d{4} \d\d?:\d\d:\d\d GMT$/.test(stored) ? Date.parse(stored) : Number.NaN;
+  return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toUTCString();
+}
+
+/** MinIO stores a single upload as one part too. Only the ETag tells it from a multipart upload of one part. */
+function partSizesOf({ parts }: StoredVersion, etag = ""): readonly number[] | undefined {
+  if (parts.length > maxFileParts) throw unsupported(`it has more than ${maxFileParts} parts`);
+  return parts.length > 1 || etag.includes("-") ? parts.map(({ sizeBytes }) => sizeBytes) : undefined;
+}
+
+function unsupported(reason: string): UnreadableError {
+  return new UnreadableError("unsupported", reason);
+}
