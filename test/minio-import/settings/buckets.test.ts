@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
+import { bucket, createdAt, documentOf, importSettings, read, volumeOf } from "./system-volume.ts";
+
+const versioning = (status: string, more = "") => ({
+  VersioningConfigXML: `<VersioningConfiguration><Status>${status}</Status>${more}</VersioningConfiguration>`,
+});
+const lifecycle = (...rules: readonly string[]) => ({
+  LifecycleConfigXML: `<LifecycleConfiguration>${rules.map((rule, at) => `<Rule><ID>r${at}</ID><Status>Enabled</Status>${rule}</Rule>`).join("")}</LifecycleConfiguration>`,
+});
+const expiry = (days: number) => `<Expiration><Days>${days}</Days></Expiration>`;
+const published = (resource: string, fields: object = {}) => ({
+  PolicyConfigJSON: JSON.stringify({ ID: "x", ...documentOf(resource, { Principal: { AWS: ["*"] }, ...fields }) }),
+});
+
+test("Import: a bucket keeps its creation time, versioning, periods and policy, also if the import runs twice", async (t) => {
+  const noncurrent = "<NoncurrentVersionExpiration><NoncurrentDays>2</NoncurrentDays></NoncurrentVersionExpiration>";
+  const { service, grant, reported } = await importSettings(
+    t,
+    volumeOf(
+      bucket("kept", { ...versioning("Enabled"), ...lifecycle(noncurrent), ...published("kept/a/*") }),
+      bucket("paused", versioning("Suspended")),
+    ),
+  );
+  const kept = service.buckets.row(grant, "kept/");
+  assert.deepEqual(reported, []);
+  assert.deepEqual([kept?.createdAt, kept?.rules?.keepFormerMs], [createdAt, 2 * dayMs]);
+  assert.deepEqual([kept?.publication?.reads, kept?.publication?.lists], [["a/*"], []]);
+  assert.equal(service.versions.s3.versioning(grant, "paused/"), "suspended");
+});
+
+test("Import: a refused lifecycle rule is left out alone, and a rule with an odd filter keeps its prefix", async () => {
+  const rules = lifecycle(
+    `<Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>${expiry(1)}`,
+    `<Filter></Filter><Prefix>tmp/</Prefix>${expiry(2)}`,
+    `<Transition><Days>1</Days><StorageClass>REPLICAS_1</StorageClass></Transition>`,
+    expiry(9),
+  );
+  const { settings, reported } = await read(volumeOf(bucket("logs", rules)));
+  assert.deepEqual(reported, ["rule: lifecycle rule r0 of bucket logs", "rule: lifecycle rule r2 of bucket logs"]);
+  assert.deepEqual(
+    settings.buckets[0]?.lifecycle?.rules.map(({ asks }) => asks),
+    [
+      { folder: "logs/tmp/", removeAfterMs: 2 * dayMs },
+      { folder: "logs/", removeAfterMs: 9 * dayMs },
+    ],
+  );
+});
+
+test("Import: a bucket stays private if its policy is refused in part, or would publish more", async () => {
+  for (const document of [
+    published("web/*", { Action: ["s3:GetObject", "s3:PutObject"] }),
+    published("web/*", { Condition: { IpAddress: { "aws:SourceIp": ["10.0.0.0/8"] } } }),
+    published("web/?.txt"),
+    published("web/*", { Sid: "x".repeat(30_000) }),
+  ]) {
+    const { settings, reported } = await read(volumeOf(bucket("web", document)));
+    assert.deepEqual([reported, settings.buckets[0]?.publication], [["policy: policy of bucket web"], undefined]);
+  }
+});
+
+test("Import: a bucket whose settings are damaged can still take versions and locks", async () => {
+  const [[path, whole] = []] = Object.entries(bucket("vault", published("vault/*"))) as [string, Buffer][];
+  for (let length = 0; length < (whole?.length ?? 0); length += 1) {
+    const { settings, reported } = await read(volumeOf({ [String(path)]: whole?.subarray(0, length) ?? null }));
+    const { s3Versions, hasLocks, publication } = settings.buckets[0] ?? {};
+    assert.deepEqual(reported, ["setting: settings of bucket vault"]);
+    assert.deepEqual([s3Versions, hasLocks, publication], ["enabled", true, undefined]);
+  }
+});
+
+test("Import: names and bucket settings that deposito does not have are reported, unless they are switched off", async () => {
+  const { settings, reported } = await read(
+    volumeOf(
+      bucket("all-files"),
+      bucket("off", { QuotaConfigJSON: '{"quota":0}', NotificationConfigXML: "<NotificationConfiguration/>" }),
+      bucket("used", {
+        EncryptionConfigXML: "<ServerSideEncryptionConfiguration/>",
+        NotificationConfigXML: "<QueueConfiguration><Event>s3:ObjectCreated:*</Event></QueueConfiguration>",
+        ReplicationConfigXML: "<ReplicationConfiguration/>",
+        ...versioning("Enabled", "<ExcludeFolders>true</ExcludeFolders>"),
+      }),
+    ),
+  );
+  const lost = ["encryption", "notification", "replication", "versioning exceptions"];
+  assert.deepEqual(reported, [
+    "unsupported: bucket all-files",
+    ...lost.map((what) => `setting: ${what} of bucket used`),
+  ]);
+  assert.deepEqual(
+    settings.buckets.map(({ s3Versions }) => s3Versions),
+    [undefined, "enabled"],
+  );
+});
+
+test("Import: what exceeds the limits on folders is reported beforehand, and the rest is accepted", async (t) => {
+  const prefixes = (count: number) => Array.from({ length: count }, (_, at) => `<Prefix>${at}/</Prefix>${expiry(1)}`);
+  const names = Array.from({ length: 101 }, (_, at) => `web-${100 + at}`);
+  const { reported } = await importSettings(
+    t,
+    volumeOf(
+      ...[1, 2, 3, 4].map((at) => bucket(`logs-${at}`, lifecycle(...prefixes(250)))),
+      bucket("long", lifecycle(...prefixes(900))),
+      ...names.map((name) => bucket(name, published(`${name}/*`))),
+      bucket("zoo", versioning("Enabled")),
+    ),
+  );
+  assert.deepEqual(reported, [
+    "rule: lifecycle of bucket long",
+    "rule: lifecycle of bucket logs-4",
+    "policy: policy of bucket web-200",
+  ]);
+});
+
+test("Import: a server setting that asks for protection is reported without its value", async () => {
+  const entries = (fields: object) => Object.entries(fields).map(([key, value]) => ({ key, value }));
+  const config = {
+    api: { _: entries({ root_access: "off", cors_allow_origin: "*" }) },
+    audit_webhook: { _: entries({ enable: "off", endpoint: "a" }), log: entries({ enable: "on", endpoint: "hidden" }) },
+    heal: { _: null },
+  };
+  const { reported, problems } = await read(volumeOf({ "config/config.json": config }));
+  assert.deepEqual(reported, [
+    "setting: server setting api root_access",
+    "setting: server setting audit_webhook:log endpoint",
+  ]);
+  assert.doesNotMatch(JSON.stringify(problems), /hidden/);
+});
