@@ -13,7 +13,7 @@ import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
-import { dueAt } from "../../catalog/folders/rule-actions.ts";
+import { dueAt, importedAgeStart } from "../../catalog/folders/rule-actions.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
@@ -241,8 +241,9 @@ class ClientScan {
   }
 
   /** As in Amazon S3, a rule that expires files by age also expires lone delete markers. */
-  #expiresIfLone({ at }: HistoryEvent, { expiresLoneMarkers, removeAfterMs = 0 }: Rules): boolean {
-    return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(at, removeAfterMs) - at));
+  #expiresIfLone({ at, importedId }: HistoryEvent, { expiresLoneMarkers, removeAfterMs = 0 }: Rules): boolean {
+    const fromMs = importedId === undefined ? at : importedAgeStart(at);
+    return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(fromMs, removeAfterMs) - at));
   }
 
   #isExpired(endedAt: WallMs, retentionMs: number): boolean {
