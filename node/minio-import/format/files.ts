@@ -1,0 +1,99 @@
+/**
+ * The reader's only access to MinIO's files. It never writes. A result is undefined only if the file does not exist:
+ * a fault of the medium is an `UnreadableError`, and any other failure is a refusal, which no flag can skip.
+ */
+
+import { isUtf8 } from "node:buffer";
+import * as fs from "node:fs";
+import { promisify } from "node:util";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
+import { refusal } from "../../server/refusal.ts";
+import { UnreadableError } from "../problems.ts";
+
+// These cost half as much as the file handles of fs/promises.
+const open = promisify(fs.open);
+const read = promisify(fs.read);
+
+/** Without O_NONBLOCK, opening a named pipe would wait for ever. */
+const readOnly = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
+/** A folder up to this size has few entries, and is listed with one call. */
+const smallFolderBytes = 16 * 1024;
+
+export type FolderEntry = fs.Dirent<Buffer>;
+
+/** Reads a file, or a range of it. The result is shorter than the range if the file ends before. */
+export async function readBytes(path: string, position = 0, maxBytes = Infinity): Promise<Buffer | undefined> {
+  let descriptor: number | undefined;
+  try {
+    descriptor = await open(path, readOnly);
+    // Opening has loaded the inode, so this does not wait for the disk.
+    const stats = fs.fstatSync(descriptor);
+    if (stats.isDirectory()) return undefined;
+    const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(maxBytes, stats.size - position)));
+    let filled = 0;
+    while (filled < bytes.length) {
+      const { bytesRead } = await read(descriptor, bytes, filled, bytes.length - filled, position + filled);
+      if (bytesRead === 0) break;
+      filled += bytesRead;
+    }
+    return bytes.subarray(0, filled);
+  } catch (error) {
+    return absentOrThrow(error, path);
+  } finally {
+    if (descriptor !== undefined) fs.closeSync(descriptor);
+  }
+}
+
+/** Describes a symbolic link itself, not its target. */
+export function statOf(path: string): Promise<fs.Stats | undefined> {
+  return fs.promises.lstat(path).catch((error: unknown) => absentOrThrow(error, path));
+}
+
+/** Lists a folder in bounded memory. A large one is opened only when its first entry is asked for. */
+export async function listFolder(path: string): Promise<FolderEntry[] | AsyncGenerator<FolderEntry>> {
+  try {
+    // Some file systems give every folder the size 0.
+    const { size } = fs.lstatSync(path);
+    if (size === 0 || size > smallFolderBytes) return streamFolder(path);
+    return await fs.promises.readdir(path, { withFileTypes: true, encoding: "buffer" });
+  } catch (error) {
+    return absentOrThrow(error, path) ?? [];
+  }
+}
+
+async function* streamFolder(path: string): AsyncGenerator<FolderEntry> {
+  try {
+    // Node's types lack this encoding, which keeps names that are not UTF-8.
+    const folder = await fs.promises.opendir(path, { encoding: "buffer" as BufferEncoding, bufferSize: 512 });
+    yield* folder as AsyncIterable<unknown> as AsyncIterable<FolderEntry>;
+  } catch (error) {
+    absentOrThrow(error, path);
+  }
+}
+
+/** Undefined if the name is not UTF-8. */
+export function nameOf(entry: FolderEntry): string | undefined {
+  return isUtf8(entry.name) ? entry.name.toString() : undefined;
+}
+
+export function linkError(path: string): UnreadableError {
+  return new UnreadableError("unsupported", `${path} is a symbolic link, which the import does not follow`);
+}
+
+/** Returns `error` if it concerns one object. @throws any other error */
+export function asUnreadable(error: unknown): UnreadableError {
+  if (error instanceof UnreadableError) return error;
+  throw error;
+}
+
+function absentOrThrow(error: unknown, path: string): undefined {
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+  if (code === "ELOOP") throw linkError(path);
+  if (code === "EIO") throw new UnreadableError("damaged", `the disk cannot read ${path} (EIO)`);
+  const next =
+    code === "EACCES"
+      ? "Run deposito as root or as the owner of MinIO's files, or let its user read them."
+      : "Remove the cause, and start again.";
+  throw refusal(`MinIO's ${shellQuote(path)} cannot be read (${code ?? String(error)}). ${next}`, error);
+}

@@ -1,0 +1,116 @@
+/**
+ * Reads MinIO's directories as buckets and objects.
+ *
+ *     DISK/.minio.sys/format.json           the disk's place in its erasure set
+ *     DISK/BUCKET/KEY/xl.meta               all versions of KEY, with the bytes of small ones
+ *     DISK/BUCKET/KEY/DATA-FOLDER/part.N    the bytes of a larger version
+ *     DISK/BUCKET/KEY/CHILD/xl.meta         the key KEY/CHILD
+ *     DISK/BUCKET/KEY__XLDIR__/xl.meta      the key KEY/
+ *
+ * Only `xl.meta` makes a folder a key, so a data folder needs no rule of its own. MinIO serves no other files.
+ */
+
+import { buffer } from "node:stream/consumers";
+import { type ReportProblem, UnreadableError } from "../problems.ts";
+import { bucketName, type ErasureSet, findSets, severalPools, systemBucket } from "./disks.ts";
+import { asUnreadable, linkError, listFolder, readBytes, statOf } from "./files.ts";
+import { agreedVersions, type DiskView } from "./quorum.ts";
+import type { StoredObject, StoredVersion, Volume } from "./types.ts";
+import { openVersion } from "./version.ts";
+import { childOf, type Folder, walk } from "./walk.ts";
+import { decodeXlMeta } from "./xl-meta.ts";
+
+const folderSuffix = "__XLDIR__";
+const missingDisk = new UnreadableError("missing-disk", "a disk that holds a part of it is missing");
+
+/**
+ * Reports missing disks, and buckets that are symbolic links.
+ * @throws {DepositoError} a refusal, if the directories as a whole cannot be read. So does every method.
+ */
+export async function openVolume(directories: readonly string[], report: ReportProblem): Promise<Volume> {
+  const sets = await findSets(directories, report);
+  const disks = sets.flat().filter((disk) => disk !== undefined);
+  const buckets = await findBuckets(sets, report);
+  const find = async (path: string): Promise<Folder | undefined> => {
+    let folder: Folder | undefined = { path: "", disks };
+    for (const name of path.split("/"))
+      folder = folder === undefined || /^\.{0,2}$/.test(name) ? undefined : await childOf(folder, name);
+    return folder;
+  };
+  const volume: Volume = {
+    disks: directories.filter((directory) => disks.includes(directory)),
+    buckets: async () => buckets,
+    async *objects(bucket, reportKey, prefix = "") {
+      const subject = `${bucket}/${prefix}`.replace(/\/$/, "");
+      const root = await find(subject).catch(asUnreadable);
+      if (root instanceof UnreadableError) reportKey({ kind: root.kind, subject, reason: root.message });
+      else if (root !== undefined) yield* walk(root, (folder) => readObject(sets, folder), reportKey);
+    },
+    async object(bucket, key) {
+      const folder = await find(`${bucket}/${key.replace(/\/$/, folderSuffix)}`);
+      return folder && readObject(sets, folder);
+    },
+  };
+  if (await hasSeveralPools(volume)) throw severalPools();
+  return volume;
+}
+
+async function findBuckets(sets: readonly ErasureSet[], report: ReportProblem): Promise<string[]> {
+  const buckets = new Set<string>();
+  for (const set of sets) {
+    const disks = set.filter((disk) => disk !== undefined);
+    const counts = new Map<string, number>();
+    // The dot follows a directory that the operator named by a symbolic link.
+    for (const disk of disks)
+      for await (const entry of await listFolder(`${disk}/.`)) {
+        const name = entry.name.toString();
+        if (!bucketName.test(name)) continue;
+        if (entry.isDirectory()) counts.set(name, (counts.get(name) ?? 0) + 1);
+        if (entry.isSymbolicLink())
+          report({ kind: "unsupported", subject: name, reason: linkError(`${disk}/${name}`).message });
+      }
+    // A bucket that most disks lack was deleted while the others were away.
+    for (const [name, count] of counts) if (disks.length - count <= set.length / 2) buckets.add(name);
+  }
+  return [...buckets].sort();
+}
+
+async function readObject(sets: readonly ErasureSet[], folder: Folder): Promise<StoredObject | undefined> {
+  let found: StoredVersion[] | undefined;
+  for (const set of sets) {
+    const views = await Promise.all(set.map((disk) => readView(disk, folder).catch(asUnreadable)));
+    if (views.every((view) => view === missingDisk || (Array.isArray(view) && view.length === 0))) continue;
+    const folders = set.map((disk) => disk && `${disk}/${folder.path}`);
+    const versions: StoredVersion[] = [];
+    for (const version of agreedVersions(views)) versions.push(await openVersion(version, folders));
+    if (versions.length === 0) continue;
+    if (found !== undefined) throw new UnreadableError("damaged", "two erasure sets hold this key");
+    found = versions;
+  }
+  const slash = folder.path.indexOf("/");
+  const name = folder.path.slice(slash + 1);
+  const key = name.endsWith(folderSuffix) ? `${name.slice(0, -folderSuffix.length)}/` : name;
+  return found && { bucket: folder.path.slice(0, slash), key, versions: found };
+}
+
+async function readView(disk: string | undefined, { path, disks }: Folder): Promise<DiskView> {
+  if (disk === undefined) return missingDisk;
+  if (!disks.includes(disk)) return [];
+  const file = await readBytes(`${disk}/${path}/xl.meta`);
+  if (file !== undefined) return decodeXlMeta(file);
+  if (!(await statOf(`${disk}/${path}/xl.json`))?.isFile()) return [];
+  return new UnreadableError("unsupported", "it has the xl.json format of 2020; copy this object with mc mirror");
+}
+
+/** A pool's format.json does not mention the other pools, so without this their objects would be missed silently. */
+async function hasSeveralPools(volume: Volume): Promise<boolean> {
+  try {
+    const version = (await volume.object(systemBucket, "pool.bin"))?.versions.at(-1);
+    // In this MessagePack, the field `pls` lists the pools, and 0x91 starts a list of one.
+    return version !== undefined && /\xa3pls[\x92-\x9f\xdc]/.test((await buffer(version.read())).toString("latin1"));
+  } catch (error) {
+    // A missing disk is reported already, and MinIO itself needs this file only to decommission a pool.
+    asUnreadable(error);
+    return false;
+  }
+}
