@@ -20,13 +20,20 @@ COPY container/docker-entrypoint.sh container/mc /usr/bin/
 # With `sh -c 'mkdir /data/x && minio server /data'`, dash would stay process 1 and drop SIGTERM. bash replaces itself
 # with the last command.
 # A new volume gets the owner of the folder that it covers, so the data paths that compose files use for MinIO exist.
+# Their group lets root write there if the container has no capabilities. MinIO's certificates are in /root/.minio.
 RUN ln -sf bash /usr/bin/sh \
   && chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/mc \
   && ln -s /opt/deposito/deposito /usr/local/bin/deposito \
   && ln -s /opt/deposito/deposito /usr/bin/minio \
   && useradd --create-home --user-group --uid 1000 deposito \
-  && install --directory --owner=1000 --group=1000 --mode=700 /data /export /minio_data /mnt/data /bitnami/minio/data
-USER 1000:1000
+  && install --directory --owner=1000 --group=1000 --mode=770 /data /export /minio_data /mnt/data /bitnami/minio/data \
+  && install --directory --owner=1000 --group=1000 --mode=755 /home/deposito /home/deposito/.minio \
+  && install --directory --mode=711 /root \
+  && ln -s ../home/deposito/.minio /root/.minio
+# deposito prepares its folder as root, and then becomes this user. The group tells this start from `user: "0:0"`, which
+# stays root.
+ENV DEPOSITO_RUN_AS=1000:1000
+USER 0:1000
 VOLUME /data
 # S3; the console and the HTTP API; other nodes.
 EXPOSE 9000 9001 19000

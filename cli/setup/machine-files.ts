@@ -78,6 +78,7 @@ services:
     network_mode: host
     restart: unless-stopped
     stop_grace_period: 15s
+    user: "1000:1000"
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

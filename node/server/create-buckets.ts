@@ -1,7 +1,5 @@
 /** Creates the buckets that the environment lists or that empty folders ask for. */
 
-import { readdir, rmdir } from "node:fs/promises";
-import { join } from "node:path";
 import { bucketExists, prefixOf } from "../api/s3/exchange.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
@@ -9,6 +7,7 @@ import type { PublicName } from "../catalog/model/names.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 import { isTemporary } from "../startup/prepare-service.ts";
+import { movedBucketFolders, removeBucketFolder } from "./directory/bucket-folders.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import type { WantedBucket } from "./settings/bucket-list.ts";
 
@@ -28,9 +27,9 @@ export async function createBuckets(
   listed: readonly WantedBucket[],
   { layout, bucketFolders }: Pick<Inspection, "layout" | "bucketFolders">,
 ): Promise<void> {
-  const folders = new Set(bucketFolders);
+  const folders = new Set([...bucketFolders, ...movedBucketFolders(layout)]);
   const names = new Set(listed.map(({ name }) => name));
-  const unlisted = bucketFolders.filter((name) => !names.has(name));
+  const unlisted = [...folders].filter((name) => !names.has(name));
   for (const bucket of [...listed, ...unlisted.map((name) => ({ name, isPublic: undefined }))]) {
     try {
       await createBucket(context, bucket);
@@ -40,7 +39,7 @@ export async function createBuckets(
       continue;
     }
     // Left in place, the folder would bring back a bucket that was deleted, and would invite copying files into it.
-    if (folders.has(bucket.name)) await removeIfEmpty(join(layout.root, bucket.name));
+    if (folders.has(bucket.name)) await removeBucketFolder(layout, bucket.name);
   }
 }
 
@@ -69,11 +68,4 @@ async function createBucket({ service, grant, logger }: Context, { name, isPubli
     });
   // `create` would do nothing here. Without its creation time, an empty bucket would end with its publication.
   await service.buckets.set(grant, folder, {});
-}
-
-/** A folder stays if it is a mount point, or holds a file such as `.gitkeep`. It then asks again at the next start. */
-async function removeIfEmpty(path: string): Promise<void> {
-  for (const entry of await readdir(path, { withFileTypes: true }).catch(() => []))
-    if (entry.isDirectory()) await removeIfEmpty(join(path, entry.name));
-  await rmdir(path).catch(() => undefined);
 }

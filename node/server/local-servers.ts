@@ -8,6 +8,7 @@ import { networkInterfaces } from "node:os";
 import { isLoopback } from "../base/addresses.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
+import { asUser, type User } from "./root/users.ts";
 import { findListenerUids, findRunningNodes } from "./running-nodes.ts";
 
 export interface FoundServer extends LocalServer {
@@ -19,7 +20,7 @@ export interface FoundServer extends LocalServer {
 export function findLocalServers(only?: string): readonly FoundServer[] {
   return findRunningNodes().flatMap((node) => {
     if (node.type !== "directory" || (only !== undefined && !leadsTo(only, node.directory))) return [];
-    const server = asUser(node.uid, () => readIfPossible(node.directory));
+    const server = readAs(node, () => readIfPossible(node.directory));
     if (server === undefined || server.manifest.lent !== undefined) return [];
     return [{ ...server, isOwn: node.uid === process.geteuid?.() && isOwnAddress(server.lastStart.api) }];
   });
@@ -53,14 +54,8 @@ function readIfPossible(directory: string): LocalServer | undefined {
 }
 
 /** Root reads with the rights of the server's user, whose `secrets.env` may be a link to that of another server. */
-function asUser<T>(uid: number, read: () => T): T | undefined {
+function readAs<T>(user: User, read: () => T): T | undefined {
   const ownUid = process.geteuid?.();
-  if (uid === ownUid) return read();
-  if (ownUid !== 0) return undefined;
-  process.seteuid?.(uid);
-  try {
-    return read();
-  } finally {
-    process.seteuid?.(ownUid);
-  }
+  if (user.uid === ownUid) return read();
+  return ownUid === 0 ? asUser(user, read) : undefined;
 }

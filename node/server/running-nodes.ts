@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { serverLayout, stateFolder } from "./directory/server-directory.ts";
+import { asUser, type User } from "./root/users.ts";
 
 export type RunningNode =
   /** `deposito server` or `deposito lend` */
@@ -15,15 +16,27 @@ export type RunningNode =
   | { readonly type: "file"; readonly config: string; readonly node: string; readonly secrets: string | undefined };
 
 /** Returns the nodes among the processes that this user may inspect; none on a system without /proc. */
-export function findRunningNodes(): readonly (RunningNode & { readonly uid: number })[] {
+export function findRunningNodes(): readonly (RunningNode & User)[] {
   const pids = ifReadable(() => readdirSync("/proc"))?.filter((name) => /^\d+$/.test(name)) ?? [];
-  const withUid = (folder: string) => nodesOf(folder).map((node) => ({ ...node, uid: realUidOf(folder) }));
-  return pids.flatMap((pid) => ifReadable(() => withUid(`/proc/${pid}`)) ?? []);
+  return pids.flatMap((pid) => ifReadable(() => nodesWithUser(`/proc/${pid}`)) ?? []);
+}
+
+function nodesWithUser(folder: string): readonly (RunningNode & User)[] {
+  const args = argumentsOf(folder);
+  // Flags may precede `server`.
+  if (args[0] !== "serve" && args[0] !== "lend" && !args.includes("server")) return [];
+  const user = realUserOf(folder);
+  const read = () => ifReadable(() => nodesOf(folder, args)) ?? [];
+  const nodes = read();
+  // In a container, root lacks the capability to inspect another user's process, but may act as that user.
+  const mayBeHidden = nodes.length === 0 && user.uid !== 0 && process.geteuid?.() === 0;
+  return (mayBeHidden ? asUser(user, read) : nodes).map((node) => ({ ...node, ...user }));
 }
 
 /** Not the owner of the folder, which a process can turn into root (proc(5), `PR_SET_DUMPABLE`). */
-function realUidOf(folder: string): number {
-  return Number(/^Uid:\s+(\d+)/m.exec(readFileSync(`${folder}/status`, "utf8"))?.[1]);
+function realUserOf(folder: string): User {
+  const [, uid, gid] = /^Uid:\s+(\d+).*\nGid:\s+(\d+)/m.exec(readFileSync(`${folder}/status`, "utf8")) ?? [];
+  return { uid: Number(uid), gid: Number(gid) };
 }
 
 /** Returns the user of each socket that listens on the TCP port, at any address. */
@@ -37,15 +50,15 @@ export function findListenerUids(port: number): readonly number[] {
     });
 }
 
-function nodesOf(folder: string): readonly RunningNode[] {
+/** Empty if the process is another program. */
+function argumentsOf(folder: string): readonly string[] {
   const words = readFileSync(`${folder}/cmdline`, "utf8").split("\0");
   const at = words.findIndex((word) => /^(?:deposito|main\.[jt]s)$/.test(basename(word)));
-  const args = at < 0 ? [] : words.slice(at + 1);
-  // Flags may precede `server`.
-  if (args[0] !== "serve")
-    return args.includes("server") || args[0] === "lend"
-      ? lockedDirectories(folder).map((directory) => ({ type: "directory", directory }))
-      : [];
+  return at < 0 ? [] : words.slice(at + 1);
+}
+
+function nodesOf(folder: string, args: readonly string[]): readonly RunningNode[] {
+  if (args[0] !== "serve") return lockedDirectories(folder).map((directory) => ({ type: "directory", directory }));
   const text = { type: "string" } as const;
   const { values } = parseArgs({ args, options: { config: text, node: text, secrets: text }, strict: false });
   const { config, node, secrets } = values;

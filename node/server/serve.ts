@@ -9,6 +9,7 @@ import { systemEnvironment } from "../startup/environment.ts";
 import { refuseForeignDirectory } from "../storage/data-directory.ts";
 import { makePrivate, privateUmask } from "../storage/system/private-folder.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
+import { configuredJob, dropRoot } from "./root/drop-root.ts";
 import { runNodeProcess, type Terminal } from "./run-process.ts";
 
 /** Selects a configuration file and one of its nodes. */
@@ -47,6 +48,8 @@ export async function serve(options: NodeSelection, terminal: Terminal): Promise
   const { config, self } = loadNodeConfig(options);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
+  const files = [options.config, options.secrets, config.tls?.certificate, config.tls?.key];
+  for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
   await runNodeProcess(logger, terminal, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
     await runUntilStopped({ stop, die, config, nodeId, logger, environment: systemEnvironment });

@@ -14,6 +14,7 @@ import { inspectDirectory } from "./directory/inspect-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { isDiskProcess } from "./disks/messages.ts";
 import type { ReadFlags } from "./flags.ts";
+import { dropRootForServer } from "./root/server-job.ts";
 import { runNodeProcess, serverLogger, type Terminal } from "./run-process.ts";
 import { minioOptions, readServerSettings } from "./settings/server-settings.ts";
 
@@ -24,8 +25,9 @@ export async function startServer(
   terminal: Terminal,
 ): Promise<void> {
   if (isDiskProcess()) return await (await import("./disks/disk-node.ts")).runDiskNode(operands[0] as string, terminal);
-  const settings = readServerSettings(operands, readFlags(minioOptions(process.env)), process.env);
-  const directories = expandDirectories(settings.directories);
+  const given = readServerSettings(operands, readFlags(minioOptions(process.env)), process.env);
+  const directories = expandDirectories(given.directories);
+  const settings = await dropRootForServer(given, directories);
   if (directories.length > 1)
     return await (await import("./disks/supervisor.ts")).runDisks(settings, directories, terminal);
   const directory = directories[0] as string;

@@ -36,10 +36,6 @@ const olderRoot = (id: string, secret: string) => ({ MINIO_ACCESS_KEY: id, MINIO
 
 const mcReady = words("mc ready local");
 const curlLive = words("curl -f http://localhost:9000/minio/health/live");
-const folderOfRoot = {
-  because: "Docker creates the host folder for root",
-  refusal: /may not write to .*chown/,
-};
 
 export const setUps: readonly SetUp[] = [
   {
@@ -217,7 +213,6 @@ export const setUps: readonly SetUp[] = [
     },
     job: "mc alias set store http://minio:9000 supa-storage secret1234 && mc mb --ignore-existing store/stub",
     application: { key: ["supa-storage", "secret1234"], bucket: "stub", region: "stub" },
-    needs: { ...folderOfRoot, service: { hostFolderOwner: 1000 } },
   },
   {
     name: "Milvus",
@@ -230,7 +225,6 @@ export const setUps: readonly SetUp[] = [
       healthcheck: curlLive,
     },
     application: { key: ["minioadmin", "minioadmin"], bucket: "a-bucket", createsBucket: true },
-    needs: { ...folderOfRoot, service: { hostFolderOwner: undefined } },
   },
   {
     name: "Grafana Loki",
@@ -247,7 +241,6 @@ export const setUps: readonly SetUp[] = [
       healthcheck: curlLive,
     },
     application: { key: ["loki", "supersecret"], bucket: "loki-ruler" },
-    needs: { ...folderOfRoot, refusal: /mkdir: .*Permission denied/, service: { user: "0:0" } },
   },
   {
     name: "Grafana Mimir",
@@ -310,7 +303,7 @@ export const setUps: readonly SetUp[] = [
     },
     application: { key: ["admin", "a-long-password"], bucket: "lobe" },
     needs: {
-      because: "it runs mc inside the server's container, and Docker creates the host folder for root",
+      because: "it runs mc inside the server's container",
       service: {
         entrypoint: undefined,
         command: words("server /etc/minio/data --address :9000 --console-address :9001"),
@@ -319,7 +312,6 @@ export const setUps: readonly SetUp[] = [
           MINIO_API_CORS_ALLOW_ORIGIN: "*",
           DEPOSITO_BUCKETS: "lobe",
         },
-        hostFolderOwner: 1000,
       },
     },
   },

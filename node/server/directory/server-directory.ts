@@ -8,6 +8,7 @@
  *   DIR/.deposito/last-start.json  `LastStart`
  *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
  *   DIR/.deposito/lock/            held by the process that uses the directory
+ *   DIR/.deposito/new-buckets/     empty folders that root has moved here (`bucket-folders.ts`)
  *   DIR/.deposito/data/            the node's data directory
  *   DIR/<name>/                    an empty folder that asks for a bucket
  */

@@ -7,6 +7,7 @@ import type { Service } from "../../service/service.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
 import type { LendFlags } from "../flags.ts";
 import type { OpenServer } from "../open-server.ts";
+import { dropRootForServer } from "../root/server-job.ts";
 import { runNodeProcess, serverLogger, type Terminal } from "../run-process.ts";
 import { type RunOptions, runServer } from "../run-server.ts";
 import { type Loan, lentBucket, loanLines, loanOf, readLoan } from "./loan.ts";
@@ -15,7 +16,11 @@ import { openLoan, readLendSettings } from "./open-loan.ts";
 /** Except with `--show`, runs until an exit signal arrives, and then exits the process. */
 export async function lend(directory: string, flags: LendFlags, terminal: Terminal): Promise<void> {
   if (flags.show === true) return terminal.print(loanLines(readLoan(directory), flags.json === true ? "json" : "text"));
-  const settings = readLendSettings(directory, flags, process.env);
+  const given = readLendSettings(directory, flags, process.env);
+  const settings = await dropRootForServer(given, [directory], {
+    command: "lend",
+    needsData: flags.quota === undefined,
+  });
   const logger = serverLogger(settings);
   await runNodeProcess(logger, terminal, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);

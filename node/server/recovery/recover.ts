@@ -6,6 +6,8 @@ import { createLogger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { privateUmask } from "../../storage/system/private-folder.ts";
+import { configuredJob, dropRoot, type Job } from "../root/drop-root.ts";
+import { directoryJob } from "../root/server-job.ts";
 import { onStopSignal } from "../run-process.ts";
 import { fileSecrets, loadNodeConfig, type NodeSelection } from "../serve.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
@@ -44,6 +46,7 @@ export interface Restored {
 
 export async function backup(options: RecoveryTarget & BackupRequest): Promise<SavedBackup> {
   const { out, offline } = options;
+  await dropRoot({ folders: jobOf(options).folders, files: [options.secrets] });
   process.umask(privateUmask);
   const source =
     "directory" in options
@@ -51,6 +54,12 @@ export async function backup(options: RecoveryTarget & BackupRequest): Promise<S
       : configuredSource(options);
   const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
   return await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
+}
+
+function jobOf(target: RecoveryTarget, backupFile?: string): Job {
+  const files = [target.secrets, backupFile];
+  if ("directory" in target) return directoryJob([target.directory], files, {});
+  return configuredJob(loadNodeConfig(target).self, [target.config, ...files]);
 }
 
 function configuredSource(options: NodeSelection & BackupRequest): BackupSource {
@@ -64,6 +73,7 @@ function configuredSource(options: NodeSelection & BackupRequest): BackupSource 
 }
 
 export async function restore(options: RecoveryTarget & RestoreRequest): Promise<Restored> {
+  await dropRoot(jobOf(options, typeof options.from === "string" ? options.from : undefined));
   if ("directory" in options) return await restoreServerDirectory(options.directory, options);
   const { config, self } = loadNodeConfig(options);
   const { replace } = options;

@@ -7,10 +7,10 @@ import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { hangTimeoutMs } from "../../support/cluster-options.ts";
 import { defaultPath, type Image } from "./image.ts";
-import { type Exit, type Mount, type Sandbox, startSandbox } from "./sandbox.ts";
+import { type Exit, type Mount, type Program, type Sandbox, startSandbox } from "./sandbox.ts";
 
 /** The keys of a compose service that decide how its container starts. */
-export interface Service {
+export interface Service extends Pick<Program, "groups" | "dropsCapabilities"> {
   /** As in Compose, an entry point also discards the image's command. */
   readonly entrypoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
@@ -53,9 +53,11 @@ export async function startContainer(
   service: Service,
   { volumes = createVolumes(image, service), mounts = [], aliases = [] }: ContainerOptions = {},
 ): Promise<Container> {
-  const { entrypoint, command, user = image.user } = service;
+  const { entrypoint, command, groups, dropsCapabilities, user = image.user } = service;
   const argv = [...(entrypoint ?? image.entrypoint), ...(command ?? (entrypoint === undefined ? image.command : []))];
-  const program = { user, environment: { PATH: defaultPath, HOME: "/", ...service.environment } };
+  const HOME = { 0: "/root", 1000: "/home/deposito" }[Number.parseInt(user, 10)] ?? "/";
+  const variables = { PATH: defaultPath, HOME, ...image.environment, ...service.environment };
+  const program = { user, groups, dropsCapabilities, environment: variables };
   // Other services do not reach a container at 127.0.0.1, so its names have another address.
   const hosts = join(mkdtempSync(join(image.scratch, "etc-")), "hosts");
   writeFileSync(hosts, `127.0.0.1 localhost\n::1 localhost\n127.0.0.2 ${["minio", ...aliases].join(" ")}\n`);
@@ -90,7 +92,7 @@ export async function startContainer(
 }
 
 /** The service's volume, after an anonymous one for each other VOLUME of the image. */
-function createVolumes(image: Image, { volume, hostFolderOwner }: Service): readonly Mount[] {
+export function createVolumes(image: Image, { volume, hostFolderOwner }: Service): readonly Mount[] {
   return [...new Set([...image.volumes, ...(volume === undefined ? [] : [volume])])].map((target) => {
     const source = mkdtempSync(join(image.scratch, "volume-"));
     const owner = target === volume ? hostFolderOwner : undefined;

@@ -34,6 +34,7 @@ export interface Image {
   /** What the stand-ins need from this machine. */
   readonly mounts: readonly Mount[];
   readonly user: string;
+  readonly environment: Readonly<Record<string, string>>;
   readonly volumes: readonly string[];
   readonly ports: readonly number[];
   readonly entrypoint: readonly string[];
@@ -82,7 +83,7 @@ export async function buildImage(): Promise<Image> {
   for (const { keyword, text } of readDockerfile(project).image) {
     if (keyword === "COPY") copy(root, text.split(/\s+/));
     else if (keyword === "RUN") await runStep(root, mounts, text);
-    else if (/^(?:USER|VOLUME|EXPOSE|HEALTHCHECK|ENTRYPOINT|CMD)$/.test(keyword)) settings.set(keyword, text);
+    else if (/^(?:ENV|USER|VOLUME|EXPOSE|HEALTHCHECK|ENTRYPOINT|CMD)$/.test(keyword)) settings.set(keyword, text);
     else throw new Error(`cannot run by hand: ${keyword} ${text}`);
   }
   const words = (keyword: string) => settings.get(keyword)?.split(" ") ?? [];
@@ -92,6 +93,7 @@ export async function buildImage(): Promise<Image> {
     root,
     mounts,
     user: settings.get("USER") ?? "0:0",
+    environment: Object.fromEntries(words("ENV").map((word) => word.split("=") as [string, string])),
     volumes: words("VOLUME"),
     ports: words("EXPOSE").map(Number),
     entrypoint: argv("ENTRYPOINT"),

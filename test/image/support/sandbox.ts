@@ -22,6 +22,10 @@ export interface Program {
   /** `uid:gid` */
   readonly user: string;
   readonly environment: Readonly<Record<string, string>>;
+  /** Supplementary groups. */
+  readonly groups?: readonly number[] | undefined;
+  /** As with `cap_drop: [ALL]` and `no-new-privileges`. Otherwise root has the capabilities that Docker gives it. */
+  readonly dropsCapabilities?: boolean | undefined;
 }
 
 export interface SandboxOptions extends Program {
@@ -47,6 +51,9 @@ export interface Sandbox {
   /** Sends a signal to process 1 only, like `docker kill`. */
   signal(name: NodeJS.Signals): void;
 }
+
+const dockerCapabilities =
+  "chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service net_raw sys_chroot mknod audit_write setfcap";
 
 const namespaces = ["--mount", "--net", "--pid"];
 
@@ -104,6 +111,7 @@ function setupScript({ root, mounts, isRootWritable }: SandboxOptions): string {
     `mount --bind ${inside("/")} ${inside("/")}`,
     `mount -t proc proc ${inside("/proc")}`,
     `mount -t tmpfs tmpfs ${inside("/dev")}`,
+    `mkdir -m 1777 ${inside("/dev/shm")}`,
     ...["/dev/null", "/dev/urandom"].flatMap((path) => bind({ source: path, target: path, isWritable: true })),
     ...mounts.flatMap(bind),
     ...(isRootWritable === true ? [] : [`mount -o remount,bind,ro ${inside("/")}`]),
@@ -112,10 +120,15 @@ function setupScript({ root, mounts, isRootWritable }: SandboxOptions): string {
   ].join("\n");
 }
 
-function enter(root: string, { argv, user, environment }: Program): readonly string[] {
+function enter(root: string, { argv, user, environment, groups = [], dropsCapabilities }: Program): readonly string[] {
   const [uid = "", gid = "0"] = user.split(":");
+  const limits =
+    dropsCapabilities === true
+      ? ["--bounding-set=-all", "--no-new-privs"]
+      : [`--bounding-set=-all,+${dockerCapabilities.replaceAll(" ", ",+")}`];
+  const ids = ["--reuid", uid, "--regid", gid, "--groups", [gid, ...groups].join()];
   // A change of user clears the signal that the parent's death sends.
-  const asUser = ["/usr/bin/setpriv", "--reuid", uid, "--regid", gid, "--clear-groups", "--pdeathsig", "KILL"];
+  const asUser = ["/usr/bin/setpriv", ...limits, ...ids, "--pdeathsig", "KILL"];
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
   return ["chroot", root, ...asUser, "/usr/bin/env", "-i", ...variables, ...argv];
 }

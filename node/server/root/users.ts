@@ -1,0 +1,56 @@
+/** The user to whom the container image drops root, and the ways in which root acts as another user. Linux only. */
+
+import { spawnSync } from "node:child_process";
+import { refusal } from "../refusal.ts";
+
+export interface User {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/**
+ * Returns the user in `DEPOSITO_RUN_AS`, if this process is to drop root. The image starts as root with that user's
+ * group. Root with another group was asked for, as with `user: "0:0"`, and stays.
+ * @throws {DepositoError} `config-invalid`
+ */
+export function imageUser(): User | undefined {
+  const text = process.env["DEPOSITO_RUN_AS"];
+  if (!text || process.getuid?.() !== 0) return undefined;
+  const [, uid, gid] = /^([1-9]\d{0,8}):(\d{1,9})$/.exec(text) ?? [];
+  if (uid === undefined) throw refusal(`DEPOSITO_RUN_AS is ${text}: unset it, and choose the container's user instead`);
+  return process.getgid?.() === Number(gid) ? { uid: Number(uid), gid: Number(gid) } : undefined;
+}
+
+/** As `chown` and a compose file write it. */
+export function userText({ uid, gid }: User): string {
+  return `${uid}:${gid}`;
+}
+
+/** Keeps the groups that the operator has added, as with `group_add` or `fsGroup`, but not root's. */
+export function groupsOf({ gid }: User): readonly number[] {
+  const added = process.getgroups?.().filter((group) => group !== 0 && group !== process.getgid?.()) ?? [];
+  return [...new Set([gid, ...added])];
+}
+
+/**
+ * Whether root can become the user, and the shell's `test` then succeeds. It asks a child, because a process that has
+ * once changed its user is hidden from `findRunningNodes`.
+ */
+export function testAs(user: User, ...expression: readonly string[]): boolean {
+  const ids = [`--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${groupsOf(user).join()}`];
+  const args = [...ids, "/bin/sh", "-c", 'test "$@"', "test", ...expression];
+  return spawnSync("/usr/bin/setpriv", args, { env: {}, stdio: "ignore" }).status === 0;
+}
+
+/** Lets root do synchronous work with only the rights of the user. */
+export function asUser<T>({ uid, gid }: User, work: () => T): T {
+  const ownGid = process.getegid?.() ?? 0;
+  try {
+    process.setegid?.(gid);
+    process.seteuid?.(uid);
+    return work();
+  } finally {
+    process.seteuid?.(0);
+    process.setegid?.(ownGid);
+  }
+}
