@@ -14,7 +14,7 @@ import { declareServerCommand } from "./node/server-command.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
-const nodeCommands = ["server", "lend", "healthcheck", "serve", "check-config", "backup", "restore"];
+const nodeCommands = ["mc", "server", "lend", "healthcheck", "serve", "check-config", "backup", "restore"];
 
 /**
  * Creates the program for a command line whose first argument is `first`. Node code and client code are loaded on
@@ -31,6 +31,12 @@ export async function createProgram(first?: string): Promise<Command> {
     addClientCommands(program);
   }
   addNodeCommands(program);
+  // Only the image calls it, as `mc`. It has MinIO's syntax and exit codes, so it parses its own arguments.
+  program
+    .command("mc [words...]", { hidden: true })
+    .helpOption(false)
+    .allowUnknownOption()
+    .action(async (words: readonly string[]) => (await import("./mc/run.ts")).runMc(words));
   return program;
 }
 

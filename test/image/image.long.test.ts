@@ -37,7 +37,7 @@ test("Image: by default it serves /data without root, stops on SIGTERM, and a ne
   assert.equal(await send(second, application, { path: "one.txt" }), "a letter");
 });
 
-test("Image: the health check fails while no server runs, and mc does nothing but wait for one", {
+test("Image: the health check fails while no server runs, and `mc ready local` waits for one", {
   skip,
 }, async (t) => {
   const image = await theImage();
@@ -46,15 +46,13 @@ test("Image: the health check fails while no server runs, and mc does nothing bu
   const health = await container.exec(...image.healthcheck);
   assert.equal(health.code, 1);
   assert.match(health.output, /found no running server/);
-  for (const args of [["mb", "local/letters"], ["ready", "other"], []]) {
-    const { code, output } = await container.exec("mc", ...args);
-    assert.equal(code, 1);
-    assert.match(output, /only 'mc ready local'.*DEPOSITO_BUCKETS/);
-  }
   // The server starts after the first failed attempt.
   const startServer = 'read -r line; echo "$line"; minio server /data >/dev/null 2>&1 & cat';
   const script = `mc ready local --insecure 2>&1 | { ${startServer}; }`;
-  assert.match((await container.exec("sh", "-c", script)).output, /found no running server[^]*\nready: http/);
+  assert.match(
+    (await container.exec("sh", "-c", script)).output,
+    /found no running server[^]*\nThe cluster 'local' is ready/,
+  );
 });
 
 test("Image: the health check finds a server with TLS, whose directory and ports come from variables", {

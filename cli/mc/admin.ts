@@ -1,0 +1,142 @@
+/** `mc admin user`, `mc admin policy` and `mc admin info`. */
+
+import { readFileSync } from "node:fs";
+import { z } from "zod";
+import { callAdmin, readAdmin } from "./admin-call.ts";
+import { type Call, ignoring, type McCommand, type McCommands, McError } from "./command.ts";
+import { readKeys } from "./keys.ts";
+
+const user = z.object({ status: z.string(), policyName: z.string().optional() });
+const count = z.looseObject({ count: z.number() });
+const serverInfo = z.looseObject({
+  servers: z.array(z.looseObject({ endpoint: z.string(), state: z.string() })),
+  buckets: count,
+  objects: count,
+});
+
+const createPolicy: McCommand = {
+  usage: "ALIAS POLICY FILE",
+  async run(call) {
+    const [, name = "", file = ""] = call.operands;
+    await callAdmin(call, "add-canned-policy", { method: "PUT", query: { name }, body: readFileSync(file) });
+    call.print(`Created policy \`${name}\` successfully.`, policyFields(name));
+  },
+};
+
+export const adminCommands: McCommands = {
+  "admin user add": {
+    usage: "ALIAS [ACCESS_KEY] [SECRET_KEY]",
+    async run(call) {
+      const { accessKey, secretKey } = await readKeys(call.operands.slice(1));
+      await callAdmin(call, "add-user", {
+        method: "PUT",
+        query: { accessKey },
+        sealed: { secretKey, status: "enabled" },
+      });
+      call.print(`Added user \`${accessKey}\` successfully.`, { accessKey, secretKey, userStatus: "enabled" });
+    },
+  },
+  "admin user info": {
+    usage: "ALIAS USER",
+    async run(call) {
+      const [, accessKey = ""] = call.operands;
+      const { status, policyName } = await readAdmin(call, "user-info", { query: { accessKey } }, user);
+      const lines = [`AccessKey: ${accessKey}`, `Status: ${status}`, `PolicyName: ${policyName ?? ""}`, "MemberOf: []"];
+      call.print(lines, { accessKey, policyName, userStatus: status });
+    },
+  },
+  "admin user ls": {
+    usage: "ALIAS",
+    async run(call) {
+      const users = await readAdmin(call, "list-users", { isResponseSealed: true }, z.record(z.string(), user));
+      for (const [accessKey, { status, policyName }] of Object.entries(users)) {
+        const line = `${status.padEnd(9)}  ${accessKey.padEnd(20)}  ${policyName ?? ""}`;
+        call.print(line, { accessKey, policyName, userStatus: status });
+      }
+    },
+  },
+  "admin user enable": changeUser("Enabled", "PUT", "set-user-status", { status: "enabled" }),
+  "admin user disable": changeUser("Disabled", "PUT", "set-user-status", { status: "disabled" }),
+  "admin user rm": changeUser("Removed", "DELETE", "remove-user"),
+  "admin policy create": createPolicy,
+  "admin policy add": createPolicy,
+  "admin policy info": {
+    usage: "ALIAS POLICY",
+    async run(call) {
+      const [, name = ""] = call.operands;
+      const policyInfo = await readAdmin(call, "info-canned-policy", { query: { name, v: "2" } }, z.looseObject({}));
+      call.print(JSON.stringify(policyInfo), { ...policyFields(name), policyInfo });
+    },
+  },
+  "admin policy ls": {
+    usage: "ALIAS",
+    async run(call) {
+      const policies = await readAdmin(call, "list-canned-policies", {}, z.looseObject({}));
+      for (const name of Object.keys(policies)) call.print(name, policyFields(name));
+    },
+  },
+  "admin policy rm": {
+    usage: "ALIAS POLICY",
+    async run(call) {
+      const [, name = ""] = call.operands;
+      await callAdmin(call, "remove-canned-policy", { method: "DELETE", query: { name } });
+      call.print(`Removed policy \`${name}\` successfully.`, policyFields(name));
+    },
+  },
+  "admin policy attach": changeAttachments("attach", "Attached", "To"),
+  "admin policy detach": changeAttachments("detach", "Detached", "From"),
+  "admin policy set": { usage: "ALIAS POLICY user=USER", run: replacePolicies },
+  "admin info": {
+    usage: "ALIAS",
+    async run(call) {
+      const info = await readAdmin(call, "info", {}, serverInfo);
+      const servers = info.servers.map(({ endpoint, state }) => `●  ${endpoint} ${state}`);
+      call.print([...servers, `${info.buckets.count} Buckets, ${info.objects.count} Objects`], { info });
+    },
+  },
+};
+
+function changeUser(done: string, method: "PUT" | "DELETE", name: string, query = {}): McCommand {
+  return {
+    usage: "ALIAS USER",
+    async run(call) {
+      const [, accessKey = ""] = call.operands;
+      await callAdmin(call, name, { method, query: { ...query, accessKey } });
+      call.print(`${done} user \`${accessKey}\` successfully.`, { accessKey });
+    },
+  };
+}
+
+function changeAttachments(change: string, done: string, preposition: string): McCommand {
+  return {
+    usage: "ALIAS POLICY...",
+    flags: { user: { type: "string", short: "u" } },
+    async run(call) {
+      const user = call.valueOf("user");
+      if (user === undefined) throw new McError("name the user with --user");
+      const policies = call.operands.slice(1);
+      await callAdmin(call, `idp/builtin/policy/${change}`, { method: "POST", sealed: { policies, user } }).catch(
+        ignoring("XMinioAdminPolicyChangeAlreadyApplied"),
+      );
+      const lines = [`${done} Policies: [${policies.join(" ")}]`, `${preposition} User: ${user}`];
+      call.print(lines, { [`policies${done}`]: policies, user });
+    },
+  };
+}
+
+/** The older command, which detaches the user's other policies. */
+async function replacePolicies(call: Call): Promise<void> {
+  const [, policyName = "", subject = ""] = call.operands;
+  const [, userOrGroup] = /^user=(.+)$/s.exec(subject) ?? [];
+  if (userOrGroup === undefined) throw new McError(`${subject} is not supported: write user=USER. There are no groups`);
+  const query = { policyName, userOrGroup, isGroup: "false" };
+  await callAdmin(call, "set-user-or-group-policy", { method: "PUT", query });
+  call.print(`Policy \`${policyName}\` is set on user \`${userOrGroup}\``, {
+    ...policyFields(policyName),
+    userOrGroup,
+  });
+}
+
+function policyFields(policy: string): object {
+  return { policy, isGroup: false };
+}

@@ -1,0 +1,139 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createServer, type RequestListener } from "node:http";
+import { createServer as createSecureServer } from "node:https";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { InProcessServer, root } from "../../server/in-process-server.ts";
+import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
+import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { runCommand } from "../../support/run-deposito.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+
+// real-mc.long.test.ts compares with MinIO's client. These tests are for what it cannot compare.
+
+function mcIn(folder: string, environment: Readonly<Record<string, string>> = {}) {
+  return (line: string, input = "") =>
+    runCommand(["mc", "--", ...line.split(" ")], { MC_CONFIG_DIR: folder, ...environment }, { folder, input });
+}
+
+/** Returns the address of a server that gives these responses in turn, and the paths that it was asked for. */
+async function scripted(t: TestContext, responses: (readonly [status: number, body: string])[]) {
+  const paths: string[] = [];
+  const server = createServer(({ url = "" }, response) => {
+    const [status, body] = responses[paths.push(url) - 1] ?? [500, ""];
+    response.writeHead(status, { connection: "close" }).end(body);
+  });
+  t.after(() => server.close());
+  return { host: `127.0.0.1:${await listenOnFreePort(server)}`, paths };
+}
+
+test("mc: the older commands and keys on standard input make a bucket and a user", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const mc = mcIn(server.folder, { MC_HOST_ana: server.s3Url.replace("//", "//ana:p@ss/word:%41@") });
+  const Statement = [{ Effect: "Allow", Action: "s3:ListBucket", Resource: "arn:aws:s3:::photos" }];
+  writeFileSync(join(server.folder, "list.json"), JSON.stringify({ Version: "2012-10-17", Statement }));
+
+  for (const [line, input] of [
+    [`config host add s ${server.s3Url}`, `${root.id}\n${root.secret}\n`],
+    ["mb s/photos/2026"],
+    ["admin user add s", "ana\np@ss/word:%41\n"],
+    ["admin policy attach s readwrite --user ana"],
+    ["admin policy add s list list.json"],
+    ["admin policy set s list user=ana"],
+  ] as const) {
+    const { code, stderr } = await mc(line, input);
+    assert.deepEqual([line, code, stderr], [line, 0, ""]);
+  }
+
+  assert.equal(statSync(join(server.folder, "config.json")).mode & 0o777, 0o600);
+  assert.match((await mc("ls ana/photos")).stdout, / 0B 2026\/\n$/);
+  assert.equal((await mc("mb ana/other")).code, 1, "the older `set` has detached readwrite");
+  assert.match((await mc("mb -p --with-lock s/photos")).stderr, /has not turned on Object Lock/);
+});
+
+test("mc: what it cannot do is refused by name, before any request and without repeating a secret", async (t) => {
+  const folder = temporaryFolder(t);
+  const { host, paths } = await scripted(t, []);
+  const mc = mcIn(folder, { MC_HOST_s: `http://id:a-secret@${host}`, MC_HOST_bad: "id:a-secret@host" });
+  writeFileSync(join(folder, "null.json"), "null");
+
+  for (const [line, reason] of [
+    ["rm -r --force s/photos", /`mc rm`: use the deposito command/],
+    ["admin group add s staff ana", /`mc admin group`: there are no groups/],
+    ["admin user svcacct edit s app --secret-key a-secret", /`mc admin user svcacct edit`/],
+    ["admin policy attach s readonly --group staff", /--group`: there are no groups/],
+    ["admin policy set s readonly group=staff", /no groups/],
+    ["admin user svcacct add s ana --policy null.json", /null.json is not a policy/],
+    ["version enable s/photos --excluded-prefixes tmp/", /`mc version enable --excluded-prefixes`/],
+    ["version enable s/photos/tmp", /is not a bucket/],
+    ["anonymous set public s/photos", /Writing always needs a key/],
+    ["mb --with-lock=false s/photos", /--with-lock takes no value/],
+    ["mb -p photos", /no alias `photos`.*DEPOSITO_BUCKETS/],
+    ["mb", /usage: mc mb /],
+    ["ls bad", /MC_HOST_bad must name a server/],
+    [`alias set s http://${host} id a-secret --api S3v2`, /--api S3v2 is not supported/],
+    [`-C null.json alias set s http://${host} id a-secret --api S3v4`, /cannot write .*MC_CONFIG_DIR.*MC_HOST_/],
+  ] as const) {
+    const { code, stdout, stderr } = await mc(line);
+    assert.deepEqual([line, code, stdout], [line, 1, ""]);
+    assert.match(stderr, reason);
+    assert.doesNotMatch(stderr, /a-secret/);
+  }
+
+  assert.deepEqual(paths, []);
+  assert.equal(JSON.parse((await mc("--json cp a s/photos")).stdout).status, "error");
+});
+
+test("mc: `alias set` fails and saves nothing if no S3 server answers", async (t) => {
+  const folder = temporaryFolder(t);
+  const { host } = await scripted(t, [
+    [200, "<html>a console</html>"],
+    [502, ""],
+  ]);
+
+  for (const reason of [/does not answer like/, /answers with status 502/])
+    assert.match((await mcIn(folder)(`alias set s http://${host} id a-secret`)).stderr, reason);
+
+  assert.ok(!existsSync(join(folder, "config.json")));
+});
+
+test("mc: `ready` and other commands wait for a server that answers 503", async (t) => {
+  const unavailable = [503, "<Error><Code>ServiceUnavailable</Code><Message>importing</Message></Error>"] as const;
+  const { host, paths } = await scripted(t, [unavailable, [200, ""], unavailable, [200, ""]]);
+  const mc = mcIn(temporaryFolder(t), { MC_HOST_local: `http://id:a-secret@${host}` });
+
+  assert.match((await mc("ready local")).stdout, /not ready: importing\nThe cluster 'local' is ready\n$/);
+  assert.equal((await mc("mb local/photos")).code, 0);
+
+  assert.deepEqual(paths, ["/minio/health/cluster", "/minio/health/cluster", "/photos", "/photos"]);
+});
+
+test("mc: `ls` reads every page, and a name cannot control the terminal", async (t) => {
+  const page = (key: string, next: string) =>
+    [200, `<ListBucketResult><Contents><Key>${key}</Key><Size>1</Size></Contents>${next}</ListBucketResult>`] as const;
+  const pages = [page("a", "<NextContinuationToken>t+1</NextContinuationToken>"), page("b%0A%1Bc", "")];
+  const { host, paths } = await scripted(t, pages);
+
+  const { stdout } = await mcIn(temporaryFolder(t), { MC_HOST_s: `http://${host}` })("ls s/photos");
+
+  assert.match(stdout, /^.* a\n.* b\\u000a\\u001bc\n$/);
+  assert.match(paths[1] ?? "", /continuation-token=t%2B1/);
+});
+
+test("mc: a private certificate needs its authority in certs/CAs, or --insecure", { skip: lacksOpenssl }, async (t) => {
+  const folder = temporaryFolder(t);
+  const authority = new TestAuthority(folder);
+  const { certificate, key } = authority.issue({ names: "IP:127.0.0.1" });
+  const answer: RequestListener = (_, response) => void response.end();
+  const server = createSecureServer({ cert: readFileSync(certificate), key: readFileSync(key) }, answer);
+  t.after(() => server.close());
+  const mc = mcIn(folder, { MC_HOST_s: `https://id:a-secret@127.0.0.1:${await listenOnFreePort(server)}` });
+
+  assert.match((await mc("mb s/photos")).stderr, /put its authority into .*certs\/CAs/);
+  assert.equal((await mc("mb s/photos --insecure")).code, 0);
+  mkdirSync(join(folder, "certs", "CAs"), { recursive: true });
+  writeFileSync(join(folder, "certs", "CAs", "ca.crt"), readFileSync(authority.caFile));
+  assert.equal((await mc("mb s/photos")).code, 0);
+});
