@@ -1,13 +1,10 @@
 /** Runs sequences against a real MinIO, to validate the reference model itself. */
-import { spawn } from "node:child_process";
-import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
-import { freePorts } from "../support/free-ports.ts";
+import { startRealMinio } from "../minio-import/support/real-minio.ts";
+import { root } from "../minio-import/support/s3-port.ts";
 import type { Model } from "./model.ts";
 import { Connection, type Request, type Server } from "./server.ts";
 import type { Step } from "./steps.ts";
@@ -36,34 +33,13 @@ export function differsAtMinio(step: Step, model: Model): boolean {
 /** Starts MinIO until the test ends. Returns a function that gives each sequence its own buckets. */
 export async function startMinio(t: TestContext): Promise<() => Promise<Server>> {
   const folder = await mkdtemp(join(tmpdir(), "deposito-minio-"));
-  const [port = 0] = await freePorts(1);
-  const root = { clientId: "model", secret: randomUUID() };
-  const env = {
-    PATH: process.env["PATH"],
-    HOME: folder,
-    MINIO_ROOT_USER: root.clientId,
-    MINIO_ROOT_PASSWORD: root.secret,
-    MINIO_UPDATE: "off",
-    MINIO_BROWSER: "off",
-  };
-  const minio = spawn("minio", ["server", "--address", `127.0.0.1:${port}`, join(folder, "data")], {
-    env,
-    stdio: "ignore",
-  });
-  const exited = once(minio, "exit");
+  const minio = await startRealMinio(t, [folder]);
   // MinIO closes a connection after some refusals.
-  const connection = new Connection(port, true);
+  const connection = new Connection(minio.s3.port, true);
   t.after(async () => {
     await connection.close();
-    minio.kill("SIGKILL");
-    await exited;
     await rm(folder, { recursive: true });
   });
-  const probe = () => connection.send({ api: "s3", method: "GET", path: "/" }, root, Date.now()).catch(() => undefined);
-  while ((await probe())?.status !== 200) {
-    if (minio.exitCode !== null) throw new Error(`minio exited with ${minio.exitCode}`);
-    await setTimeout(100);
-  }
   let sequences = 0;
   return async () => {
     const suffix = ++sequences;
