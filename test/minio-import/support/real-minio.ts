@@ -73,7 +73,7 @@ export async function startRealMinio(
   t.after(() => stop("SIGKILL"));
 
   // Buckets and users are loaded separately, after the port opens.
-  for (const url of ["/", "/minio/admin/v3/list-canned-policies", "/minio/health/cluster"]) {
+  for (const url of ["/", "/minio/admin/v3/list-canned-policies"]) {
     while ((await s3.send("GET", url).catch(() => undefined))?.status !== 200) {
       if (child.exitCode !== null || child.signalCode !== null) throw new Error(`minio has exited:\n${output}`);
       await setTimeout(50);

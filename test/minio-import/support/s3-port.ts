@@ -41,25 +41,28 @@ export class S3Port {
   async send(
     method: string,
     url: string,
-    { headers = {}, body = "", as = root }: RequestOptions = {},
+    { headers: given = {}, body = "", as = root }: RequestOptions = {},
   ): Promise<S3Response> {
     const { port } = this;
+    // Settings and locked buckets need the digest.
+    const headers =
+      method === "PUT" || body.length > 0
+        ? { "content-md5": createHash("md5").update(body).digest("base64"), ...given }
+        : given;
     const fields =
       as === "anonymous" ? headers : signRequest({ ...as, method, url, headers, body, port, nowMs: Date.now() });
     const sent = request({ host: "127.0.0.1", port, method, path: url, headers: fields, agent: this.#agent });
     const [response] = (await once(sent.end(Buffer.from(body)), "response")) as [IncomingMessage];
     sent.on("error", () => undefined); // a refusal may close the connection while the body is being sent
-    const bytes = await buffer(response);
     // MinIO closes a connection after some refusals, and does not say so.
-    if ((response.statusCode ?? 0) >= 400 && body.length > 0) sent.socket?.destroy();
+    if ((response.statusCode ?? 0) >= 400) sent.shouldKeepAlive = false;
+    const bytes = await buffer(response);
     return { status: response.statusCode ?? 0, headers: response.headers, bytes };
   }
 
-  /** Sends a request that must succeed, with the `Content-MD5` that settings and locked buckets need. */
+  /** Sends a request that must succeed. */
   async call(method: string, url: string, options: RequestOptions = {}): Promise<S3Response> {
-    const { body } = options;
-    const digest = body === undefined ? {} : { "content-md5": createHash("md5").update(body).digest("base64") };
-    const response = await this.send(method, url, { ...options, headers: { ...digest, ...options.headers } });
+    const response = await this.send(method, url, options);
     if (response.status >= 300) assert.fail(`${method} ${url}: ${response.status} ${response.bytes.toString()}`);
     return response;
   }
