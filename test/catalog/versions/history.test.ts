@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import type { BlobId } from "../../../node/base/ids.ts";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
@@ -249,7 +250,7 @@ test("History: a command that was built for level 3 is refused after the level i
 
 test("History: after any commands, S3's latest entry is the current file or a marker, and all rows agree", () => {
   const anyName = fc.constantFrom("b/a", "b/c", "d");
-  const anyStep = fc.tuple(fc.nat(9), anyName, anyName, fc.nat(4), fc.boolean());
+  const anyStep = fc.tuple(fc.nat(11), anyName, anyName, fc.nat(4), fc.boolean());
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 40, size: "max" }), (steps) => {
       const catalog = versioned();
@@ -262,7 +263,10 @@ test("History: after any commands, S3's latest entry is the current file or a ma
         if (kind === 5) catalog.apply(restore(one, 1 + ((pick * 7) % (at + 1)), { within: "" }));
         if (kind === 6) setRules(catalog, "b/", { s3Versions: flag ? "enabled" : "suspended" });
         if (kind === 7) setRules(catalog, "", { keepFormerMs: flag ? 1e9 : null });
-        if (kind > 7 && listed.length > 0) catalog.apply(removalOf(catalog, one, pick % listed.length));
+        const imported = { id: pick === 0 ? "null" : id<BlobId>(0x7000 + pick), at } as const;
+        if (kind === 8) put(catalog, one, "imported", at + 1, { imported });
+        if (kind === 9) catalog.apply(remove({ name: one, allowsMissing: true, imported }));
+        if (kind > 9 && listed.length > 0) catalog.apply(removalOf(catalog, one, pick % listed.length));
         checkCatalog(catalog);
         for (const each of ["b/a", "b/c"]) {
           const entries = entriesOf(catalog, each).filter(isListedByS3);
