@@ -63,6 +63,9 @@ const sharedWithCli = [
   "storage/{disk/layout,system/atomic-file}",
 ];
 
+const noCli = { regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." };
+const noImporter = { regex: "/minio-import/", message: "The importer is loaded on demand, by server/import-minio.ts." };
+
 interface Restriction {
   readonly regex?: string;
   readonly group?: string[];
@@ -89,7 +92,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
     },
     {
       // api has a server/ folder of its own.
-      regex: `^(\\.\\./)+((node|main)\\.ts$|(startup|process|config${layer === "api" ? "" : "|server"})/)`,
+      regex: `^(\\.\\./)+((node|main)\\.ts$|(startup|process|config|minio-import${layer === "api" ? "" : "|server"})/)`,
       message: "The composition root imports the layers, never the other way round.",
     },
     ...foreign.map(([name, owners]) => ({
@@ -188,12 +191,11 @@ export default defineConfig({
     },
     {
       files: ["node/node.ts", "node/{config,process,server,startup}/**"],
-      rules: {
-        "no-restricted-imports": [
-          "error",
-          { patterns: [{ regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." }] },
-        ] as ["error", object],
-      },
+      rules: { "no-restricted-imports": ["error", { patterns: [noCli, noImporter] }] as ["error", object] },
+    },
+    {
+      files: ["node/minio-import/**", "node/server/{server,import-minio}.ts"],
+      rules: { "no-restricted-imports": ["error", { patterns: [noCli] }] as ["error", object] },
     },
     {
       files: ["cli/**"],

@@ -64,12 +64,14 @@ function addPackages(root: string, folder: string, processor: string): void {
   run(folder, "npm", "ci", "--silent", "--ignore-scripts", "--omit=dev", ...target);
   rmSync(lock);
   const packages = join(folder, "node_modules");
+  // Most packages name the processor as Node does, and highwayhasher as Rust does.
+  const rustName = processor === "x64" ? "x86_64" : "aarch64";
+  const addon = new RegExp(`linux-${processor}(?:-gnu)?/|-${rustName}-unknown-linux-gnu\\.node$`);
   keepOnly(packages, (file) => {
     const path = relative(packages, file);
     if (path.startsWith("node-linux-")) return false;
-    if (path.endsWith(".node"))
-      return new RegExp(`linux-${processor}(?:-gnu)?/`).test(path) && !/musl|\.abi/.test(path);
-    return /\.(?:[cm]?js|json)$|(?:^|\/)(?:licen[cs]e|copying|notice)[^/]*$/i.test(path);
+    if (path.endsWith(".node")) return addon.test(path) && !/musl|\.abi/.test(path);
+    return /\.(?:[cm]?js|json|wasm)$|(?:^|\/)(?:licen[cs]e|copying|notice)[^/]*$/i.test(path);
   });
   keepOnly(join(folder, "dist"), (file) => !file.endsWith(".d.ts"));
 }

@@ -144,7 +144,7 @@ test("Tidy: within a node, only storage/system/ imports fs, apart from the reade
       files,
       (path) =>
         path.startsWith("node/") &&
-        !/^node\/(server\/|storage\/system\/|(config\/settings-file|startup\/console-page|base\/version)\.ts$)/.test(
+        !/^node\/(server\/|minio-import\/|storage\/system\/|(config\/settings-file|startup\/console-page|base\/version)\.ts$)/.test(
           path,
         ),
     ),

@@ -23,6 +23,7 @@ export function declareServerCommand(command: Command): Command {
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
     .option("--existing", "never create a new store: refuse an empty directory, unless --join is given")
     .option("--separate", "keep a new store although another cluster expects one of its nodes at this address")
+    .option("--import-skip <kinds>", "import MinIO's data without these kinds of problems; or set DEPOSITO_IMPORT_SKIP")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")
     .option("--quiet", "do not print the addresses and next steps")
@@ -42,6 +43,7 @@ export function declareServerCommand(command: Command): Command {
     "--join": "always",
     "--existing": "always",
     "--separate": "always",
+    "--import-skip": "always",
     "--certs-dir": "always",
     "--config": "always",
     "--quiet": "always",

@@ -25,9 +25,9 @@ interface Context {
 export async function createBuckets(
   context: Context,
   listed: readonly WantedBucket[],
-  { layout, bucketFolders }: Pick<Inspection, "layout" | "bucketFolders">,
+  inspection: Pick<Inspection, "layout" | "bucketFolders" | "hasMinioFiles">,
 ): Promise<void> {
-  const folders = new Set([...bucketFolders, ...movedBucketFolders(layout)]);
+  const folders = new Set([...inspection.bucketFolders, ...movedBucketFolders(inspection.layout)]);
   const names = new Set(listed.map(({ name }) => name));
   const unlisted = [...folders].filter((name) => !names.has(name));
   for (const bucket of [...listed, ...unlisted.map((name) => ({ name, isPublic: undefined }))]) {
@@ -39,7 +39,7 @@ export async function createBuckets(
       continue;
     }
     // Left in place, the folder would bring back a bucket that was deleted, and would invite copying files into it.
-    if (folders.has(bucket.name)) await removeBucketFolder(layout, bucket.name);
+    if (folders.has(bucket.name)) await removeBucketFolder(inspection, bucket.name);
   }
 }
 

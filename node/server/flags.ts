@@ -11,6 +11,7 @@ export interface ServerFlags {
   readonly join?: string | undefined;
   readonly existing?: boolean | undefined;
   readonly separate?: boolean | undefined;
+  readonly importSkip?: string | undefined;
   readonly certsDir?: string | undefined;
   readonly config?: string | undefined;
   readonly quiet?: boolean | undefined;

@@ -27,7 +27,7 @@ const secondSignalMs = 1000;
 /** Calls `run`, whose `stop` aborts at an exit signal, and exits the process when it returns. */
 export async function runNodeProcess(
   logger: Logger,
-  { print, fail }: Terminal,
+  terminal: Terminal,
   run: (control: ProcessControl) => Promise<void>,
 ): Promise<void> {
   const stop = new AbortController();
@@ -35,6 +35,13 @@ export async function runNodeProcess(
     logger.info({ signal }, "stopping");
     stop.abort(new DepositoError("no-quorum", "this node is stopping"));
   });
+  await run(setUpNodeProcess(logger, terminal, stop.signal));
+  logger.info("stopped");
+  forceExit(exitCodes.done.code);
+}
+
+/** What a process needs before a node runs in it. */
+export function setUpNodeProcess(logger: Logger, { print, fail }: Terminal, stop: AbortSignal): ProcessControl {
   // Node.js saves the compile cache only on exit, and a node may be killed.
   flushCompileCache();
   process.umask(privateUmask);
@@ -45,9 +52,7 @@ export async function runNodeProcess(
     fail(error); // also prints to standard error, because the log may be on the failed disk
   };
   process.on("uncaughtException", die);
-  await run({ stop: stop.signal, die, print });
-  logger.info("stopped");
-  forceExit(exitCodes.done.code);
+  return { stop, die, print };
 }
 
 /** Calls `stop` for each exit signal. A second signal exits the process immediately. */

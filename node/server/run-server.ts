@@ -19,6 +19,7 @@ import type { NodeOptions } from "../startup/node-context.ts";
 import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
+import { movedBucketFolders } from "./directory/bucket-folders.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
 import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
@@ -75,7 +76,8 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
 
 /** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
 function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
-  const hasBuckets = settings.buckets.length + inspection.bucketFolders.length > 0;
+  const hasBuckets =
+    [settings.buckets, inspection.bucketFolders, movedBucketFolders(directory.layout)].flat().length > 0;
   return directory.manifest.joined === undefined || settings.rootKey !== undefined || hasBuckets;
 }
 

@@ -14,6 +14,7 @@ import { inspectDirectory } from "./directory/inspect-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { isDiskProcess } from "./disks/messages.ts";
 import type { ReadFlags } from "./flags.ts";
+import { importMinio } from "./import-minio.ts";
 import { dropRootForServer } from "./root/server-job.ts";
 import { runNodeProcess, serverLogger, type Terminal } from "./run-process.ts";
 import { minioOptions, readServerSettings } from "./settings/server-settings.ts";
@@ -38,6 +39,8 @@ export async function startServer(
   const logger = serverLogger(settings);
   await runNodeProcess(logger, terminal, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
+    if ((await inspectDirectory(directory, settings)).minio !== undefined) await importMinio(settings, logger, control);
+    if (control.stop.aborted) return;
     const opened = await openServer(settings, await inspectDirectory(directory, settings));
     const options = { ...control, logger: logger.child({ node: opened.self.id }) };
     await runServer(opened, { ...options, environment: systemEnvironment });

@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
+import type { Inspection } from "./inspect-directory.ts";
 import type { ServerLayout } from "./server-directory.ts";
 
 const movedFolder = ({ state }: ServerLayout) => join(state, "new-buckets");
@@ -31,8 +32,12 @@ export function movedBucketFolders(layout: ServerLayout): readonly string[] {
 }
 
 /** A folder stays if it is a mount point, or holds a file such as `.gitkeep`. It then asks again at the next start. */
-export async function removeBucketFolder(layout: ServerLayout, name: string): Promise<void> {
-  for (const parent of [layout.root, movedFolder(layout)]) await removeIfEmpty(join(parent, name));
+export async function removeBucketFolder(
+  { layout, hasMinioFiles }: Pick<Inspection, "layout" | "hasMinioFiles">,
+  name: string,
+): Promise<void> {
+  if (!hasMinioFiles) await removeIfEmpty(join(layout.root, name));
+  await removeIfEmpty(join(movedFolder(layout), name));
 }
 
 async function removeIfEmpty(path: string): Promise<void> {

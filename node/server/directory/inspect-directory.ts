@@ -7,6 +7,7 @@ import { bucketNameRule } from "../../../client/base/bucket-names.ts";
 import { parsePublicName } from "../../catalog/tables/publications.ts";
 import { refusal } from "../refusal.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
+import { hasMinioEntry, type MinioState, minioStateOf } from "./minio-state.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -22,6 +23,9 @@ export interface Inspection {
   /** The names of the empty folders. */
   readonly bucketFolders: readonly string[];
   readonly warnings: readonly string[];
+  readonly minio: MinioState;
+  /** MinIO takes every folder for a bucket, so none may be removed while its files are there. */
+  readonly hasMinioFiles: boolean;
 }
 
 /** Entries that file systems and desktops create. */
@@ -38,28 +42,32 @@ const maxNamed = 3;
 export async function inspectDirectory(
   directory: string,
   { tls, node }: Partial<Pick<ServerSettings, "tls" | "node">> = {},
-  command: "server" | "lend" = "server",
+  command: "server" | "lend" | "restore" = "server",
 ): Promise<Inspection> {
   const layout = serverLayout(directory);
   const { root } = layout;
   const stored = findServerDirectory(root);
-  if (stored?.manifest.lent !== undefined && command === "server")
+  if (stored?.manifest.lent !== undefined && command !== "lend")
     throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
   if (stored !== undefined && stored.manifest.lent === undefined && command === "lend")
     throw refusal(`${root} holds a server's data: start it with deposito server, or lend another directory`);
+  const [minio, hasMinioFiles] = await Promise.all([minioStateOf(root, stored?.manifest), hasMinioEntry(root)]).catch(
+    (error: unknown) => Promise.reject(explainAccessError(layout, error)),
+  );
+  if (minio === "unimported" && command !== "server")
+    throw refusal(`${root} holds MinIO's data: import it with deposito server, or ${command} another directory`);
+  if (minio === "unimported") return { layout, stored, bucketFolders: [], warnings: [], minio, hasMinioFiles };
   const ownFiles = [tls?.certificate, tls?.key, node?.file];
   const bucketFolders: string[] = [];
   const foreign: string[] = [];
   for await (const entry of await entriesOf(layout)) {
     const { name } = entry;
     const path = join(root, name);
-    if (name === ".minio.sys")
-      throw refusal(
-        `${root} holds MinIO's data, whose format deposito cannot read. ${copyAdvice("mc mirror OLD NEW while both servers run (docs/from-minio.md)")}`,
-      );
     if (name.startsWith(".") || systemEntry.test(name)) continue;
     if (ownFiles.some((file) => `${file}${sep}`.startsWith(`${path}${sep}`))) continue;
-    if (!(await isEmptyFolder(entry))) foreign.push(name);
+    const isEmpty = await isEmptyFolder(entry);
+    if (hasMinioFiles && (isEmpty ? await hasMinioEntry(root, "buckets", name) : entry.isDirectory())) continue;
+    if (!isEmpty) foreign.push(name);
     else if (command === "lend") continue;
     else if (parsePublicName(name) !== undefined) bucketFolders.push(name);
     else if (stored !== undefined) foreign.push(name);
@@ -70,15 +78,12 @@ export async function inspectDirectory(
     throw refusal(`${root} holds other files (${names}). Nothing was changed. Lend a new or empty directory`);
   if (foreign.length > 0 && stored === undefined)
     throw refusal(
-      `${root} holds other files (${names}), which deposito would not serve. ${copyAdvice("deposito sync or mc mirror")}`,
+      `${root} holds other files (${names}), which deposito would not serve. Nothing was changed. ` +
+        "Start deposito on an empty directory, and copy the files into it with deposito sync or mc mirror",
     );
   // A stray file must not keep a server with data from restarting.
   const warnings = foreign.length === 0 ? [] : [`not served from ${root}: ${names}. To store files, upload them`];
-  return { layout, stored, bucketFolders: bucketFolders.sort(), warnings };
-}
-
-function copyAdvice(tool: string): string {
-  return `Nothing was changed. Start deposito on an empty directory, and copy the files into it with ${tool}`;
+  return { layout, stored, bucketFolders: bucketFolders.sort(), warnings, minio, hasMinioFiles };
 }
 
 async function entriesOf(layout: ServerLayout): Promise<AsyncIterable<Dirent> | readonly Dirent[]> {

@@ -16,7 +16,7 @@ import { forceExit } from "../../process/force-exit.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
-import { type ServerManifest, serverLayout } from "../directory/server-directory.ts";
+import { serverLayout } from "../directory/server-directory.ts";
 import { updateManifest } from "../directory/write-directory.ts";
 import { openServer } from "../open-server.ts";
 import { refusal } from "../refusal.ts";
@@ -28,11 +28,11 @@ import {
   diskProcessVariable,
   type FromDisk,
   heartbeatMs,
-  type KnownDisk,
   type NodeStatus,
   type RunMessage,
   type ToDisk,
 } from "./messages.ts";
+import { withDisks } from "./new-disk.ts";
 import { SharedPorts } from "./shared-ports.ts";
 
 const drainMs = 10_000;
@@ -123,6 +123,7 @@ class DiskNode {
     const inspection = await inspectDirectory(this.#path, run.settings);
     // Without this, a member that was unmounted just now would found a cluster of its own.
     if (inspection.stored?.manifest.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
+    if (inspection.minio === "unimported") throw refusal("it holds MinIO's data, which is imported only at a start");
     const opened = await openServer(run.settings, inspection, async (planned) => {
       const directory = { ...planned, ...run.initial };
       return { ...directory, manifest: withDisks(directory.manifest, run.disks) };
@@ -191,8 +192,4 @@ class DiskNode {
     this.#reported = JSON.stringify(status);
     return isReady;
   }
-}
-
-function withDisks(manifest: ServerManifest, disks: readonly KnownDisk[]): ServerManifest {
-  return { ...manifest, disks: disks.filter(({ nodeId }) => nodeId !== manifest.nodeId) };
 }

@@ -4,6 +4,7 @@ import { access, constants, readdir, realpath, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
+import type { MinioState } from "../directory/minio-state.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -20,10 +21,15 @@ export interface DiskLocation {
   readonly inode?: string | undefined;
 }
 
+interface UsableDisk {
+  readonly location: DiskLocation;
+  readonly minio?: MinioState;
+}
+
 export type DiskState =
-  | { readonly type: "member"; readonly location: DiskLocation; readonly directory: ServerDirectory }
+  | (UsableDisk & { readonly type: "member"; readonly directory: ServerDirectory })
   /** Empty or missing. `isMarked`: it has a `.deposito` folder, which an unused mount point would not have. */
-  | { readonly type: "blank"; readonly location: DiskLocation; readonly isMarked: boolean }
+  | (UsableDisk & { readonly type: "blank"; readonly isMarked: boolean })
   /** Blank, and cannot be written. */
   | { readonly type: "unwritable"; readonly reason: string }
   /** It holds something that is not deposito's. */
@@ -40,11 +46,11 @@ export async function inspectDisk(path: string, settings: Pick<ServerSettings, "
     const isMarked = names.includes(relative(layout.root, layout.state));
     // A damaged manifest is a failure of the disk, not a mistake in the command.
     if (!isMarked || findServerDirectory(layout.root)?.manifest.lent !== undefined) failure = "foreign";
-    const { stored } = await inspectDirectory(layout.root, settings);
-    if (stored !== undefined) return { type: "member", location, directory: stored };
+    const { stored, minio } = await inspectDirectory(layout.root, settings);
+    if (stored !== undefined) return { type: "member", location, directory: stored, minio };
     failure = "unwritable";
     await access(isMarked ? layout.state : existing, constants.W_OK);
-    return { type: "blank", location, isMarked };
+    return { type: "blank", location, isMarked, minio };
   } catch (error) {
     const type = failure === "foreign" && !(error instanceof DepositoError) ? "unreadable" : failure;
     return { type, reason: (explainAccessError(layout, error) as Error).message };

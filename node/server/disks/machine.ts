@@ -6,11 +6,9 @@
  *   - Any other blank directory becomes a disk once a node of this machine is ready, and that node adds it.
  */
 
-import { randomBytes } from "node:crypto";
-import { isWildcardAddress } from "../../base/addresses.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { formerMemberRefusal } from "../changed-machine.ts";
-import { choosePeerPort, peerBindHost } from "../choose-manifest.ts";
+import { choosePeerPort } from "../choose-manifest.ts";
 import type { ServerDirectory } from "../directory/server-directory.ts";
 import type { MachineNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
@@ -21,11 +19,11 @@ import {
   knownFrom,
   manifestOf,
   mergeKnown,
-  nodeIdFor,
   sharedDeviceWarnings,
   whyNotInitialize,
 } from "./disk-rules.ts";
 import type { KnownDisk } from "./messages.ts";
+import { newDiskDirectory, withPeerPort } from "./new-disk.ts";
 import type { SupervisedDisk } from "./supervised-disk.ts";
 
 export interface MachineOptions {
@@ -33,6 +31,8 @@ export interface MachineOptions {
   readonly settings: ServerSettings;
   readonly network: MachineNetwork;
   readonly logger: Logger;
+  /** Called instead of starting any node, if a directory needs the importer. Omitted once that has run. */
+  readonly onMinio?: (() => void) | undefined;
 }
 
 export class Machine {
@@ -101,6 +101,11 @@ export class Machine {
     if (pending.length > 0 && known.length === 0) return false;
     const reason = findRefusal(disks, known);
     if (reason !== undefined) throw refusal(reason);
+    const { onMinio } = this.#options;
+    if (onMinio !== undefined && disks.some(({ state }) => state !== undefined && "minio" in state && state.minio)) {
+      onMinio();
+      return false;
+    }
     const ports = [...new Set(known.map(({ peerPort }) => peerPort))];
     const isAllKnown = disks.every((disk) => manifestOf(disk) !== undefined);
     if (settings.peer !== undefined && isAllKnown && !ports.includes(settings.peer.port))
@@ -140,7 +145,7 @@ export class Machine {
     const manifest = manifestOf(disk);
     if (manifest === undefined) return await this.#initialize(disk);
     this.#known = mergeKnown(this.#known, knownFrom([...accepted, disk]));
-    disk.run({ settings: this.#settingsWith(manifest.peerPort), disks: this.#known });
+    disk.run({ settings: withPeerPort(this.#settings, manifest.peerPort), disks: this.#known });
   }
 
   async #initialize(disk: SupervisedDisk): Promise<void> {
@@ -151,21 +156,11 @@ export class Machine {
     const peerPort = await choosePeerPort(this.#settings, this.#options.network, reserved);
     if (disk.state !== state || disk.phase !== "idle") return;
     this.#assignedPorts.push(peerPort);
-    const nodeId = nodeIdFor(disk.path, randomBytes(3).toString("hex"));
-    const bound = peerBindHost(this.#settings, this.#options.network);
-    const host = isWildcardAddress(bound) ? "127.0.0.1" : bound;
-    const joined = this.#known.map((known) => ({ id: known.nodeId, peer: { host, port: known.peerPort } }));
-    const manifest = { ...sibling.manifest, nodeId, peerPort, needsRootKey: false, restoredAs: undefined, joined };
+    const machine = { sibling, known: this.#known };
     disk.run({
-      settings: { ...this.#settingsWith(peerPort), join: undefined, rootKey: undefined, buckets: [] },
-      initial: { manifest, secrets: sibling.secrets },
+      settings: { ...withPeerPort(this.#settings, peerPort), join: undefined, rootKey: undefined, buckets: [] },
+      initial: newDiskDirectory({ path: disk.path, peerPort }, machine, this.#settings, this.#options.network),
       disks: this.#known,
     });
-  }
-
-  /** `--peer-address` gives every disk its host, but only one its port. */
-  #settingsWith(peerPort: number): ServerSettings {
-    const { peer } = this.#settings;
-    return { ...this.#settings, peer: peer && { ...peer, port: peerPort } };
   }
 }

@@ -9,20 +9,21 @@
 import { resolve } from "node:path";
 import { repeatEvery, systemClock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { sleep } from "../../base/flow/abort.ts";
+import { sleep, waitForAbort } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { readyLines } from "../announce.ts";
+import { importMinio } from "../import-minio.ts";
 import { type MachineNetwork, probeNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
-import { onStopSignal, serverLogger, type Terminal } from "../run-process.ts";
+import { onStopSignal, serverLogger, setUpNodeProcess, type Terminal } from "../run-process.ts";
 import { serverConfig } from "../server-config.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import type { DiskProcess } from "./disk-process.ts";
 import { findRefusal, manifestOf } from "./disk-rules.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import { Machine } from "./machine.ts";
+import { Machine, type MachineOptions } from "./machine.ts";
 import { type FromDisk, heartbeatMs } from "./messages.ts";
 import { SupervisedDisk } from "./supervised-disk.ts";
 
@@ -45,10 +46,10 @@ export async function runDisks(
   terminal: Terminal,
 ): Promise<void> {
   const logger = serverLogger(settings);
-  const stop = Promise.withResolvers<void>();
+  const stop = new AbortController();
   onStopSignal(exitCodes.failed.code, (signal) => {
     logger.info({ signal }, "stopping");
-    stop.resolve();
+    stop.abort(new DepositoError("no-quorum", "this server is stopping"));
   });
   const paths = directories.map((directory) => resolve(directory));
   const reason = findRefusal(
@@ -56,14 +57,23 @@ export async function runDisks(
     [],
   );
   if (reason !== undefined) throw refusal(reason);
-  const supervisor = new Supervisor(settings, await probeNetwork(), logger, terminal);
-  let isClean: boolean;
-  try {
-    await supervisor.start(paths);
-    await Promise.race([stop.promise, supervisor.failed]);
-  } finally {
-    isClean = await supervisor.stop();
-  }
+  const network = await probeNetwork();
+  /** Returns whether every node stopped cleanly. */
+  const supervise = async (until: AbortSignal, onMinio?: () => void): Promise<boolean> => {
+    const supervisor = new Supervisor({ settings, network, logger, onMinio }, terminal);
+    let isClean: boolean;
+    try {
+      await supervisor.start(paths);
+      await Promise.race([waitForAbort(until), supervisor.failed]);
+    } finally {
+      isClean = await supervisor.stop();
+    }
+    return isClean;
+  };
+  const minio = new AbortController();
+  let isClean = await supervise(AbortSignal.any([stop.signal, minio.signal]), () => minio.abort());
+  if (!stop.signal.aborted) await importMinio(settings, logger, setUpNodeProcess(logger, terminal, stop.signal));
+  if (!stop.signal.aborted) isClean = await supervise(stop.signal);
   process.exit(isClean ? exitCodes.done.code : exitCodes.failed.code);
 }
 
@@ -78,16 +88,18 @@ class Supervisor {
   readonly #failure = Promise.withResolvers<never>();
   #advancing = Promise.resolve();
   #metrics: Promise<string> | undefined;
+  #stopTicking: (() => void) | undefined;
   #servingTicks = 0;
   #isAnnounced = false;
   #isStopping = false;
 
-  constructor(settings: ServerSettings, network: MachineNetwork, logger: Logger, terminal: Terminal) {
+  constructor(options: Omit<MachineOptions, "disks">, terminal: Terminal) {
+    const { settings, network, logger } = options;
     this.#terminal = terminal;
     this.#settings = settings;
     this.#network = network;
     this.#logger = logger;
-    this.#machine = new Machine({ disks: this.#disks, settings, network, logger });
+    this.#machine = new Machine({ ...options, disks: this.#disks });
     const receivers = () => (this.#isHoldingClients ? [] : this.#disks.map(({ process }) => process));
     this.#dispatcher = new Dispatcher({ receivers, clock: systemClock, logger });
   }
@@ -123,7 +135,7 @@ class Supervisor {
       });
       this.#disks.push(disk);
     }
-    repeatEvery(systemClock, heartbeatMs, () => this.#tick());
+    this.#stopTicking = repeatEvery(systemClock, heartbeatMs, () => this.#tick());
   }
 
   /**
@@ -132,6 +144,7 @@ class Supervisor {
    */
   async stop(): Promise<boolean> {
     this.#isStopping = true;
+    this.#stopTicking?.();
     this.#dispatcher.close();
     for (const disk of this.#disks) disk.stopRestarting();
     const running = this.#disks.filter(({ phase }) => phase === "running");

@@ -65,7 +65,7 @@ export async function restoreServer(
 ): Promise<{ readonly header: BackupHeader; readonly advice: readonly string[] }> {
   const { directory, logger } = options;
   const layout = serverLayout(directory);
-  const stored = findServerDirectory(directory) ?? (await inspectDirectory(directory)).stored;
+  const stored = findServerDirectory(directory) ?? (await inspectDirectory(directory, {}, "restore")).stored;
   const isWithAll = options.others.join() === "all";
   const named = isWithAll ? [] : options.others.map(parseOther);
   if (stored === undefined && options.others.length > 0)

@@ -66,8 +66,9 @@ async function preparable(directories: readonly string[], start: Start, user: Us
   return start.needsData === true ? [] : all;
 }
 
-async function prepare({ layout, bucketFolders }: Inspection, user: User): Promise<void> {
+async function prepare({ layout, bucketFolders, hasMinioFiles }: Inspection, user: User): Promise<void> {
   giveFolder(layout.state, user);
-  if (bucketFolders.length > 0 && hasNoLinks(layout.state) && testAs(user, "-w", nearestVisible(layout.state)))
+  if (hasMinioFiles || bucketFolders.length === 0) return;
+  if (hasNoLinks(layout.state) && testAs(user, "-w", nearestVisible(layout.state)))
     await moveBucketFolders(layout, bucketFolders, (work) => asUser(user, work));
 }

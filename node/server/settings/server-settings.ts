@@ -29,6 +29,8 @@ export interface ServerSettings {
   readonly join: string | undefined;
   readonly isExisting: boolean;
   readonly isSeparate: boolean;
+  /** The kinds of problems that an import of MinIO's data may leave out, as given. */
+  readonly importSkip: string | undefined;
   readonly tls: CertificateFiles | undefined;
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
@@ -69,6 +71,7 @@ export function readServerSettings(
     join: flags.join ?? variables["DEPOSITO_JOIN"],
     isExisting: flags.existing === true,
     isSeparate: flags.separate === true,
+    importSkip: flags.importSkip ?? variables["DEPOSITO_IMPORT_SKIP"],
     tls: tls.files,
     rootKey: readRootKey(variables),
     buckets: readBucketList(variables),

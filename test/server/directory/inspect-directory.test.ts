@@ -27,9 +27,8 @@ test("Server directory: folders without files ask for buckets, and what systems 
   assert.deepEqual((await inspectDirectory(join(root, "aaa/not/there"))).bucketFolders, []);
 });
 
-test("Server directory: MinIO's data and foreign files are refused, and the directory is untouched", async (t) => {
+test("Server directory: foreign files are refused, and the directory is untouched", async (t) => {
   for (const [paths, message] of [
-    [[".minio.sys/format.json", "bucket/a/xl.meta"], /holds MinIO's data.*mc mirror/],
     [["empty/", "photos/deep/a.jpg"], /holds other files \(photos\).*deposito sync/],
     [["photos/.hidden"], /holds other files \(photos\)/],
     [["a", "b", "c", "d", "e"], /\(a, b, c and 2 more\)/],

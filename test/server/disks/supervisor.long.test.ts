@@ -167,7 +167,7 @@ test("Disks: a wrong set of directories is refused before anything is written", 
   assert.match(await machine.refusal("a", "link/new"), /link\/new is inside \S+a:/);
   assert.match(await machine.refusal("new", "a", "copy"), /both hold the node n1, so one is a copy/);
   assert.match(await machine.refusal("new", "a", "other"), /belong to different clusters/);
-  assert.match(await machine.refusal("new", "minio"), /minio holds MinIO's data/);
+  assert.match(await machine.refusal("a", "minio"), /a holds a store of deposito, and MinIO's data is imported/);
   assert.match(await machine.refusal("new", "file"), /file cannot be read .* no new cluster is created/);
   assert.ok(!existsSync(machine.path("new")) && !existsSync(machine.path("a/new")));
 });

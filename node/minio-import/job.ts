@@ -1,0 +1,73 @@
+/** What every step of an import or a dry run knows: the directories, the settings, and where its output goes. */
+
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { repeatEvery, systemClock } from "../base/clock.ts";
+import { newServerDirectory, updatedServerDirectory } from "../server/choose-manifest.ts";
+import { type ServerDirectory, serverLayout } from "../server/directory/server-directory.ts";
+import { findRefusal, knownFrom, manifestOf } from "../server/disks/disk-rules.ts";
+import { expandDirectories } from "../server/disks/ellipsis.ts";
+import { inspectDisk } from "../server/disks/inspect-disk.ts";
+import { type MachineNetwork, probeNetwork } from "../server/machine-network.ts";
+import { refusal } from "../server/refusal.ts";
+import { type ServerConfig, serverConfig } from "../server/server-config.ts";
+import type { ServerSettings } from "../server/settings/server-settings.ts";
+import type { ProblemKind } from "./problems.ts";
+import { Progress } from "./progress.ts";
+import { parseSkips } from "./report.ts";
+
+export interface Job extends ServerConfig, Disposable {
+  readonly settings: ServerSettings;
+  /** Absolute. */
+  readonly directories: readonly string[];
+  /** The directories that an earlier start has written to. */
+  readonly stored: readonly ServerDirectory[];
+  readonly isFinished: boolean;
+  readonly network: MachineNetwork;
+  readonly skips: ReadonlySet<ProblemKind>;
+  readonly progress: Progress;
+  readonly print: (lines: readonly string[]) => void;
+  readonly stop: AbortSignal;
+}
+
+const progressEveryMs = 5000;
+
+/** Writes nothing. Prints the progress until the job is disposed. @throws {DepositoError} `config-invalid` */
+export async function openJob(settings: ServerSettings, control: Pick<Job, "print" | "stop">): Promise<Job> {
+  const skips = parseSkips(settings.importSkip);
+  const directories = expandDirectories(settings.directories).map((path) => resolve(path));
+  const disks = await Promise.all(
+    directories.map(async (path) => ({ path, state: await inspectDisk(path, settings) })),
+  );
+  const conflict = findRefusal(disks, knownFrom(disks));
+  if (conflict !== undefined) throw refusal(conflict);
+  const stored = disks.flatMap(({ state }) => (state.type === "member" ? [state.directory] : []));
+  // The last step marks one disk after the other.
+  const isFinished = stored.some(({ manifest }) => manifest.minioImport?.isFinished);
+  for (const disk of isFinished ? [] : disks) {
+    if ("reason" in disk.state) throw refusal(disk.state.reason);
+    const manifest = manifestOf(disk);
+    if (manifest === undefined ? existsSync(serverLayout(disk.path).data) : manifest.minioImport === undefined)
+      throw refusal(
+        `${disk.path} holds a store of deposito, and MinIO's data is imported only into a new one. Nothing was ` +
+          "changed. Move MinIO's files to another directory, or delete that store with deposito reset",
+      );
+  }
+  if (!isFinished && (settings.join !== undefined || (settings.isExisting && stored.length === 0)))
+    throw refusal(
+      "MinIO's data is imported only into a new store: start without --join and --existing, or use an empty directory",
+    );
+  const network = await probeNetwork();
+  const planned =
+    stored[0] === undefined
+      ? await newServerDirectory(serverLayout(directories[0] as string), settings, network)
+      : updatedServerDirectory(stored[0], settings);
+  const config = serverConfig(settings, planned, network);
+  const progress = new Progress();
+  const stopPrinting = repeatEvery(systemClock, progressEveryMs, () => {
+    progress.sample(systemClock.monotonicMs());
+    if (settings.output !== "quiet") control.print([progress.text]);
+  });
+  const job = { settings, directories, stored, isFinished, network, skips, progress };
+  return { ...control, ...config, ...job, [Symbol.dispose]: stopPrinting };
+}

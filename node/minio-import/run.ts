@@ -1,0 +1,102 @@
+/**
+ * The import, which `deposito server` runs before its ordinary start:
+ *
+ *   check.ts ─► nodes.ts ─► root key, buckets ─► versions ─► rules, users ─► manifest: finished
+ *   no writes                settings/           objects/    settings/
+ *
+ * Every step is idempotent, so after a crash all of them simply run again. MinIO's files are only read.
+ */
+
+import { hasCode } from "../base/errors.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import { minioStamp } from "../server/directory/minio-state.ts";
+import { findServerDirectory } from "../server/directory/server-directory.ts";
+import { updateManifest } from "../server/directory/write-directory.ts";
+import { refusal } from "../server/refusal.ts";
+import type { ProcessControl } from "../server/run-process.ts";
+import type { ServerSettings } from "../server/settings/server-settings.ts";
+import { type Checked, checkMinio, stoppedBy } from "./check.ts";
+import { forEachObject, sizeOf } from "./for-each-object.ts";
+import type { StoredObject } from "./format/types.ts";
+import { type Job, openJob } from "./job.ts";
+import { Nodes } from "./nodes.ts";
+import { checkObject } from "./objects/check-object.ts";
+import { importObject } from "./objects/import-object.ts";
+import type { Problem } from "./problems.ts";
+import { totalsText } from "./progress.ts";
+import { listedAtStart, Report } from "./report.ts";
+import { applySettings, createBuckets } from "./settings/settings.ts";
+import { openWaitingPorts } from "./waiting-ports.ts";
+
+/**
+ * Resolves when the directories may be served, or `stop` has aborted.
+ * @throws {DepositoError} if they may not.
+ */
+export async function importMinio(settings: ServerSettings, logger: Logger, control: ProcessControl): Promise<void> {
+  // With `--json`, standard output has only JSON.
+  const print: Job["print"] =
+    settings.output === "json" ? (lines) => lines.forEach((line) => logger.warn(line)) : control.print;
+  try {
+    using job = await openJob(settings, { print, stop: control.stop });
+    await using _ports = await openWaitingPorts(job, logger, control.die);
+    const checked = await checkMinio(job, { maxListed: listedAtStart });
+    if (!job.isFinished) await copy(job, checked, logger, control.die);
+    await markFinished(job, checked);
+    for (const [path, stamp] of job.isFinished ? [] : checked.stamps) {
+      if ((await minioStamp(path)) === stamp) continue;
+      // MinIO has run during the copy, which the check could not see.
+      const stored = job.directories.flatMap((each) => findServerDirectory(each) ?? []);
+      await checkMinio({ ...job, stored, isFinished: true }, { maxListed: listedAtStart });
+      break;
+    }
+  } catch (error) {
+    if (control.stop.aborted) return;
+    if (!hasCode(error, "not-enough-space")) throw error;
+    throw refusal(`the import has run out of space (${error.message}). Free some and start again: it resumes`, error);
+  }
+}
+
+async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessControl["die"]): Promise<void> {
+  const { volume, settings, totals } = checked;
+  const done = job.progress.begin("Importing", totals);
+  job.print([job.progress.text]);
+  await using nodes = new Nodes(job, logger, die);
+  const service = await nodes.start(checked.digest);
+  const { grant } = await nodes.until(() => service.ensureRootKey(job.settings.rootKey));
+  const retried = (step: () => Promise<void>) => nodes.until(() => step().then(() => true));
+  await retried(() => createBuckets({ service, grant }, settings));
+  const report = new Report(job.skips, job.print, listedAtStart);
+  const { limits } = job.config;
+  const copyObject = async (object: StoredObject): Promise<void> => {
+    let uncounted = sizeOf(object);
+    const onBytes = (count: number): void => {
+      done.bytes += Math.min(count, uncounted);
+      uncounted = Math.max(0, uncounted - count);
+    };
+    const listed = checkObject(object, limits);
+    const reportNew = (problem: Problem): void => {
+      if (!listed.some(({ subject }) => subject === problem.subject)) report.add(problem);
+    };
+    const context = { service, grant, skips: job.skips, limits, report: reportNew, onBytes, signal: nodes.signal };
+    await retried(() => importObject(context, object));
+    onBytes(uncounted);
+    done.versions += object.versions.length;
+  };
+  const unlisted = (problem: Problem) => job.skips.has(problem.kind) || report.add(problem);
+  for (const { name } of settings.buckets) await forEachObject(volume.objects(name, unlisted), copyObject);
+  const flag = report.conclude();
+  if (flag !== undefined) throw stoppedBy(flag, "The next start resumes the import");
+  await retried(() => applySettings({ service, grant }, settings));
+  job.print([
+    `Finished the import of ${totalsText(totals)}. MinIO's files are unchanged, and no longer needed to serve`,
+  ]);
+}
+
+/** Also after `--import-skip changes`, so that the next start need not compare again. */
+async function markFinished({ directories, stored, isFinished }: Job, { digest, stamps }: Checked): Promise<void> {
+  // A server that has its data starts also while one of its disks cannot be read.
+  for (const path of isFinished ? stored.map(({ layout }) => layout.root) : directories) {
+    const minioImport = { isFinished: true, digest, stamp: stamps.get(path) };
+    await updateManifest(path, (manifest) => ({ ...manifest, minioImport }));
+  }
+}

@@ -1,0 +1,59 @@
+/** Reads all of MinIO's metadata and writes nothing: finds the problems, the totals, and a digest of the content. */
+
+import { hash } from "node:crypto";
+import type { StoredObject, StoredVersion, Volume } from "./format/types.ts";
+import { openVolume } from "./format/volume.ts";
+import type { Job } from "./job.ts";
+import { checkObject } from "./objects/check-object.ts";
+import { type ReportProblem, UnreadableError } from "./problems.ts";
+import type { Totals } from "./progress.ts";
+import { readSettings, type Settings } from "./settings/settings.ts";
+
+export interface Scan {
+  readonly volume: Volume;
+  readonly settings: Settings;
+  readonly totals: Totals;
+  /** The size of the versions that can be read. */
+  readonly readableBytes: number;
+  /** Changes with what clients wrote, but not with MinIO's own housekeeping or the order of files. */
+  readonly digest: string;
+}
+
+/** With `verify`, also reads every byte. @throws {DepositoError} if the format is refused, or the job is stopped. */
+export async function scanMinio(job: Job, report: ReportProblem, verify = false): Promise<Scan> {
+  const totals = job.progress.begin("Checking");
+  let [digest, readableBytes] = [0n, 0];
+  const addToDigest = (value: unknown): void => {
+    digest ^= BigInt(`0x${hash("sha256", JSON.stringify(value)).slice(0, 32)}`);
+  };
+  const volume = await openVolume(job.directories, report);
+  const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id });
+  addToDigest(settings);
+  for (const { name } of settings.buckets)
+    for await (const object of volume.objects(name, report)) {
+      job.stop.throwIfAborted();
+      addToDigest([name, object.key, object.versions.map(contentOf)]);
+      for (const problem of checkObject(object, job.config.limits)) report(problem);
+      for (const version of object.versions) {
+        const isReadable = version.unreadable === undefined;
+        if (verify && isReadable && !version.isMarker) await readAll(object, version, report);
+        totals.versions++;
+        totals.bytes += version.sizeBytes;
+        if (isReadable) readableBytes += version.sizeBytes;
+      }
+    }
+  return { volume, settings, totals, readableBytes, digest: digest.toString(16) };
+}
+
+function contentOf({ id, isMarker, modifiedAtMs, sizeBytes, headers }: StoredVersion): unknown {
+  return [id, isMarker, modifiedAtMs, sizeBytes, Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1))];
+}
+
+async function readAll({ bucket, key }: StoredObject, version: StoredVersion, report: ReportProblem): Promise<void> {
+  try {
+    for await (const _ of version.read());
+  } catch (error) {
+    if (!(error instanceof UnreadableError)) throw error;
+    report({ kind: error.kind, subject: `${bucket}/${key}, version ${version.id ?? "null"}`, reason: error.message });
+  }
+}
