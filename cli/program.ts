@@ -8,6 +8,7 @@ import { Command } from "commander";
 import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
 import type { CheckOptions, NodeSelection } from "../node/server/server.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
+import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
 import { declareServerCommand } from "./node/server-command.ts";
@@ -84,6 +85,7 @@ function addNodeCommands(program: Command): void {
     runOrExit(async () => (await import("./node/commands.ts")).check({ ...options, config })),
   );
   addRecoveryCommands(program);
+  addImportCommand(program);
 }
 
 async function runOrExit(action: () => Promise<void>): Promise<void> {

@@ -16,6 +16,7 @@ export type { Terminal } from "./run-process.ts";
 export type { NodeSelection } from "./serve.ts";
 export { parseBindAddress } from "./settings/addresses.ts";
 export { readRootKey } from "./settings/root-key.ts";
+export type { ServerSettings } from "./settings/server-settings.ts";
 export { readVariables } from "./settings/variables.ts";
 
 export const server = onDemand(async () => (await import("./start-server.ts")).startServer);
@@ -27,6 +28,10 @@ export const checkConfig = onDemand(async () => (await import("./check-config.ts
 export const backup = onDemand(async () => (await import("./recovery/recover.ts")).backup);
 export const restore = onDemand(async () => (await import("./recovery/recover.ts")).restore);
 export const resetDirectory = onDemand(async () => (await import("./directory/write-directory.ts")).resetDirectory);
+export const minioOptions = onDemand(async () => (await import("./settings/server-settings.ts")).minioOptions);
+export const readServerSettings = onDemand(async () => (await import("./settings/server-settings.ts")).readServerSettings);
+export const dryRunImport = onDemand(async () => (await import("../minio-import/dry-run.ts")).dryRun);
+export const removeMinio = onDemand(async () => (await import("../minio-import/remove/remove.ts")).removeMinio);
 
 function onDemand<Args extends unknown[], Result>(
   load: () => Promise<(...args: Args) => Result | Promise<Result>>,

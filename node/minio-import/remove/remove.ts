@@ -1,0 +1,111 @@
+/** `deposito import DIR --remove-minio`: decides whether MinIO's files may be deleted, beside the running server. */
+
+import { realpathSync } from "node:fs";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
+import { systemClock } from "../../base/clock.ts";
+import { minioStamp } from "../../server/directory/minio-state.ts";
+import { type LocalServer, readServerDirectory } from "../../server/directory/server-directory.ts";
+import { expandDirectories } from "../../server/disks/ellipsis.ts";
+import { healthcheck } from "../../server/healthcheck.ts";
+import { findLocalServers } from "../../server/local-servers.ts";
+import { refusal } from "../../server/refusal.ts";
+import type { ServerSettings } from "../../server/settings/server-settings.ts";
+import { openJob, progressEveryMs } from "../job.ts";
+import { findRunningMinio } from "../running.ts";
+import { compareMinio, type RunningServer } from "./compare.ts";
+import { beginRemoval, findMinioDisks, finishRemoval, interruptedRemoval } from "./minio-files.ts";
+
+export interface RemoveOptions {
+  readonly isDryRun: boolean;
+  readonly acceptsLoss: boolean;
+  readonly connect: (server: LocalServer) => RunningServer;
+  readonly confirm: (question: string) => Promise<boolean>;
+  readonly print: (lines: readonly string[]) => void;
+}
+
+/** Returns whether MinIO's files are gone, or in a dry run would be. @throws {DepositoError} `config-invalid` */
+export async function removeMinio(settings: ServerSettings, options: RemoveOptions): Promise<boolean> {
+  const { print } = options;
+  const directories = expandDirectories(settings.directories);
+  const local = await findServer(directories);
+  const disks = findMinioDisks(directories);
+  if (disks.length === 0) {
+    print([`There is no disk of MinIO in ${directories.join(", ")}. Nothing was deleted.`]);
+    return true;
+  }
+  const server = options.connect(local);
+  const stampsOf = async () => (await Promise.all(disks.map(minioStamp))).join();
+  const stamps = await stampsOf();
+  const requireSafe = async () => {
+    const { files } = await server.client.cluster();
+    if (!files.isExact) throw stopped("the server is still counting its files", "Try again in a minute");
+    if (files.short > (files.colocated ?? 0)) throw stopped("some files lack replicas", "See deposito status --files");
+    if (findRunningMinio(disks) !== undefined || (await stampsOf()) !== stamps)
+      throw stopped("MinIO runs on these directories, or did during the comparison", "Stop it, and try again");
+  };
+  await requireSafe();
+
+  const interrupted = interruptedRemoval(disks);
+  if (interrupted !== undefined) print(["An earlier removal was interrupted after its comparison."]);
+  const buckets = interrupted ?? (await compare(settings, server, options));
+  const what = `MinIO's files in ${disks.join(", ")}: ${[".minio.sys", ...buckets].join(", ")}`;
+  if (!options.isDryRun && !(await options.confirm(`Delete ${what}? MinIO cannot start on them again.`))) return false;
+  // The comparison and the question may have taken hours.
+  await findServer(directories);
+  await requireSafe();
+  if (options.isDryRun) {
+    print([`Without --dry-run, this deletes ${what}`]);
+    return true;
+  }
+  if (interrupted === undefined) await beginRemoval(disks, buckets);
+  let [count, printedAtMs] = [0, systemClock.monotonicMs()];
+  const isComplete = await finishRemoval(disks, buckets, {
+    onKept: (path) => print([`${path} stays: it holds other files, or is a symbolic link or a mount point`]),
+    onDeleted: () => {
+      count++;
+      if (systemClock.monotonicMs() - printedAtMs < progressEveryMs) return;
+      printedAtMs = systemClock.monotonicMs();
+      print([`Deleting MinIO's files: ${count.toLocaleString("en")}`]);
+    },
+  });
+  print([`Deleted ${count.toLocaleString("en")} files of MinIO.`]);
+  return isComplete;
+}
+
+/** Returns the buckets, if they may be deleted. */
+async function compare(
+  settings: ServerSettings,
+  server: RunningServer,
+  { acceptsLoss, print }: RemoveOptions,
+): Promise<readonly string[]> {
+  using job = await openJob(settings, { print, stop: new AbortController().signal });
+  const { buckets, differences } = await compareMinio(job, server);
+  if (differences === 0 || acceptsLoss) return buckets;
+  throw stopped(
+    "what is listed above exists only in MinIO's directories",
+    "Copy what you need, and then give up the rest with --accept-data-loss",
+  );
+}
+
+/** A copy of a directory names the same address and node, so only the process that holds its lock proves the link. */
+async function findServer(directories: readonly string[]): Promise<LocalServer> {
+  const running = findLocalServers();
+  const paths = directories.map((directory) => realpathSync(readServerDirectory(directory).layout.root));
+  const servers = paths.map((path) => {
+    const server = running.find(({ layout }) => layout.root === path);
+    if (server?.isOwn === true) return server;
+    throw stopped(`no server of this user runs on ${path}`, "Start it, and run this command on its machine, as its user");
+  });
+  const [first] = servers as [LocalServer, ...LocalServer[]];
+  const all = running.filter(({ apiUrl }) => apiUrl === first.apiUrl).map(({ layout }) => layout.root);
+  if (all.toSorted().join("\0") !== paths.toSorted().join("\0"))
+    throw stopped("the server has other directories", `Name exactly these: ${all.toSorted().map(shellQuote).join(" ")}`);
+  if (!servers.some(({ manifest }) => manifest.minioImport?.isFinished))
+    throw stopped("this server has not finished an import from MinIO", "See its log");
+  await healthcheck(first.layout.root);
+  return first;
+}
+
+function stopped(cause: string, nextStep: string): Error {
+  return refusal(`${cause}. Nothing was deleted. ${nextStep}`);
+}
