@@ -9,7 +9,7 @@ import {
   interruptedRemoval,
   uncomparedFiles,
 } from "../../node/minio-import/remove/minio-files.ts";
-import { temporaryFolder } from "../cli/support/folders.ts";
+import { temporaryFolder } from "../support/serve.ts";
 
 const uuid = "0b7a3c1e-52f4-4d0a-9c55-7e1d2a6f8b90";
 const minioFiles = [
@@ -52,13 +52,12 @@ test("Removing MinIO's files: other files, other programs' folders and the targe
   for (const path of ["photos/linked", "linked", "postgres", ".minio.sys"]) assert.ok(kept.includes(join(disk, path)), path);
 });
 
-test("Removing MinIO's files: stray files, links and parts without metadata in a bucket are listed", (t) => {
+test("Removing MinIO's files: stray files and parts without metadata in a bucket are listed", (t) => {
   const disk = diskWith(t, [...minioFiles, "photos/notes.txt", `photos/lost/${uuid}/part.1`, "certs/public.crt"]);
-  symlinkSync("a", join(disk, "photos/linked"));
   const listed = ["photos", "certs"].flatMap((bucket) => [...uncomparedFiles(disk, bucket)]);
   assert.deepEqual(
     listed.map((line) => line.slice(disk.length + 1, line.indexOf(": "))).sort(),
-    ["photos/linked", `photos/lost/${uuid}/part.1`, "photos/notes.txt"],
+    [`photos/lost/${uuid}/part.1`, "photos/notes.txt"],
   );
 });
 

@@ -36,8 +36,10 @@ export interface SendBytesOptions {
  */
 export async function sendBytes(options: SendBytesOptions): Promise<void> {
   const { exchange, retrieval, start, end, metrics } = options;
-  const { response } = exchange;
-  const cached = start === end ? emptyBytes : retrieval.readCached({ start, end });
+  const { request, response } = exchange;
+  // Whoever is about to delete another copy must learn whether the disk still has the bytes.
+  const skipsCache = request.headers["cache-control"] === "no-cache";
+  const cached = start === end ? emptyBytes : skipsCache ? undefined : retrieval.readCached({ start, end });
   if (cached !== undefined) return sendCached(options, cached);
   const stopWatch = response.locals.access?.watch();
   const disconnect = new AbortController();

@@ -7,6 +7,7 @@ import { refusal } from "../../server/refusal.ts";
 import type { RootKey } from "../../server/settings/root-key.ts";
 import type { StoredObject, StoredVersion } from "../format/types.ts";
 import { openVolume } from "../format/volume.ts";
+import { forEachObject } from "../for-each-object.ts";
 import type { Job } from "../job.ts";
 import { problemOf } from "../objects/check-object.ts";
 import { type ReportProblem, UnreadableError } from "../problems.ts";
@@ -22,8 +23,6 @@ export interface RunningServer {
   readonly fetch: typeof fetch;
   readonly client: DepositoClient;
 }
-
-const concurrency = 8;
 
 /**
  * Prints each difference, and returns their number with the buckets that it has compared.
@@ -46,16 +45,10 @@ export async function compareMinio(
   const volume = await openVolume(job.directories, report);
   await readSettings(volume, report, { rootUser: server.rootKey.id });
   const buckets = await volume.buckets();
-  const done = job.progress.begin("Checking", totals);
+  const done = job.progress.begin("Comparing", totals);
   for (const bucket of buckets) {
     for (const disk of job.directories) for (const line of uncomparedFiles(disk, bucket)) list(line);
-    const objects = (async function* () {
-      yield* volume.objects(bucket, report);
-    })();
-    const work = async () => {
-      for await (const object of objects) await compareObject(server, object, done, report);
-    };
-    await Promise.all(Array.from({ length: concurrency }, work));
+    await forEachObject(volume.objects(bucket, report), (object) => compareObject(server, object, done, report));
   }
   job.print([`Compared ${totalsText(done)} with deposito. Differences: ${differences}`]);
   return { buckets, differences };

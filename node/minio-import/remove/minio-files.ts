@@ -48,13 +48,12 @@ function isLink(stats: fs.Stats, device: number): boolean {
   return stats.isSymbolicLink() || (stats.isDirectory() && stats.dev !== device);
 }
 
-/** Yields what lies in a bucket's folder, but is no part of an object that the comparison sees. */
+/** Yields the files in a bucket's folder that belong to no object. The reader reports links itself. */
 export function* uncomparedFiles(disk: string, bucket: string): Generator<string> {
-  if (!walk(disk, bucket).some(({ path, type }) => type === "minio" || (type === "link" && path === bucket))) return;
+  if (!walk(disk, bucket).some(({ type }) => type === "minio")) return;
   for (const { path, type } of walk(disk, bucket)) {
     const full = join(disk, path);
     if (type === "foreign") yield `${full}: not a file of MinIO, so it was not imported; it stays`;
-    if (type === "link") yield `${full}: a symbolic link or a mount point; it stays`;
     if (type === "minio" && partFile.test(path) && !fs.existsSync(join(full, "../../xl.meta")))
       yield `${full}: a part of an object without metadata`;
   }

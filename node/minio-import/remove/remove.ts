@@ -2,7 +2,6 @@
 
 import { realpathSync } from "node:fs";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { systemClock } from "../../base/clock.ts";
 import { minioStamp } from "../../server/directory/minio-state.ts";
 import { type LocalServer, readServerDirectory } from "../../server/directory/server-directory.ts";
 import { expandDirectories } from "../../server/disks/ellipsis.ts";
@@ -10,7 +9,7 @@ import { healthcheck } from "../../server/healthcheck.ts";
 import { findLocalServers } from "../../server/local-servers.ts";
 import { refusal } from "../../server/refusal.ts";
 import type { ServerSettings } from "../../server/settings/server-settings.ts";
-import { openJob, progressEveryMs } from "../job.ts";
+import { openJob } from "../job.ts";
 import { findRunningMinio } from "../running.ts";
 import { compareMinio, type RunningServer } from "./compare.ts";
 import { beginRemoval, findMinioDisks, finishRemoval, interruptedRemoval } from "./minio-files.ts";
@@ -22,6 +21,8 @@ export interface RemoveOptions {
   readonly confirm: (question: string) => Promise<boolean>;
   readonly print: (lines: readonly string[]) => void;
 }
+
+const filesPerProgressLine = 10_000;
 
 /** Returns whether MinIO's files are gone, or in a dry run would be. @throws {DepositoError} `config-invalid` */
 export async function removeMinio(settings: ServerSettings, options: RemoveOptions): Promise<boolean> {
@@ -58,14 +59,11 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
     return true;
   }
   if (interrupted === undefined) await beginRemoval(disks, buckets);
-  let [count, printedAtMs] = [0, systemClock.monotonicMs()];
+  let count = 0;
   const isComplete = await finishRemoval(disks, buckets, {
     onKept: (path) => print([`${path} stays: it holds other files, or is a symbolic link or a mount point`]),
     onDeleted: () => {
-      count++;
-      if (systemClock.monotonicMs() - printedAtMs < progressEveryMs) return;
-      printedAtMs = systemClock.monotonicMs();
-      print([`Deleting MinIO's files: ${count.toLocaleString("en")}`]);
+      if (++count % filesPerProgressLine === 0) print([`Deleting MinIO's files: ${count.toLocaleString("en")}`]);
     },
   });
   print([`Deleted ${count.toLocaleString("en")} files of MinIO.`]);
