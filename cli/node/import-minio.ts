@@ -67,5 +67,9 @@ async function remove(session: Session, operands: readonly string[], flags: Impo
 }
 
 async function readSettings(operands: readonly string[], flags: ImportFlags): Promise<node.ServerSettings> {
-  return await node.readServerSettings(operands, withMinioOptions(await node.minioOptions(process.env), flags), process.env);
+  return await node.readServerSettings(
+    operands,
+    withMinioOptions(await node.minioOptions(process.env), flags),
+    process.env,
+  );
 }

@@ -29,7 +29,9 @@ export const backup = onDemand(async () => (await import("./recovery/recover.ts"
 export const restore = onDemand(async () => (await import("./recovery/recover.ts")).restore);
 export const resetDirectory = onDemand(async () => (await import("./directory/write-directory.ts")).resetDirectory);
 export const minioOptions = onDemand(async () => (await import("./settings/server-settings.ts")).minioOptions);
-export const readServerSettings = onDemand(async () => (await import("./settings/server-settings.ts")).readServerSettings);
+export const readServerSettings = onDemand(
+  async () => (await import("./settings/server-settings.ts")).readServerSettings,
+);
 export const dryRunImport = onDemand(async () => (await import("../minio-import/dry-run.ts")).dryRun);
 export const removeMinio = onDemand(async () => (await import("../minio-import/remove/remove.ts")).removeMinio);
 

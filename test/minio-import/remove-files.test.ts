@@ -41,7 +41,8 @@ test("Removing MinIO's files: other files, other programs' folders and the targe
   others.push("postgres/PG_VERSION", "postgres/pg_tblspc/");
   const disk = diskWith(t, [...minioFiles, ...others, "empty/folder/"]);
   const [expected, outside] = [diskWith(t, others), diskWith(t, ["a/xl.meta"])];
-  for (const each of [disk, expected]) for (const link of ["linked", "photos/linked"]) symlinkSync(outside, join(each, link));
+  for (const each of [disk, expected])
+    for (const link of ["linked", "photos/linked"]) symlinkSync(outside, join(each, link));
   const buckets = ["photos", "postgres", "empty", "linked"];
   const kept: string[] = [];
   await beginRemoval([disk], buckets);
@@ -49,16 +50,17 @@ test("Removing MinIO's files: other files, other programs' folders and the targe
   assert.deepEqual(entriesOf(disk), entriesOf(expected));
   assert.ok(existsSync(join(outside, "a/xl.meta")));
   assert.equal(isComplete, false, "MinIO may have files behind a link");
-  for (const path of ["photos/linked", "linked", "postgres", ".minio.sys"]) assert.ok(kept.includes(join(disk, path)), path);
+  for (const path of ["photos/linked", "linked", "postgres", ".minio.sys"])
+    assert.ok(kept.includes(join(disk, path)), path);
 });
 
 test("Removing MinIO's files: stray files and parts without metadata in a bucket are listed", (t) => {
   const disk = diskWith(t, [...minioFiles, "photos/notes.txt", `photos/lost/${uuid}/part.1`, "certs/public.crt"]);
   const listed = ["photos", "certs"].flatMap((bucket) => [...uncomparedFiles(disk, bucket)]);
-  assert.deepEqual(
-    listed.map((line) => line.slice(disk.length + 1, line.indexOf(": "))).sort(),
-    [`photos/lost/${uuid}/part.1`, "photos/notes.txt"],
-  );
+  assert.deepEqual(listed.map((line) => line.slice(disk.length + 1, line.indexOf(": "))).sort(), [
+    `photos/lost/${uuid}/part.1`,
+    "photos/notes.txt",
+  ]);
 });
 
 test("Removing MinIO's files: after a stop at any file, no disk is MinIO's, and a second run finishes", async (t) => {

@@ -7,7 +7,7 @@ import { beginRemoval } from "../../node/minio-import/remove/minio-files.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
 import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 import { runDeposito } from "../support/run-deposito.ts";
-import { sha256Hex } from "../support/sha256.ts";
+import { sha256Of } from "../support/sha256.ts";
 import { lacks, startRealMinio } from "./support/real-minio.ts";
 import { pathOf, root } from "./support/s3-port.ts";
 
@@ -77,7 +77,7 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
   const { machine, directories, run, keeps } = await machineAfterMinio(t, ["data"]);
   await machine.start("data");
   cpSync(machine.path("data"), machine.path("copy"), { recursive: true });
-  await keeps(1, /no server of this user runs on .*copy/, "copy --remove-minio --force");
+  await keeps(1, /no running server on .*copy/, "copy --remove-minio --force");
 
   const minio = await startRealMinio(t, directories);
   await minio.s3.call("PUT", "/plain/late", { body: "late" });
@@ -90,7 +90,14 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
   writeFileSync(machine.path("data/plain/notes.txt"), "notes");
   for (const flag of ["--dry-run", "--force"]) {
     const text = await keeps(1, /Differences: 6.*--accept-data-loss/s, `data --remove-minio ${flag}`);
-    for (const subject of ["changed since the import", "plain/late", marker!, "plain/zipped", "plain/small", "notes.txt"])
+    for (const subject of [
+      "changed since the import",
+      "plain/late",
+      marker!,
+      "plain/zipped",
+      "plain/small",
+      "notes.txt",
+    ])
       assert.ok(text.includes(subject), `${subject} in ${text}`);
   }
 
@@ -104,18 +111,20 @@ test("deposito import --remove-minio: a damaged replica stops it, also of a cach
   const { machine, keeps } = await machineAfterMinio(t, ["data"]);
   await machine.start("data");
   await keeps(0, /Differences: 0/, "data --remove-minio --dry-run");
-  const replica = await locateByDigest(machine.path("data/.deposito/data"), sha256Hex(older));
+  const replica = await locateByDigest(machine.path("data/.deposito/data"), sha256Of(older));
   flipReplicaByte(replica, replica.lengthBytes - 100);
   await keeps(1, /deposito cannot read history\/key/, "data --remove-minio --force --accept-data-loss");
 });
 
-test("deposito import --remove-minio: after an interruption the server starts, and it finishes", { skip }, async (t) => {
+test("deposito import --remove-minio: after an interruption the server starts, and it finishes", {
+  skip,
+}, async (t) => {
   const { machine, directories, run, keeps } = await machineAfterMinio(t, ["data"]);
   await machine.start("data");
   await machine.stop();
   await beginRemoval(directories, ["empty", "history", "plain"]);
   renameSync(machine.path("data/.minio.sys/format.json"), machine.path("data/.minio.sys/format.json.removed"));
-  await keeps(1, /no server of this user runs/, "data --remove-minio --force");
+  await keeps(1, /no running server/, "data --remove-minio --force");
   await machine.start("data");
   assert.ok(existsSync(machine.path("data/plain/small")));
   const { code, text } = await run("data --remove-minio --force");

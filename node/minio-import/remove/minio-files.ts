@@ -22,7 +22,7 @@ const plan = join(system, "deposito-removal.json");
 const planSchema = z.array(z.string().regex(/^[^./][^/]*$/));
 
 const partFile = /\/[0-9a-f-]{36}\/part\.\d+$/;
-const otherFile = /\/.+\/xl\.meta(?:\.bkp)?$|^\.minio\.sys\/(?:(?:tmp|tmp-old|multipart)\/|buckets\/\.healing\.bin$)/s;
+const otherFile = /\/.+\/xl\.meta(?:\.bkp)?$|^\.minio\.sys\/(?:buckets|multipart|tmp|tmp-old)\//s;
 
 interface Entry {
   /** Relative to the disk. */
@@ -36,7 +36,8 @@ function* walk(disk: string, path: string, device = fs.statSync(disk).dev): Gene
   const stats = fs.lstatSync(join(disk, path), { throwIfNoEntry: false });
   if (stats === undefined) return;
   if (isLink(stats, device)) return yield { path, type: "link" };
-  if (!stats.isDirectory()) return yield { path, type: partFile.test(path) || otherFile.test(path) ? "minio" : "foreign" };
+  if (!stats.isDirectory())
+    return yield { path, type: partFile.test(path) || otherFile.test(path) ? "minio" : "foreign" };
   using folder = fs.opendirSync(join(disk, path));
   for (let entry = folder.readSync(); entry !== null; entry = folder.readSync())
     yield* walk(disk, join(path, entry.name), device);

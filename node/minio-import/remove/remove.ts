@@ -91,13 +91,20 @@ async function findServer(directories: readonly string[]): Promise<LocalServer> 
   const paths = directories.map((directory) => realpathSync(readServerDirectory(directory).layout.root));
   const servers = paths.map((path) => {
     const server = running.find(({ layout }) => layout.root === path);
-    if (server?.isOwn === true) return server;
-    throw stopped(`no server of this user runs on ${path}`, "Start it, and run this command on its machine, as its user");
+    // It need not be this user's: in the image, only root can delete MinIO's files, and the server has dropped root.
+    if (server !== undefined) return server;
+    throw stopped(
+      `found no running server on ${path}`,
+      "Start it, and run this command beside it, as its user or root",
+    );
   });
   const [first] = servers as [LocalServer, ...LocalServer[]];
   const all = running.filter(({ apiUrl }) => apiUrl === first.apiUrl).map(({ layout }) => layout.root);
   if (all.toSorted().join("\0") !== paths.toSorted().join("\0"))
-    throw stopped("the server has other directories", `Name exactly these: ${all.toSorted().map(shellQuote).join(" ")}`);
+    throw stopped(
+      "the server has other directories",
+      `Name exactly these: ${all.toSorted().map(shellQuote).join(" ")}`,
+    );
   if (!servers.some(({ manifest }) => manifest.minioImport?.isFinished))
     throw stopped("this server has not finished an import from MinIO", "See its log");
   await healthcheck(first.layout.root);

@@ -11,6 +11,9 @@ test("Command line: an option that would be ignored is refused", async () => {
     "status --interval 5": "--interval needs --watch",
     "login --label me": "--label is only for a new client",
     "client set id --enable --disable": "--disable cannot be used with --enable",
+    "import d --verify": "--verify needs --dry-run",
+    "import d --dry-run --remove-minio --import-skip user": "--import-skip cannot be used with --remove-minio",
+    "import d --dry-run --accept-data-loss": "--accept-data-loss needs --remove-minio",
     "backup --config c --node n --out o --offline --ca ca.pem": "--ca cannot be used with --offline",
   };
   for (const [line, message] of Object.entries(refusals)) {
