@@ -4,7 +4,7 @@
  */
 
 import { systemClock } from "../base/clock.ts";
-import { DepositoError } from "../base/errors.ts";
+import { DepositoError, hasCode } from "../base/errors.ts";
 import { sleep } from "../base/flow/abort.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { createMetrics } from "../base/telemetry/metrics.ts";
@@ -25,6 +25,7 @@ import { isTemporary } from "../startup/prepare-service.ts";
 import type { Job } from "./job.ts";
 
 const pollMs = 50;
+const warnAtAttempt = 400;
 const environment = {
   ...systemEnvironment,
   newMetrics: createMetrics,
@@ -49,7 +50,7 @@ export class Nodes implements AsyncDisposable {
 
   /** Founds the cluster, or continues it. Resolves to the founder's service once every disk is a member. */
   async start(digest: string): Promise<Service> {
-    const { directories, stored, settings, network } = this.#job;
+    const { directories, stored, settings, network, config } = this.#job;
     const first = stored.find(({ manifest }) => manifest.nodeId === founderId)?.layout.root ?? directories[0];
     const listed = stored.flatMap(({ manifest }) => [founderId, ...manifest.disks.map(({ nodeId }) => nodeId)]);
     if (!listed.every((id) => stored.some(({ manifest }) => manifest.nodeId === id)))
@@ -64,7 +65,10 @@ export class Nodes implements AsyncDisposable {
         ...planned,
         manifest: { ...planned.manifest, minioImport },
       })));
-    const service = await this.until(async () => services.get(founderId));
+    const service = await this.until(
+      async () =>
+        services.get(founderId) ?? Promise.reject(new DepositoError("no-quorum", "the first disk is starting")),
+    );
     for (const path of directories.filter((each) => !this.#known.some((disk) => disk.path === each))) {
       const reserved = this.#known.map(({ peerPort }) => peerPort);
       const peerPort = await choosePeerPort(settings, network, reserved);
@@ -77,17 +81,27 @@ export class Nodes implements AsyncDisposable {
     for (const path of directories) await updateManifest(path, (manifest) => withDisks(manifest, this.#known));
     return await this.until(async () => {
       const { nodes } = await service.clusterStatus();
-      const joined = nodes.filter(({ member }) => services.has(member.id) && !member.isStarting && !member.away);
-      return joined.length === directories.length ? service : undefined;
+      const joined = nodes.filter(({ member, condition, status }) => {
+        const isSettled = status !== undefined && (status.takesBytes || status.freeBytes < config.limits.minFreeBytes);
+        return services.has(member.id) && !member.isStarting && condition === "up" && isSettled;
+      });
+      if (joined.length === directories.length) return service;
+      throw new DepositoError("not-enough-nodes", `${joined.length} of ${directories.length} disks have joined`);
     });
   }
 
-  /** Repeats `step` while it returns undefined, or the cluster cannot commit. @throws the reason of `signal` */
-  async until<T>(step: () => Promise<T | undefined>): Promise<T> {
-    for (; ; await sleep(systemClock, pollMs, this.signal)) {
-      this.signal.throwIfAborted();
-      const result = await step().catch((error: unknown) => (isTemporary(error) ? undefined : Promise.reject(error)));
-      if (result !== undefined) return result;
+  /** Repeats `step` while the cluster is not ready for it. @throws the reason of `signal`, and any other error */
+  async until<T>(step: () => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        this.signal.throwIfAborted();
+        return await step();
+      } catch (error) {
+        this.signal.throwIfAborted();
+        if (!isTemporary(error) && !hasCode(error, "not-enough-nodes")) throw error;
+        if (attempt === warnAtAttempt) this.#logger.warn({ error: String(error) }, "the import is waiting");
+        await sleep(systemClock, pollMs, this.signal);
+      }
     }
   }
 
@@ -102,8 +116,8 @@ export class Nodes implements AsyncDisposable {
     services: Map<string, Service>,
     adjust?: AdjustDirectory,
   ): Promise<ServerDirectory> {
-    // The ordinary start that follows gives the warnings.
-    const inspection = { ...(await inspectDirectory(path, settings)), warnings: [] };
+    // Only these nodes may run on an unfinished import. The ordinary start that follows gives the warnings.
+    const inspection = { ...(await inspectDirectory(path, settings)), minio: undefined };
     const opened = await openServer({ ...settings, warnings: [] }, inspection, adjust);
     const { nodeId, peerPort } = opened.directory.manifest;
     this.#known.push({ nodeId, path, peerPort });

@@ -63,8 +63,7 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   await using nodes = new Nodes(job, logger, die);
   const service = await nodes.start(checked.digest);
   const { grant } = await nodes.until(() => service.ensureRootKey(job.settings.rootKey));
-  const retried = (step: () => Promise<void>) => nodes.until(() => step().then(() => true));
-  await retried(() => createBuckets({ service, grant }, settings));
+  await nodes.until(() => createBuckets({ service, grant }, settings));
   const report = new Report(job.skips, job.print, listedAtStart);
   const { limits } = job.config;
   const copyObject = async (object: StoredObject): Promise<void> => {
@@ -78,7 +77,7 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
       if (!listed.some(({ subject }) => subject === problem.subject)) report.add(problem);
     };
     const context = { service, grant, skips: job.skips, limits, report: reportNew, onBytes, signal: nodes.signal };
-    await retried(() => importObject(context, object));
+    await nodes.until(() => importObject(context, object));
     onBytes(uncounted);
     done.versions += object.versions.length;
   };
@@ -86,7 +85,7 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   for (const { name } of settings.buckets) await forEachObject(volume.objects(name, unlisted), copyObject);
   const flag = report.conclude();
   if (flag !== undefined) throw stoppedBy(flag, "The next start resumes the import");
-  await retried(() => applySettings({ service, grant }, settings));
+  await nodes.until(() => applySettings({ service, grant }, settings));
   job.print([
     `Finished the import of ${totalsText(totals)}. MinIO's files are unchanged, and no longer needed to serve`,
   ]);

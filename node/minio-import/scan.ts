@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import type { StoredObject, StoredVersion, Volume } from "./format/types.ts";
 import { openVolume } from "./format/volume.ts";
 import type { Job } from "./job.ts";
-import { checkObject } from "./objects/check-object.ts";
+import { checkObject, problemOf } from "./objects/check-object.ts";
 import { type ReportProblem, UnreadableError } from "./problems.ts";
 import type { Totals } from "./progress.ts";
 import { readSettings, type Settings } from "./settings/settings.ts";
@@ -49,11 +49,11 @@ function contentOf({ id, isMarker, modifiedAtMs, sizeBytes, headers }: StoredVer
   return [id, isMarker, modifiedAtMs, sizeBytes, Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1))];
 }
 
-async function readAll({ bucket, key }: StoredObject, version: StoredVersion, report: ReportProblem): Promise<void> {
+async function readAll(object: StoredObject, version: StoredVersion, report: ReportProblem): Promise<void> {
   try {
     for await (const _ of version.read());
   } catch (error) {
     if (!(error instanceof UnreadableError)) throw error;
-    report({ kind: error.kind, subject: `${bucket}/${key}, version ${version.id ?? "null"}`, reason: error.message });
+    report(problemOf(object, version, { kind: error.kind, reason: error.message }));
   }
 }

@@ -50,6 +50,8 @@ export async function openServer(
   adjust: AdjustDirectory = async (planned) => planned,
 ): Promise<OpenServer> {
   const { layout, stored } = inspection;
+  if (inspection.minio === "unimported")
+    throw refusal(`${layout.root} holds MinIO's data that has not been imported: restart the server`);
   const network = await probeNetwork();
   const planned =
     stored === undefined

@@ -26,7 +26,7 @@ import type { ServerFlags } from "../../node/server/flags.ts";
 import { type OpenServer, openServer } from "../../node/server/open-server.ts";
 import { type RunOptions, runServer } from "../../node/server/run-server.ts";
 import type { RootKey } from "../../node/server/settings/root-key.ts";
-import { readServerSettings } from "../../node/server/settings/server-settings.ts";
+import { readServerSettings, type ServerSettings } from "../../node/server/settings/server-settings.ts";
 import { type Environment, systemEnvironment } from "../../node/startup/environment.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { freePorts } from "../support/free-ports.ts";
@@ -116,14 +116,14 @@ export class InProcessServer {
     return `http://127.0.0.1:${this.ports.s3}`;
   }
 
+  settings(environment: NodeJS.ProcessEnv, flags: ServerFlags = {}, directories = [this.directory]): ServerSettings {
+    const [address, consoleAddress, peerAddress] = Object.values(this.ports).map((port) => `127.0.0.1:${port}`);
+    return readServerSettings(directories, { address, consoleAddress, peerAddress, ...flags }, environment);
+  }
+
   /** Takes the steps before the node's own start. The caller must release the lock. */
   async open(environment: NodeJS.ProcessEnv, flags: ServerFlags = {}): Promise<OpenServer> {
-    const [address, consoleAddress, peerAddress] = Object.values(this.ports).map((port) => `127.0.0.1:${port}`);
-    const settings = readServerSettings(
-      [this.directory],
-      { address, consoleAddress, peerAddress, ...flags },
-      environment,
-    );
+    const settings = this.settings(environment, flags);
     return await openServer(settings, await inspectDirectory(this.directory, settings));
   }
 

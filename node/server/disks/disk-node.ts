@@ -123,7 +123,6 @@ class DiskNode {
     const inspection = await inspectDirectory(this.#path, run.settings);
     // Without this, a member that was unmounted just now would found a cluster of its own.
     if (inspection.stored?.manifest.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
-    if (inspection.minio === "unimported") throw refusal("it holds MinIO's data, which is imported only at a start");
     const opened = await openServer(run.settings, inspection, async (planned) => {
       const directory = { ...planned, ...run.initial };
       return { ...directory, manifest: withDisks(directory.manifest, run.disks) };

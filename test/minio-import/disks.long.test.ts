@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { mkdirSync, rmSync, utimesSync } from "node:fs";
+import { test } from "node:test";
+import { TestMachine } from "../server/disks/support/test-machine.ts";
+import { FakeVolume } from "./support/fake-volume.ts";
+
+const names = ["d1", "d2", "d3", "d4"];
+/** Too large for a batch, whose files all go to the same disks. */
+const photo = (count: number) => `${count}`.padEnd(70_000, ".");
+
+function fill(machine: TestMachine): FakeVolume {
+  const volume = new FakeVolume(names.map((name) => machine.path(name)));
+  for (let count = 0; count < 40; count++) volume.put("photos", `${count}`, [{ body: photo(count) }]);
+  for (const name of names) mkdirSync(machine.path(`${name}/.minio.sys/tmp`));
+  return volume;
+}
+
+test("Import: every disk of a set takes replicas, so the data outlives any one of them", async (t) => {
+  const machine = await TestMachine.create(t);
+  fill(machine);
+
+  await machine.start(...names);
+
+  const { nodes } = JSON.parse(await machine.api("GET", "/v1/cluster")) as {
+    nodes: { replicas: { present: number } }[];
+  };
+  const counts = nodes.map(({ replicas }) => replicas.present);
+  assert.equal(
+    counts.reduce((sum, count) => sum + count),
+    80,
+  );
+  assert.ok(Math.min(...counts) > 0, `a disk holds nothing: ${counts.join()}`);
+  await machine.settled(names);
+  await machine.stop();
+  machine.unmount("d1");
+  await machine.start(...names);
+  for (let count = 0; count < 40; count++) assert.equal(await machine.s3("GET", `/photos/${count}`), photo(count));
+});
+
+test("Import: no disk serves if one of the set is missing, or if MinIO has written since", async (t) => {
+  const machine = await TestMachine.create(t);
+  fill(machine);
+  machine.launch(names.slice(0, 3));
+  assert.equal(await machine.exited, 1);
+  assert.match(machine.stderr, /--import-skip missing-disk/);
+  await machine.start(...names);
+  await machine.stop();
+  for (const name of names) {
+    rmSync(machine.path(`${name}/photos/7`), { recursive: true });
+    utimesSync(machine.path(`${name}/.minio.sys/tmp`), 0, 0);
+  }
+
+  machine.launch(names);
+
+  assert.equal(await machine.exited, 1);
+  assert.match(machine.stderr, /--import-skip changes/);
+  await machine.start(...names, "--import-skip", "changes");
+  assert.equal(await machine.s3("GET", "/photos/7"), photo(7));
+});

@@ -1,0 +1,239 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { dryRun } from "../../node/minio-import/dry-run.ts";
+import { openJob } from "../../node/minio-import/job.ts";
+import { Progress } from "../../node/minio-import/progress.ts";
+import { importMinio } from "../../node/minio-import/run.ts";
+import { openWaitingPorts } from "../../node/minio-import/waiting-ports.ts";
+import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
+import type { ServerFlags } from "../../node/server/flags.ts";
+import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
+import { FakeVolume } from "./support/fake-volume.ts";
+
+const encrypted = { internal: { "X-Minio-Internal-Server-Side-Encryption-Sealed-Key": "sealed" } };
+
+/** A server whose directory holds MinIO's `photos/a`, and the empty bucket `empty`. */
+async function onMinio(t: TestContext) {
+  const server = await InProcessServer.create(t);
+  const path = (...names: string[]) => join(server.directory, ...names);
+  const volume = new FakeVolume([server.directory]);
+  volume.put("photos", "a", [{ body: "first" }]);
+  volume.makeBucket("empty");
+  for (const folder of ["tmp", "buckets/empty"]) mkdirSync(path(".minio.sys", folder), { recursive: true });
+  const printed: string[] = [];
+  const print = (lines: readonly string[]) => void printed.push(...lines);
+  let minioRuns = 0;
+  return {
+    server,
+    volume,
+    path,
+    print,
+    output: () => printed.splice(0).join("\n"),
+    state: async () => (await inspectDirectory(server.directory)).minio,
+    /** Leaves the trace of a start of MinIO. */
+    runMinio: () => utimesSync(path(".minio.sys/tmp"), 0, ++minioRuns),
+    read: async (url: string) => (await server.s3("GET", url)).text(),
+    import: async (flags: ServerFlags = {}, stop = new AbortController().signal) => {
+      await server.stop();
+      await importMinio(server.settings(rootVariables(), flags), silentLogger, { print, stop, die: assert.ifError });
+    },
+  };
+}
+
+/** Flips a bit that only MinIO's block hash covers. Returns a function that undoes it. */
+function damage(volume: FakeVolume, key: string): () => void {
+  volume.put("photos", key, [{ parts: [{ number: 1, body: Buffer.from("in a file") }] }]);
+  const [part = ""] = globSync(join(volume.disks[0]!, "photos", key, "*/part.1"));
+  const bytes = readFileSync(part);
+  writeFileSync(part, Buffer.concat([bytes.subarray(0, -1), Buffer.from("E")]));
+  return () => writeFileSync(part, bytes);
+}
+
+test("Import: it runs once, so what a client deletes stays deleted, and MinIO keeps its folders", async (t) => {
+  const { server, ...minio } = await onMinio(t);
+  await minio.import();
+  await server.start();
+  assert.deepEqual(await server.buckets(), ["empty", "photos"]);
+  assert.equal(await minio.read("/photos/a"), "first");
+  for (const url of ["/photos/a", "/photos", "/empty"]) assert.equal((await server.s3("DELETE", url)).status, 204);
+  mkdirSync(minio.path("new"));
+
+  assert.equal(await minio.state(), undefined);
+  await server.start();
+
+  assert.deepEqual(await server.buckets(), ["new"]);
+  assert.doesNotMatch(server.logged.join(), /not served/);
+  assert.ok(["photos/a/xl.meta", "empty", "new"].every((name) => existsSync(minio.path(name))));
+});
+
+test("Import: a problem stops the start before any write, unless its kind is named", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  for (let count = 0; count < 21; count++) volume.put("photos", `secret${count}`, [encrypted]);
+
+  await assert.rejects(minio.import({ importSkip: "encrypt" }), /the kinds are encrypted, /);
+  await assert.rejects(minio.import({ importSkip: "tiered" }), /accept it with --import-skip tiered,encrypted /);
+
+  const output = minio.output();
+  assert.equal(output.match(/^ {2}encrypted: photos\/secret/gm)?.length, 20);
+  assert.match(output, /21 of the kind encrypted \(20 are listed\)\. This stops the start/);
+  assert.ok(!existsSync(minio.path(".deposito")));
+  await minio.import({ importSkip: "encrypted" });
+  assert.equal(minio.output().match(/21 of the kind encrypted/g)?.length, 1);
+  await server.start();
+  assert.deepEqual((await minio.read("/photos")).match(/(?<=<Key>)[^<]+/g), ["a"]);
+});
+
+test("Import: a dry run prints the start's report with every problem, and writes nothing", async (t) => {
+  const { server, volume, print, ...minio } = await onMinio(t);
+  const settings = server.settings({});
+  damage(volume, "rotten");
+  assert.equal(await dryRun(settings, { print, verify: false }), true);
+  assert.match(minio.output(), /Found 2 versions, 14 B; buckets: 2.*\nSpace needed .*: 2.0 KiB for 1 replica; free: /);
+  for (let count = 0; count < 21; count++) volume.put("photos", `secret${count}`, [encrypted]);
+
+  assert.equal(await dryRun(settings, { print, verify: true }), false);
+
+  const output = minio.output();
+  assert.equal(output.match(/^ {2}encrypted: /gm)?.length, 21);
+  assert.match(output, /^ {2}damaged: photos\/rotten: /m);
+  assert.ok(!existsSync(minio.path(".deposito")));
+});
+
+test("Import: damage that only the bytes show stops it unfinished, and it resumes after the repair", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  const repair = damage(volume, "rotten");
+
+  await assert.rejects(minio.import(), /--import-skip damaged .*resumes/);
+
+  assert.match(minio.output(), /damaged: photos\/rotten: /);
+  assert.equal(await minio.state(), "unimported");
+  repair();
+  await minio.import();
+  await server.start();
+  assert.deepEqual([await minio.read("/photos/a"), await minio.read("/photos/rotten")], ["first", "in a file"]);
+});
+
+test("Import: an unfinished one is never served, and does not mix two states of MinIO's data", async (t) => {
+  const { volume, ...minio } = await onMinio(t);
+  damage(volume, "rotten");
+  await assert.rejects(minio.import());
+  rmSync(minio.path("photos/a"), { recursive: true });
+
+  await assert.rejects(minio.import({ importSkip: "damaged,changes" }), /changed since the import began.*reset/);
+
+  rmSync(minio.path(".minio.sys"), { recursive: true });
+  assert.equal(await minio.state(), "unimported");
+});
+
+test("Import: a stop leaves it unfinished, without an error", async (t) => {
+  const minio = await onMinio(t);
+
+  await minio.import({}, AbortSignal.abort());
+
+  assert.equal(await minio.state(), "unimported");
+});
+
+test("Import: a later run of MinIO stops the start only if it has written", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  await minio.import();
+  minio.runMinio();
+  assert.equal(await minio.state(), "touched");
+  await minio.import();
+  assert.equal(await minio.state(), undefined);
+  minio.runMinio();
+  volume.put("photos", "a", [{ body: "other", id: randomUUID() }]);
+
+  await assert.rejects(minio.import(), /--import-skip changes/);
+
+  assert.match(minio.output(), /MinIO has written since the import/);
+  assert.equal(await minio.state(), "touched");
+  await minio.import({ importSkip: "changes" });
+  assert.equal(await minio.state(), undefined);
+  await server.start();
+  assert.equal(await minio.read("/photos/a"), "first");
+});
+
+test("Import: what MinIO writes during the copy stops the start", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  const print = ([line]: readonly string[]) => {
+    if (!line?.startsWith("Finished")) return;
+    volume.put("photos", "late", [{ body: "late" }]);
+    minio.runMinio();
+  };
+  const control = { print, stop: new AbortController().signal, die: assert.ifError };
+
+  await assert.rejects(importMinio(server.settings({}), silentLogger, control), /--import-skip changes/);
+
+  assert.equal(await minio.state(), "touched");
+});
+
+test("Import: a MinIO process on the directory stops the start, and one on another does not", async (t) => {
+  const [{ server, ...minio }, other] = [await onMinio(t), await onMinio(t)];
+  const args = ["--eval", "process.stdin.resume()", "server", "data"];
+  const child = spawn(process.execPath, args, { argv0: "/usr/bin/minio", cwd: server.folder });
+  t.after(() => child.kill());
+  await once(child, "spawn");
+
+  await assert.rejects(minio.import(), /--import-skip running/);
+
+  assert.match(minio.output(), new RegExp(`running: process ${child.pid}: `));
+  await other.import();
+});
+
+test("Import: too little space is refused before any write", async (t) => {
+  const { server, ...minio } = await onMinio(t);
+  const config = join(server.folder, "config.json");
+  writeFileSync(config, JSON.stringify({ limits: { minFreeBytes: 2 ** 50 } }));
+
+  await assert.rejects(minio.import({ config }), /lacks 1.0 KiB of space/);
+
+  assert.ok(!existsSync(minio.path(".deposito")));
+});
+
+test("Import: MinIO's data goes only into a new store, and no other command takes its directory", async (t) => {
+  const { server, ...minio } = await onMinio(t);
+  for (const flags of [{ existing: true }, { join: "token" }])
+    await assert.rejects(minio.import(flags), /only into a new store: start without --join and --existing/);
+  for (const command of ["lend", "restore"] as const)
+    await assert.rejects(inspectDirectory(server.directory, {}, command), /holds MinIO's data/);
+  await assert.rejects(server.start(), /holds MinIO's data/);
+  const used = await InProcessServer.create(t);
+  await used.start();
+  await used.stop();
+  new FakeVolume([used.directory]).put("photos", "a", [{ body: "first" }]);
+
+  await assert.rejects(openJob(used.settings({}), { print: minio.print, stop: t.signal }), /holds a store of deposito/);
+});
+
+test("Import: meanwhile the server is live and not ready, and S3 answers 503 with the progress", async (t) => {
+  const { server, print } = await onMinio(t);
+  using job = await openJob(server.settings({}), { print, stop: t.signal });
+  job.progress.begin("Importing", { versions: 4, bytes: 0 }).versions = 1;
+  await using _ports = await openWaitingPorts(job, silentLogger, assert.ifError);
+  const { apiUrl, s3Url } = server;
+  const urls = [`${apiUrl}/livez`, `${s3Url}/minio/health/live`, `${apiUrl}/readyz`, `${s3Url}/minio/health/ready`];
+
+  const statuses = await Promise.all(urls.map((url) => server.statusOf(url)));
+  const put = await server.s3("PUT", "/photos/b", { body: "new" });
+
+  assert.deepEqual([...statuses, put.status], [200, 200, 503, 503, 503]);
+  assert.match(await put.text(), /<Code>ServiceUnavailable<\/Code><Message>Importing .*1 version, 0 B \(25 %\)/);
+});
+
+test("Import: the time left follows the recent speed, not that of what a resumed import passes", () => {
+  const progress = new Progress();
+  const done = progress.begin("Importing", { versions: 10_000, bytes: 0 });
+  progress.sample(0);
+  for (let second = 1; second <= 40; second++) {
+    done.versions = 9000 + 10 * second;
+    progress.sample(1000 * second);
+  }
+
+  assert.equal(progress.text, "Importing MinIO's data: 9,400 versions, 0 B (94 %, 1:00 min left)");
+});
