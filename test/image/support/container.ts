@@ -92,7 +92,7 @@ export async function startContainer(
 }
 
 /** The service's volume, after an anonymous one for each other VOLUME of the image. */
-export function createVolumes(image: Image, { volume, hostFolderOwner }: Service): readonly Mount[] {
+function createVolumes(image: Image, { volume, hostFolderOwner }: Service): readonly Mount[] {
   return [...new Set([...image.volumes, ...(volume === undefined ? [] : [volume])])].map((target) => {
     const source = mkdtempSync(join(image.scratch, "volume-"));
     const owner = target === volume ? hostFolderOwner : undefined;

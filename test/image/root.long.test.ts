@@ -1,0 +1,279 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { join } from "node:path";
+import { suite, type TestContext, test } from "node:test";
+import { composeFile } from "../../cli/setup/machine-files.ts";
+import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
+import { send } from "./support/application.ts";
+import { type Container, type Service, startContainer } from "./support/container.ts";
+import { buildImage, type Image, whyNoImage } from "./support/image.ts";
+import type { Mount } from "./support/sandbox.ts";
+
+// The image starts as root. These tests show as whom the node then runs, and what root has done to the volume.
+
+let built: Promise<Image> | undefined;
+const theImage = () => (built ??= buildImage());
+
+const environment = { MINIO_ROOT_USER: "root-user", MINIO_ROOT_PASSWORD: "a-long-password" };
+const application = { key: ["root-user", "a-long-password"], bucket: "letters" } as const;
+
+async function hostFolder(owner = 0, mode = 0o755): Promise<string> {
+  const folder = fs.mkdtempSync(join((await theImage()).scratch, "host-"));
+  fs.chownSync(folder, owner, owner);
+  fs.chmodSync(folder, mode);
+  return folder;
+}
+
+/** Starts a container with `source` at /data. */
+async function startOn(t: TestContext, source: string, service: Service = {}, ...mounts: Mount[]): Promise<Container> {
+  const volumes = [{ source, target: "/data", isWritable: true }];
+  return await startContainer(t, await theImage(), { environment, ...service }, { volumes, mounts });
+}
+
+/** Waits until the server is healthy, and returns its `uid:gid`. */
+async function userOf(container: Container): Promise<string> {
+  await container.healthy();
+  const { output } = await container.exec("cat", "/proc/1/status");
+  const [, uid, gid] = /^Uid:\t(\d+)\t\1\t\1\t\1\nGid:\t(\d+)\t\2\t\2\t\2$/m.exec(output) ?? assert.fail(output);
+  return `${uid}:${gid}`;
+}
+
+function entriesOf(folder: string): readonly string[] {
+  return fs.readdirSync(folder, { recursive: true, encoding: "utf8" }).sort();
+}
+
+function ownersIn(folder: string): readonly number[] {
+  const stats = ["", ...entriesOf(folder)].map((name) => fs.lstatSync(join(folder, name), { throwIfNoEntry: false }));
+  return [...new Set(stats.flatMap((each) => each?.uid ?? []))];
+}
+
+async function assertRefused(container: Container, message: RegExp): Promise<void> {
+  const { code, output } = await container.exited();
+  assert.match(output, message);
+  assert.equal(code, 1);
+}
+
+async function assertRuns(container: Container, ...argv: readonly string[]): Promise<void> {
+  const { code, output } = await container.exec(...argv);
+  assert.equal(code, 0, `${argv.join(" ")}: ${output}`);
+}
+
+/** The node of the compose file of `deposito init`. Earlier releases wrote the same file without `user`. */
+async function initNode(): Promise<{ readonly service: Service; readonly config: Mount; readonly user: string }> {
+  const value = (key: string) => new RegExp(`^ {4}${key}: (.*)$`, "m").exec(composeFile("1.0.0"))?.[1] ?? "";
+  const command = JSON.parse(value("command").replace(/\$\{.*\}/, "n1")) as string[];
+  const at = (port: number) => ({ host: "minio", port });
+  const nodes = [{ id: "n1", dataDir: "/data/n1", api: at(4001), peer: at(4101) }];
+  const source = join(await hostFolder(), "cluster.json");
+  fs.writeFileSync(source, JSON.stringify({ cluster: "one", defaultReplicas: 1, nodes }));
+  const secrets = { DEPOSITO_SECRET: "s".repeat(32), DEPOSITO_ADMIN_TOKEN: "t".repeat(32) };
+  return {
+    service: { command, environment: secrets, dropsCapabilities: true },
+    config: { source, target: "/etc/deposito/cluster.json" },
+    user: JSON.parse(value("user")) as string,
+  };
+}
+
+void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
+  test("Root: on root's folder the server drops root, and the commands of `docker exec` find it", async (t) => {
+    const volume = await hostFolder();
+    const container = await startOn(t, volume, { groups: [0, 2000] });
+
+    assert.equal(await userOf(container), "1000:1000");
+    assert.match((await container.exec("cat", "/proc/1/status")).output, /^Groups:\t1000 2000 \n[^]*^CapPrm:\t0+$/m);
+    for (const command of ["status", "invite", "ls", "backup /data --out /dev/shm/backup"])
+      await assertRuns(container, "deposito", ...command.split(" "));
+    assert.equal((await container.stop()).code, 0, container.output());
+    assert.deepEqual([fs.statSync(volume).uid, fs.statSync(volume).mode & 0o777], [0, 0o755]);
+    assert.deepEqual(ownersIn(join(volume, ".deposito")), [1000]);
+  });
+
+  test("Root: a folder that root has made becomes a bucket, which stays deleted", async (t) => {
+    const volume = await hostFolder();
+    const entrypoint = ["sh", "-c", "umask 077 && mkdir -p /data/letters/2024 && minio server /data"];
+    const first = await startOn(t, volume, { entrypoint });
+    assert.equal(await userOf(first), "1000:1000");
+    await assertRuns(first, "deposito", "rb", "letters");
+    await first.stop();
+
+    const second = await startOn(t, volume);
+
+    await second.healthy();
+    await send(second, application, { path: "" }, 404);
+    assert.deepEqual(fs.readdirSync(volume), [".deposito"]);
+  });
+
+  test("Root: a start that is refused leaves root's folder as it was", async (t) => {
+    const volume = await hostFolder();
+    await assertRefused(await startOn(t, volume, { command: ["server", "/data", "--existing"] }), /--existing/);
+    await assertRefused(await startOn(t, volume, { command: ["lend", "/data"] }), /--quota/);
+    fs.writeFileSync(join(volume, "notes.txt"), "");
+    await assertRefused(await startOn(t, volume), /holds other files/);
+
+    assert.deepEqual(entriesOf(volume), ["notes.txt"]);
+  });
+
+  test("Root: nothing is handed to the user through a link", async (t) => {
+    const [volume, other] = [await hostFolder(1000), await hostFolder()];
+    for (const name of [".deposito", "disk"]) {
+      fs.symlinkSync("/other", join(volume, name));
+      fs.lchownSync(join(volume, name), 1000, 1000);
+      const command = ["server", name === "disk" ? "/data/disk" : "/data"];
+      const container = await startOn(t, volume, { command }, { source: other, target: "/other", isWritable: true });
+      await assertRefused(container, /user 1000:1000 may not write/);
+    }
+
+    assert.deepEqual([entriesOf(other), ownersIn(other)], [[], [0]]);
+  });
+
+  for (const [user, owner, ids] of [
+    ["0:0", 0, /^0:/],
+    ["1234:1234", 1234, /^1234:1234$/],
+  ] as const)
+    test(`Root: user ${user} is honoured, and keeps the volume when that line is removed`, async (t) => {
+      const volume = await hostFolder(owner);
+      const first = await startOn(t, volume, { user });
+      assert.equal(await userOf(first), user);
+      await first.stop();
+
+      const second = await startOn(t, volume);
+
+      assert.match(await userOf(second), ids);
+      await assertRuns(second, "deposito", "status");
+      assert.deepEqual(ownersIn(volume), [owner]);
+    });
+
+  test("Root: secret files that only root can read reach the server and its commands", async (t) => {
+    const source = await hostFolder(0, 0o700);
+    fs.writeFileSync(join(source, "password"), "a-long-password\n", { mode: 0o600 });
+    fs.writeFileSync(join(source, "env"), "MINIO_ROOT_USER=root-user\nMINIO_DEFAULT_BUCKETS=letters", { mode: 0o600 });
+    const files = { MINIO_ROOT_PASSWORD_FILE: "password", MINIO_CONFIG_ENV_FILE: "/run/secrets/env" };
+
+    const container = await startOn(t, await hostFolder(), { environment: files }, { source, target: "/run/secrets" });
+
+    assert.equal(await userOf(container), "1000:1000");
+    await send(container, application, { method: "PUT", path: "one.txt", body: "a letter" });
+    await assertRuns(container, "deposito", "cat", "letters/one.txt");
+  });
+
+  test("Root: a key that only root can read keeps a new server root, and stops a user's", {
+    skip: lacksOpenssl,
+  }, async (t) => {
+    const source = await hostFolder();
+    const { certificate, key } = new TestAuthority(await hostFolder()).issue({ names: "DNS:s3.example.org" });
+    fs.writeFileSync(join(source, "public.crt"), fs.readFileSync(certificate));
+    fs.writeFileSync(join(source, "private.key"), fs.readFileSync(key));
+    const certs = { source, target: "/root/.minio/certs" };
+    const volume = await hostFolder();
+    const dropped = await startOn(t, volume, {}, certs);
+    assert.equal(await userOf(dropped), "1000:1000");
+    assert.match(await dropped.healthy(), /^ready: https:/);
+    await dropped.stop();
+    fs.chmodSync(join(source, "private.key"), 0o600);
+
+    await assertRefused(await startOn(t, volume, {}, certs), /cannot read \S+private\.key.*chown 1000:1000/);
+    const kept = await startOn(t, await hostFolder(), {}, certs);
+    assert.match(await userOf(kept), /^0:/);
+    assert.match(kept.output(), /runs as root.*cannot read \S+private\.key/);
+  });
+
+  for (const [what, mode, command, reason] of [
+    ["a port below 1024", 0o755, "server /data --address :80", /only root may listen on port 80/],
+    ["a folder that only root can enter", 0o700, "server /data", /cannot read \/data/],
+  ] as const)
+    test(`Root: ${what} keeps a new server root, with a warning`, async (t) => {
+      const container = await startOn(t, await hostFolder(0, mode), { command: command.split(" ") });
+
+      assert.match(await userOf(container), /^0:/);
+      assert.match(container.output(), reason);
+    });
+
+  test("Root: each of several disks is prepared, but not the mount point of one that is missing", async (t) => {
+    const volume = await hostFolder();
+    const entrypoint = ["sh", "-c", "mkdir -p /data/d1 /data/d2 && minio server /data/d{1...3}"];
+    const first = await startOn(t, volume, { entrypoint });
+    assert.equal(await userOf(first), "1000:1000");
+    await assertRuns(first, "sh", "-c", "until grep -qs /data/d3 /data/d1/.deposito/server.json; do sleep 0.2; done");
+    await first.stop();
+    fs.rmSync(join(volume, "d3/.deposito"), { recursive: true });
+
+    const second = await startOn(t, volume, { entrypoint });
+
+    await assertRuns(second, "sh", "-c", "until grep -q '^Uid:.1000' /proc/1/status; do sleep 0.2; done");
+    assert.deepEqual(entriesOf(join(volume, "d3")), []);
+  });
+
+  test("Root: lend, reset, backup and restore work on root's folder", async (t) => {
+    const [volume, backups] = [await hostFolder(), await hostFolder(1000)];
+    const mount = { source: backups, target: "/backups", isWritable: true };
+    const run = async (line: string) => {
+      const { code, output } = await (await startOn(t, volume, { command: line.split(" ") }, mount)).exited();
+      assert.equal(code, 0, output);
+    };
+    const serve = async (line: string) => {
+      const container = await startOn(t, volume, { command: line.split(" ") });
+      assert.equal(await userOf(container), "1000:1000");
+      await container.stop();
+    };
+
+    await serve("lend /data --quota 1GiB");
+    await run("reset /data --force");
+    await serve("server /data");
+    await run("backup /data --offline --out /backups/one");
+    await run("reset /data --force");
+    await run("restore /data --from /backups/one");
+
+    assert.deepEqual(ownersIn(join(volume, ".deposito")), [1000]);
+    await serve("server /data");
+  });
+
+  test("Root: `deposito serve` gets its data directory in root's folder", async (t) => {
+    const { service, config } = await initNode();
+
+    const container = await startOn(t, await hostFolder(), { ...service, dropsCapabilities: false }, config);
+
+    assert.equal(await userOf(container), "1000:1000");
+  });
+
+  test("Root: without capabilities, a new named volume works", async (t) => {
+    const { service, config } = await initNode();
+
+    const container = await startContainer(t, await theImage(), service, { mounts: [config] });
+
+    assert.match(await userOf(container), /^0:/);
+  });
+
+  test("Root: without capabilities, the volume of an earlier release needs the line that `init` now writes", async (t) => {
+    const { service, config, user } = await initNode();
+    const volume = await hostFolder(1000, 0o700);
+    const first = await startOn(t, volume, { ...service, user }, config);
+    assert.equal(await userOf(first), "1000:1000");
+    await first.stop();
+    const before = entriesOf(volume);
+
+    await assertRefused(await startOn(t, volume, service, config), new RegExp(`Add this line.*: user: "${user}"`));
+
+    assert.deepEqual(entriesOf(volume), before);
+  });
+
+  for (const [chart, flags, variables] of [
+    ["minio/minio", "server /export -S /etc/minio/certs/ --address :9000 --console-address :9001", environment],
+    [
+      "minio/charts",
+      "-S /etc/minio/certs/ server /export",
+      { MINIO_ACCESS_KEY: "a-key", MINIO_SECRET_KEY: "a-secret" },
+    ],
+  ] as const)
+    test(`Helm: the command of the chart in ${chart} starts without TLS, with a warning`, async (t) => {
+      const entrypoint = ["/bin/sh", "-ce", `/usr/bin/docker-entrypoint.sh minio ${flags}`];
+      // The charts name a user only if they have a persistent volume.
+      const user = chart === "minio/minio" ? { user: "1000:1000", hostFolderOwner: 1000 } : { hostFolderOwner: 0 };
+      const service = { entrypoint, environment: variables, volume: "/export", ...user };
+
+      const container = await startContainer(t, await theImage(), service);
+
+      assert.equal(await userOf(container), "1000:1000");
+      assert.match(container.output(), /serves plain HTTP/);
+      assert.equal((await container.stop()).code, 0, container.output());
+    });
+});
