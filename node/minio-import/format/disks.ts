@@ -92,7 +92,7 @@ async function readFormat(directory: string): Promise<Format | undefined> {
 async function plainFilesRefusal(directory: string): Promise<Error> {
   const root = resolve(directory);
   const buckets: string[] = [];
-  for await (const entry of await listFolder(`${root}/.`))
+  for await (const entry of listFolder(`${root}/.`))
     if (!entry.isFile() && bucketName.test(String(entry.name))) buckets.push(String(entry.name));
   const commands = buckets
     .toSorted()

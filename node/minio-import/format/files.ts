@@ -49,13 +49,16 @@ export function statOf(path: string): Promise<fs.Stats | undefined> {
   return fs.promises.lstat(path).catch((error: unknown) => absentOrThrow(error, path));
 }
 
-/** Lists a folder in bounded memory. A large one is opened only when its first entry is asked for. */
-export async function listFolder(path: string): Promise<FolderEntry[] | AsyncGenerator<FolderEntry>> {
+/**
+ * Lists a folder in bounded memory. A large one is opened only when its first entry is asked for. A small one is read
+ * at once, at a third of the cost: looking for its `xl.meta` has just brought it into the cache.
+ */
+export function listFolder(path: string): FolderEntry[] | AsyncGenerator<FolderEntry> {
   try {
     // Some file systems give every folder the size 0.
     const { size } = fs.lstatSync(path);
     if (size === 0 || size > smallFolderBytes) return streamFolder(path);
-    return await fs.promises.readdir(path, { withFileTypes: true, encoding: "buffer" });
+    return fs.readdirSync(path, { withFileTypes: true, encoding: "buffer" });
   } catch (error) {
     return absentOrThrow(error, path) ?? [];
   }

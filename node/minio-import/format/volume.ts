@@ -62,7 +62,7 @@ async function findBuckets(sets: readonly ErasureSet[], report: ReportProblem): 
     const counts = new Map<string, number>();
     // The dot follows a directory that the operator named by a symbolic link.
     for (const disk of disks)
-      for await (const entry of await listFolder(`${disk}/.`)) {
+      for await (const entry of listFolder(`${disk}/.`)) {
         const name = entry.name.toString();
         if (!bucketName.test(name)) continue;
         if (entry.isDirectory()) counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -50,24 +50,25 @@ export async function* walk<Result>(
     report({ kind, subject, reason: message });
     return undefined;
   };
-  const list = async (folder: Folder): Promise<Listing[]> => {
-    const listings: Listing[] = [];
-    for (const disk of folder.disks) {
-      const all = (await listFolder(`${disk}/${folder.path}`).catch(reporter(folder.path))) ?? [];
-      if (!Array.isArray(all)) listings.push({ folder, disk, entries: all });
-      else if (all.some((entry) => !entry.isFile())) listings.push({ folder, disk, entries: all.values() });
-    }
-    return listings;
-  };
+  const list = (folder: Folder): Listing[] =>
+    folder.disks.flatMap((disk): Listing[] => {
+      try {
+        const all = listFolder(`${disk}/${folder.path}`);
+        if (!Array.isArray(all)) return [{ folder, disk, entries: all }];
+        return all.every((entry) => entry.isFile()) ? [] : [{ folder, disk, entries: all.values() }];
+      } catch (error) {
+        return reporter(folder.path)(error) ?? [];
+      }
+    });
   const visit = async ({ folder: parent, disk }: Listing, entry: FolderEntry): Promise<Visit<Result>> => {
     const path = `${parent.path}/${entry.name.toString()}`;
     const folder = await enter(parent, disk, entry).catch(reporter(path));
     if (folder === undefined) return { listings: [] };
-    return { result: await read(folder).catch(reporter(path)), listings: await list(folder) };
+    return { result: await read(folder).catch(reporter(path)), listings: list(folder) };
   };
 
   // Depth first, so that few listings are open.
-  const open = await list(root);
+  const open = list(root);
   const visits: Promise<Visit<Result>>[] = [];
   try {
     while (open.length > 0 || visits.length > 0) {

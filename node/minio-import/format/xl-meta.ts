@@ -181,7 +181,8 @@ function lowerCaseNames<In, Out>(values: Record<string, In>, convert: (value: In
 /** Undefined for the nil UUID. */
 function formatUuid(id: Buffer): string | undefined {
   const hex = id.toString("hex");
-  return /^0+$/.test(hex) ? undefined : hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  if (/^0+$/.test(hex)) return undefined;
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
 function damaged(fault: string): UnreadableError {
