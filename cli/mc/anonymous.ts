@@ -41,13 +41,11 @@ async function setAccess(call: Call): Promise<void> {
       `anonymous set ${wanted} is not supported, and nothing has changed: use download or private. Writing always needs a key`,
     );
   const target = bucketOf(call, bucket, { mayHaveKey: true });
-  const { formatBucketPolicy, parseBucketPolicy } = await s3Codecs();
+  const { formatBucketPolicy } = await s3Codecs();
   const before = await readPolicy(call, target);
   // In the form in which a stored policy is read, so that equal patterns are equal texts.
-  const own = parseBucketPolicy(
-    formatBucketPolicy(target.bucket, { reads: [`${target.key}*`], lists: [target.key] }),
-    target.bucket,
-  );
+  const ownPolicy = formatBucketPolicy(target.bucket, { reads: [`${target.key}*`], lists: [target.key] });
+  const own = await parsePolicy(ownPolicy, target);
   const edit = (field: keyof Permissions) => {
     const [old, changed] = [new Set(before[field]), new Set(own[field])];
     return [...(wanted === "download" ? old.union(changed) : old.difference(changed))];
@@ -68,11 +66,15 @@ async function setAccess(call: Call): Promise<void> {
 async function readPolicy(call: Call, target: Target): Promise<Permissions & { readonly document?: unknown }> {
   const body = await callS3(call, { ...target, key: "" }, { query }).catch(ignoring("NoSuchBucketPolicy"));
   if (body === undefined) return { reads: [], lists: [] };
-  const { parseBucketPolicy, parseJson } = await s3Codecs();
+  return { ...(await parsePolicy(body.toString(), target)), document: JSON.parse(body.toString()) };
+}
+
+async function parsePolicy(text: string, { bucket }: Target): Promise<Permissions> {
+  const { parseBucketPolicy } = await s3Codecs();
   try {
-    return { ...parseBucketPolicy(body.toString(), target.bucket), document: parseJson(body.toString()) };
+    return parseBucketPolicy(text, bucket);
   } catch (error) {
-    throw new McError(`the policy of ${target.bucket} is not one that deposito accepts: ${(error as Error).message}`);
+    throw new McError(`deposito does not accept this policy for ${bucket}: ${(error as Error).message}`);
   }
 }
 

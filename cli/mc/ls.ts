@@ -39,14 +39,24 @@ async function list(call: Call, operand: string): Promise<void> {
 async function listBuckets(call: Call, target: Target): Promise<void> {
   const { childrenOf, textOf } = await s3Codecs();
   const url = `${target.alias.url}/`;
-  const lists = childrenOf(await readXml(call, target, {}), "Buckets");
-  for (const element of lists.flatMap(({ children }) => children)) {
-    const bucket = textOf(element, "Name") ?? "";
-    if (call.isSet("recursive"))
-      for await (const entry of objectsOf(call, { ...target, bucket }))
-        printEntry(call, url, { ...entry, key: `${bucket}/${entry.key}` });
-    else printEntry(call, url, { key: `${bucket}/`, lastModified: textOf(element, "CreationDate") ?? "" });
-  }
+  for await (const page of pagesOf(call, target, { "max-buckets": "1000" }, "ContinuationToken"))
+    for (const element of childrenOf(page, "Buckets").flatMap(({ children }) => children)) {
+      const bucket = textOf(element, "Name") ?? "";
+      if (call.isSet("recursive"))
+        for await (const entry of objectsOf(call, { ...target, bucket }))
+          printEntry(call, url, { ...entry, key: `${bucket}/${entry.key}` });
+      else printEntry(call, url, { key: `${bucket}/`, lastModified: textOf(element, "CreationDate") ?? "" });
+    }
+}
+
+async function* pagesOf(call: Call, target: Target, query: Readonly<Record<string, string>>, tokenName: string) {
+  const { textOf } = await s3Codecs();
+  let token: string | undefined;
+  do {
+    const page = await readXml(call, target, { ...query, ...(token && { "continuation-token": token }) });
+    yield page;
+    token = textOf(page, tokenName);
+  } while (token);
 }
 
 async function* objectsOf(call: Call, target: Target): AsyncGenerator<Entry> {
@@ -54,13 +64,7 @@ async function* objectsOf(call: Call, target: Target): AsyncGenerator<Entry> {
   const delimiter = call.isSet("recursive") ? "" : "/";
   const query = { "list-type": "2", "encoding-type": "url", prefix: target.key, delimiter };
   const decode = (name = "") => decodeURIComponent(name.replaceAll("+", " "));
-  let token: string | undefined;
-  do {
-    const page = await readXml(
-      call,
-      { ...target, key: "" },
-      { ...query, ...(token && { "continuation-token": token }) },
-    );
+  for await (const page of pagesOf(call, { ...target, key: "" }, query, "NextContinuationToken")) {
     for (const object of childrenOf(page, "Contents"))
       yield {
         key: decode(textOf(object, "Key")),
@@ -72,8 +76,7 @@ async function* objectsOf(call: Call, target: Target): AsyncGenerator<Entry> {
     // A folder has no time, so MinIO's client shows the present.
     for (const folder of childrenOf(page, "CommonPrefixes"))
       yield { key: decode(textOf(folder, "Prefix")), lastModified: new Date().toISOString() };
-    token = textOf(page, "NextContinuationToken");
-  } while (token);
+  }
 }
 
 function printEntry(call: Call, url: string, { key, lastModified, size = 0, etag = "", storageClass }: Entry): void {

@@ -56,7 +56,10 @@ export async function callOnce(call: Call, target: Target, request: Request = {}
   const xml = parseXml(body.toString());
   const { Code = textOf(xml, "Code"), Message = textOf(xml, "Message") } =
     adminError.safeParse(parseJson(body.toString())).data ?? {};
-  throw new McError(Message ?? `${target.alias.url} answers with status ${status}`, Code);
+  throw new McError(
+    Message ?? `${target.alias.url} answers with status ${status}: it is not ready, or is not an S3 port`,
+    Code,
+  );
 }
 
 async function exchange(call: Call, { alias, bucket, key }: Target, request: Request) {

@@ -116,7 +116,10 @@ function usageOf(name: string, { usage, flags = {} }: McCommand): string {
 /** Returns the words up to the first unknown one. Those after it may be secrets. */
 function unknownCommand(words: readonly string[], names: readonly string[]): string | undefined {
   const beginnings = words.map((_, index) => words.slice(0, index + 1).join(" "));
-  return beginnings.find((beginning) => !names.some((name) => name.startsWith(`${beginning} `))) ?? beginnings.at(-1);
+  const unknown = beginnings.find((beginning) => !names.some((name) => name.startsWith(`${beginning} `)));
+  if (unknown === undefined && words.length > 0)
+    throw new McError(`mc ${words.join(" ")} needs a subcommand: mc --help lists them`);
+  return unknown;
 }
 
 function refusal(what: string, otherwise = "mc --help lists what it does"): McError {

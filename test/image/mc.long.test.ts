@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setUps } from "./set-ups.ts";
+import { lobeChat, setUps } from "./set-ups.ts";
 import { send } from "./support/application.ts";
 import { startContainer } from "./support/container.ts";
 import { buildImage, type Image, whyNoImage } from "./support/image.ts";
@@ -27,6 +27,30 @@ for (const { name, service, job: original, application, needs } of setUps) {
     await send(container, application, { path: "letter.txt", isAnonymous: true }, 403);
   });
 }
+
+test("Image: its mc makes LobeChat's bucket inside the server's container", { skip }, async (t) => {
+  const { service, application } = lobeChat;
+  // Docker's root file system is writable, and with it root's home.
+  const environment = { ...service.environment, HOME: "/dev/shm" };
+  const healthcheck = ["mc", "ls", "store/lobe"];
+  const container = await startContainer(t, await theImage(), { ...service, environment, healthcheck });
+
+  await container.healthy();
+
+  await send(container, application, { method: "PUT", path: "letter.txt", body: "a letter" });
+});
+
+test("Image: a command for the image of MinIO's client runs mc", { skip }, async (t) => {
+  const environment = { MC_HOST_s: "http://id:a-secret@minio:9000" };
+  for (const command of [
+    ["mc", "mb", "s"],
+    ["mb", "s"],
+    ["--insecure", "version", "enable", "s"],
+  ]) {
+    const { code, output } = await (await startContainer(t, await theImage(), { command, environment })).exited();
+    assert.deepEqual([code, output], [1, "mc: <ERROR> `s` is not a bucket: write ALIAS/BUCKET\n"]);
+  }
+});
 
 /** The calls that MinIO's Helm chart makes after each install and upgrade, with example values. */
 const helmHooks = `set -e

@@ -287,35 +287,6 @@ export const setUps: readonly SetUp[] = [
     },
   },
   {
-    name: "LobeChat",
-    source: "lobehub/lobe-chat docker-compose/local/docker-compose.yml 02d3f9ca",
-    service: {
-      entrypoint: [
-        "/bin/sh",
-        "-c",
-        `minio server /etc/minio/data --address :9000 --console-address :9001 &
-        until curl -s http://localhost:9000/minio/health/live; do sleep 1; done
-        mc alias set store http://localhost:9000 admin a-long-password; mc mb store/lobe; wait`,
-      ],
-      environment: { ...root("admin", "a-long-password"), MINIO_API_CORS_ALLOW_ORIGIN: "*", MINIO_LOBE_BUCKET: "lobe" },
-      volume: "/etc/minio/data",
-      hostFolderOwner: 0,
-    },
-    application: { key: ["admin", "a-long-password"], bucket: "lobe" },
-    needs: {
-      because: "it runs mc inside the server's container",
-      service: {
-        entrypoint: undefined,
-        command: words("server /etc/minio/data --address :9000 --console-address :9001"),
-        environment: {
-          ...root("admin", "a-long-password"),
-          MINIO_API_CORS_ALLOW_ORIGIN: "*",
-          DEPOSITO_BUCKETS: "lobe",
-        },
-      },
-    },
-  },
-  {
     name: "Ente",
     source: "ente-io/ente server/compose.yaml 0940b8b3",
     service: {
@@ -344,3 +315,25 @@ export const setUps: readonly SetUp[] = [
     application: { key: ["penpot-devenv", "penpot-devenv"], bucket: "penpot", createsBucket: true },
   },
 ];
+
+/**
+ * It works with only the image changed, but has a test of its own: its bucket appears after the server is healthy, and
+ * its shell does not pass SIGTERM on, also with MinIO.
+ */
+export const lobeChat: SetUp = {
+  name: "LobeChat",
+  source: "lobehub/lobe-chat docker-compose/local/docker-compose.yml 02d3f9ca",
+  service: {
+    entrypoint: [
+      "/bin/sh",
+      "-c",
+      `minio server /etc/minio/data --address :9000 --console-address :9001 &
+        until curl -s http://localhost:9000/minio/health/live; do sleep 1; done
+        mc alias set store http://localhost:9000 admin a-long-password; mc mb store/lobe; wait`,
+    ],
+    environment: { ...root("admin", "a-long-password"), MINIO_API_CORS_ALLOW_ORIGIN: "*", MINIO_LOBE_BUCKET: "lobe" },
+    volume: "/etc/minio/data",
+    hostFolderOwner: 0,
+  },
+  application: { key: ["admin", "a-long-password"], bucket: "lobe" },
+};

@@ -71,6 +71,7 @@ test("mc: what it cannot do is refused by name, before any request and without r
     ["anonymous set public s/photos", /Writing always needs a key/],
     ["mb --with-lock=false s/photos", /--with-lock takes no value/],
     ["mb -p photos", /no alias `photos`.*DEPOSITO_BUCKETS/],
+    ["admin user", /needs a subcommand/],
     ["mb", /usage: mc mb /],
     ["ls bad", /MC_HOST_bad must name a server/],
     [`alias set s http://${host} id a-secret --api S3v2`, /--api S3v2 is not supported/],
