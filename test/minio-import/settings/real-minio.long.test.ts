@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { allRights } from "../../../node/catalog/model/rights.ts";
+import { openVolume } from "../../../node/minio-import/format/volume.ts";
+import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
+import { lacks, startRealMinio } from "../support/real-minio.ts";
+import { root } from "../support/s3-port.ts";
+import { documentOf, importSettings, read, secret } from "./system-volume.ts";
+
+const usualSetUp = (policyFile: string) => `
+mb minio/web minio/logs
+mb --with-lock minio/vault
+retention set --default governance 3d minio/vault
+anonymous set download minio/web
+anonymous set download minio/logs/open/
+tag set minio/web team=shop
+ilm rule add --expire-days 30 minio/logs
+event rm --force minio/logs
+quota set minio/logs --size 1GiB
+quota clear minio/logs
+admin policy create minio docs ${policyFile}
+admin user add minio anna ${secret}
+admin user add minio bob ${secret}
+admin user add minio carl ${secret}
+admin policy attach minio consoleAdmin --user anna
+admin group add minio team bob
+admin policy attach minio docs --group team
+admin user disable minio carl
+admin user svcacct add minio ${root.clientId} --access-key of-root --secret-key ${secret} --name backup
+admin user svcacct add minio anna --access-key edited --secret-key ${secret}
+admin user svcacct edit minio edited --policy ${policyFile}`;
+
+for (const diskCount of [1, 4])
+  test(`Import: the usual settings of real MinIO are taken over without a problem (disks: ${diskCount})`, {
+    skip: lacks("minio", "mc"),
+  }, async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), "deposito-minio-settings-"));
+    const disks = Array.from({ length: diskCount }, (_, at) => join(folder, `disk${at}`));
+    const open = () => openVolume(disks, (problem) => assert.fail(problem.reason));
+    t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+    const minio = await startRealMinio(t, disks);
+    writeFileSync(join(folder, "docs.json"), JSON.stringify(documentOf("docs/*")));
+    for (const line of usualSetUp(join(folder, "docs.json")).trim().split("\n")) await minio.mc(...line.split(" "));
+    const listing = (await minio.s3.call("GET", "/")).bytes.toString();
+    await minio.stop();
+
+    const { service, grant, problems, settings, rightsOf } = await importSettings(t, await open());
+    const row = (name: string) => service.buckets.row(grant, `${name}/`);
+    assert.deepEqual(problems, []);
+    assert.equal(row("web")?.createdAt, Date.parse(/web<\/Name><CreationDate>([^<]+)/.exec(listing)?.[1] ?? ""));
+    assert.deepEqual([row("web")?.settings?.tags, row("web")?.publication?.reads], [{ team: "shop" }, ["*"]]);
+    assert.deepEqual([row("logs")?.rules?.removeAfterMs, row("logs")?.publication?.lists], [30 * dayMs, ["open/"]]);
+    assert.deepEqual(row("vault")?.rules?.retention, { mode: "governance", forMs: 3 * dayMs });
+    for (const id of ["anna", "of-root"]) assert.deepEqual(await rightsOf(id), allRights);
+    for (const id of ["bob", "edited"]) assert.deepEqual(await rightsOf(id), [{ prefix: "docs/", actions: ["get"] }]);
+    await assert.rejects(rightsOf("carl"), { code: "unauthenticated" });
+
+    await (await startRealMinio(t, disks)).stop("SIGKILL");
+    assert.deepEqual((await read(await open())).settings, settings, "a start of MinIO changes no setting");
+  });
