@@ -77,34 +77,26 @@ async function readFormat(directory: string): Promise<Format | undefined> {
   let file: Buffer | undefined;
   try {
     if ((await statOf(join(directory, systemBucket)))?.isSymbolicLink()) throw unreadable("is behind a symbolic link");
-    file = await readBytes(path, 0, maxFormatBytes);
+    file = await readBytes(path, maxFormatBytes);
   } catch (error) {
     throw unreadable(`cannot be read: ${asUnreadable(error).message}`);
   }
   if (file === undefined) return undefined;
   const json = parseJson(file.toString());
-  if (z.object({ format: z.literal("fs") }).safeParse(json).success) throw await plainFilesRefusal(directory);
+  if (z.object({ format: z.literal("fs") }).safeParse(json).success) throw plainFilesRefusal(directory);
   const format = formatSchema.safeParse(json).data;
   if (format === undefined) throw unreadable("is damaged, or describes a format that deposito does not know");
   return format;
 }
 
-async function plainFilesRefusal(directory: string): Promise<Error> {
+function plainFilesRefusal(directory: string): Error {
   const root = resolve(directory);
-  const buckets: string[] = [];
-  for await (const entry of listFolder(`${root}/.`))
-    if (!entry.isFile() && bucketName.test(String(entry.name))) buckets.push(String(entry.name));
-  const commands = buckets
-    .toSorted()
-    .flatMap((bucket) => [`deposito mb ${bucket}`, `deposito sync ${shellQuote(join(root, bucket))} ${bucket}/`]);
+  // The pattern leaves out .minio.sys. The loop stops at the first failure, and the subshell keeps the reader's folder.
+  const copy = `(cd ${shellQuote(root)} && for b in */; do [ "$b" = lost+found/ ] || { deposito mb "\${b%/}" && deposito sync "./$b" "$b"; } || exit; done)`;
   return refusal(
-    [
-      `${shellQuote(directory)} has MinIO's old fs format, which deposito does not import. Its objects are plain ` +
-        "files. Start deposito on another directory:",
-      `  deposito server ${shellQuote(`${root}-deposito`)}`,
-      "Then log in with the root key, and copy the files:",
-      ...["deposito login", ...commands].map((command) => `  ${command}`),
-      "The copy loses the headers and tags that MinIO kept in fs.json, and the users and bucket settings.",
-    ].join("\n"),
+    `${shellQuote(directory)} has MinIO's old fs format, which deposito does not import. Its objects are plain files. ` +
+      `Start a server on another directory with \`deposito server ${shellQuote(`${root}-deposito`)}\`, log in with ` +
+      `\`deposito login --user ROOT_USER\`, and copy the files with \`${copy}\`. The copy loses the headers and tags ` +
+      "in MinIO's fs.json files, the users and the bucket settings.",
   );
 }

@@ -12,7 +12,7 @@ import { UnreadableError } from "../problems.ts";
 
 // These cost half as much as the file handles of fs/promises.
 const open = promisify(fs.open);
-const read = promisify(fs.read);
+const readv = promisify(fs.readv);
 
 /** Without O_NONBLOCK, opening a named pipe would wait for ever. */
 const readOnly = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
@@ -21,22 +21,35 @@ const smallFolderBytes = 16 * 1024;
 
 export type FolderEntry = fs.Dirent<Buffer>;
 
-/** Reads a file, or a range of it. The result is shorter than the range if the file ends before. */
-export async function readBytes(path: string, position = 0, maxBytes = Infinity): Promise<Buffer | undefined> {
+/** Reads a file, or its first `maxBytes`. */
+export async function readBytes(path: string, maxBytes = Infinity): Promise<Buffer | undefined> {
+  return (await readInto(path, 0, (sizeBytes) => [Buffer.allocUnsafe(Math.min(sizeBytes, maxBytes))]))?.[0];
+}
+
+/** Fills the buffers that `allocate` makes, one after the other, with the file's bytes from `position`. */
+export async function readInto(
+  path: string,
+  position: number,
+  allocate: (fileBytes: number) => Buffer[],
+): Promise<Buffer[] | undefined> {
   let descriptor: number | undefined;
   try {
     descriptor = await open(path, readOnly);
     // Opening has loaded the inode, so this does not wait for the disk.
     const stats = fs.fstatSync(descriptor);
     if (stats.isDirectory()) return undefined;
-    const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(maxBytes, stats.size - position)));
-    let filled = 0;
-    while (filled < bytes.length) {
-      const { bytesRead } = await read(descriptor, bytes, filled, bytes.length - filled, position + filled);
-      if (bytesRead === 0) break;
-      filled += bytesRead;
+    const buffers = allocate(stats.size);
+    for (let rest = buffers, offset = position; rest.some(({ length }) => length > 0); ) {
+      let { bytesRead } = await readv(descriptor, rest, offset);
+      if (bytesRead === 0) throw new UnreadableError("damaged", `${path} has become shorter`);
+      offset += bytesRead;
+      rest = rest.map((buffer) => {
+        const filled = Math.min(bytesRead, buffer.length);
+        bytesRead -= filled;
+        return buffer.subarray(filled);
+      });
     }
-    return bytes.subarray(0, filled);
+    return buffers;
   } catch (error) {
     return absentOrThrow(error, path);
   } finally {
@@ -90,13 +103,15 @@ export function asUnreadable(error: unknown): UnreadableError {
 }
 
 function absentOrThrow(error: unknown, path: string): undefined {
+  if (error instanceof UnreadableError) throw error;
   const { code } = error as NodeJS.ErrnoException;
   if (code === "ENOENT" || code === "ENOTDIR") return undefined;
   if (code === "ELOOP") throw linkError(path);
   if (code === "EIO") throw new UnreadableError("damaged", `the disk cannot read ${path} (EIO)`);
   const next =
     code === "EACCES"
-      ? "Run deposito as root or as the owner of MinIO's files, or let its user read them."
+      ? `Run deposito as the owner of MinIO's files (in a container, usually with user: "0:0"), or let every user read ` +
+        "them: run chmod -R a+rX on MinIO's directory."
       : "Remove the cause, and start again.";
   throw refusal(`MinIO's ${shellQuote(path)} cannot be read (${code ?? String(error)}). ${next}`, error);
 }

@@ -4,8 +4,9 @@
  * inline in `xl.meta`. Parity shards are not used.
  */
 
+import { allocateTransient } from "../../base/transient-buffers.ts";
 import { UnreadableError } from "../problems.ts";
-import { asUnreadable, linkError, readBytes, statOf } from "./files.ts";
+import { asUnreadable, linkError, readInto, statOf } from "./files.ts";
 import { shardHash, shardHashBytes } from "./hashes.ts";
 import { type AgreedVersion, healAdvice, isRecord } from "./quorum.ts";
 import { decompress } from "./s2.ts";
@@ -121,34 +122,51 @@ function fileBytes({ blockBytes, dataShardCount }: Layout, { storedBytes }: Part
 
 async function* readPart(layout: Layout, part: Part, sources: readonly ShardSource[]): AsyncGenerator<Uint8Array> {
   const { blockBytes, dataShardCount } = layout;
-  const frameBytes = shardHashBytes + Math.ceil(blockBytes / dataShardCount);
-  const batchBlocks = Math.ceil(batchBytes / blockBytes);
   const blockCount = Math.ceil(part.storedBytes / blockBytes);
-  const readBatch = (block: number): Promise<(Buffer | undefined)[]> => {
-    const reads = (block < blockCount ? sources : []).map(async (source) =>
-      typeof source === "string"
-        ? readBytes(`${source}/part.${part.number}`, block * frameBytes, batchBlocks * frameBytes)
-        : source.subarray(block * frameBytes),
+  const batchBlocks = Math.ceil(batchBytes / blockBytes);
+  const lengthOf = (block: number): number => Math.min(blockBytes, part.storedBytes - block * blockBytes);
+  /** For each data shard, the hash and the bytes of each block in turn. */
+  const readBatch = (first: number): Promise<(Buffer[] | undefined)[]> => {
+    const blocks = Array.from({ length: Math.min(batchBlocks, blockCount - first) }, (_, index) => first + index);
+    const sizes = blocks.flatMap((block) => [shardHashBytes, Math.ceil(lengthOf(block) / dataShardCount)]);
+    const position = first * (shardHashBytes + Math.ceil(blockBytes / dataShardCount));
+    const batch = Promise.all(
+      (first < blockCount ? sources : []).map((from) => readSizes(from, part, position, sizes)),
     );
-    const batch = Promise.all(reads);
     // A failure is thrown when the batch is awaited, which may be later or never.
     batch.catch(() => undefined);
     return batch;
   };
   let next = readBatch(0);
-  let batch: (Buffer | undefined)[] = [];
+  let batch: (Buffer[] | undefined)[] = [];
   for (let block = 0; block < blockCount; block += 1) {
     if (block % batchBlocks === 0) [batch, next] = [await next, readBatch(block + batchBlocks)];
-    const length = Math.min(blockBytes, part.storedBytes - block * blockBytes);
-    const shardBytes = Math.ceil(length / dataShardCount);
-    const start = (block % batchBlocks) * frameBytes + shardHashBytes;
-    for (const [index, frames = Buffer.alloc(0)] of batch.entries()) {
-      const shard = frames.subarray(start, start + shardBytes);
-      if (shard.length < shardBytes || !frames.subarray(start - shardHashBytes, start).equals(shardHash(shard)))
+    let remainingBytes = lengthOf(block);
+    for (const buffers of batch) {
+      const [hash, shard] = buffers?.splice(0, 2) ?? [];
+      if (shard === undefined || !hash?.equals(shardHash(shard)))
         throw damaged(`block ${block + 1} of part ${part.number} does not match its hash`, layout.distribution.length);
-      if (length > index * shardBytes) yield shard.subarray(0, length - index * shardBytes);
+      const data = shard.subarray(0, remainingBytes);
+      remainingBytes -= data.length;
+      if (data.length > 0) yield data;
     }
   }
+}
+
+/** A shard from a file gets a transient buffer of its own, which the node can hash and store without a copy. */
+async function readSizes(
+  source: ShardSource,
+  part: Part,
+  position: number,
+  sizes: readonly number[],
+): Promise<Buffer[] | undefined> {
+  if (typeof source === "string")
+    return readInto(`${source}/part.${part.number}`, position, () => sizes.map((size) => allocateTransient(size)));
+  let end = position;
+  return sizes.map((size) => {
+    end += size;
+    return source.subarray(end - size, end);
+  });
 }
 
 function damaged(fault: string, diskCount: number): UnreadableError {

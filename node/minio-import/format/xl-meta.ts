@@ -48,11 +48,13 @@ export interface Part {
   readonly plainBytes: number;
 }
 
-const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, int64AsType: "auto" });
+const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, int64AsType: "bigint" });
 
 const bytes = z.instanceof(Buffer);
 const uuid = bytes.refine(({ length }) => length === 16);
-const size = z.int().min(0);
+/** MinIO writes a number in as few bytes as it can, and one of 8 bytes decodes as a bigint. */
+const integer = z.union([z.int(), z.bigint().transform(Number).pipe(z.int())]);
+const size = integer.refine((value) => value >= 0);
 const markerSchema = z.object({
   ID: uuid,
   MTime: z.union([z.bigint(), z.int()]),
@@ -63,12 +65,15 @@ const objectSchema = markerSchema.extend({
   EcAlgo: z.int(),
   CSumAlgo: z.int(),
   EcM: z.int().min(1).max(16),
-  EcBSize: size.min(1).max(64 * 1024 * 1024),
-  EcIndex: size,
-  EcDist: z.array(size),
+  EcBSize: z
+    .int()
+    .min(1)
+    .max(64 * 1024 * 1024),
+  EcIndex: z.int(),
+  EcDist: z.array(z.int()),
   PartNums: z.array(size),
   PartSizes: z.array(size),
-  PartASizes: z.array(z.int()).nullish(),
+  PartASizes: z.array(integer).nullish(),
   Size: size,
   MetaUsr: z.record(z.string(), z.string()).nullish(),
 });

@@ -3,7 +3,7 @@ import { createCipheriv, createHash } from "node:crypto";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { after, test } from "node:test";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
 import { lacks, startRealMinio } from "../support/real-minio.ts";
 import { pathOf, type S3Port } from "../support/s3-port.ts";
@@ -18,9 +18,15 @@ const versioning = (status: string) => ({
   body: `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`,
 });
 
-function directories(t: TestContext, count: number): string[] {
+// Removed last, because a failed test's MinIO writes until that test's own clean-up.
+const roots: string[] = [];
+after(() => {
+  for (const root of roots) rmSync(root, { recursive: true, force: true });
+});
+
+function directories(count: number): string[] {
   const root = mkdtempSync(join(tmpdir(), "deposito-minio-format-"));
-  t.after(() => rmSync(root, { recursive: true, force: true }));
+  roots.push(root);
   return Array.from({ length: count }, (_, index) => join(root, `disk${index + 1}`));
 }
 
@@ -117,7 +123,7 @@ async function stored(disks: readonly string[], bucket: string): Promise<Map<str
 
 for (const diskCount of [1, 4])
   test(`MinIO's format: on ${diskCount} disks, every version reads as MinIO serves it`, { skip }, async (t) => {
-    const disks = directories(t, diskCount);
+    const disks = directories(diskCount);
     const { s3, stop } = await startRealMinio(t, disks, compression);
     const expected = new Map<string, Map<string, string[]>>();
     for (const bucket of ["plain", "locked", "suspended", "late"]) {
@@ -133,7 +139,7 @@ for (const diskCount of [1, 4])
   });
 
 test("MinIO's format: the keys of all erasure sets are found, and an encrypted one is named", { skip }, async (t) => {
-  const disks = directories(t, 8);
+  const disks = directories(8);
   const { s3, stop } = await startRealMinio(t, [String(disks[0]).replace(/1$/, "{1...8}")], {
     MINIO_ERASURE_SET_DRIVE_COUNT: "4",
     MINIO_STORAGE_CLASS_STANDARD: "EC:1",
@@ -150,7 +156,7 @@ test("MinIO's format: the keys of all erasure sets are found, and an encrypted o
 });
 
 test("MinIO's format: several pools are refused, also if only one is named", { skip }, async (t) => {
-  const disks = directories(t, 8);
+  const disks = directories(8);
   const pools = ["{1...4}", "{5...8}"].map((range) => String(disks[0]).replace(/1$/, range));
   await (await startRealMinio(t, pools)).stop();
   for (const named of [disks, disks.slice(0, 4), disks.slice(4)])
@@ -161,7 +167,7 @@ test("MinIO's format: several pools are refused, also if only one is named", { s
 });
 
 test("MinIO's format: a disk from an earlier backup changes no key's versions", { skip }, async (t) => {
-  const [backup = "", ...disks] = directories(t, 5);
+  const [backup = "", ...disks] = directories(5);
   const { s3, stop } = await startRealMinio(t, disks);
   await s3.call("PUT", "/photos");
   for (const key of ["deleted", "replaced"]) await s3.call("PUT", `/photos/${key}`, { body: "old" });

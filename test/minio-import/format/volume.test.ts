@@ -86,6 +86,13 @@ test("Volume: parts with gaps, empty parts and uneven blocks are joined from the
   assert.ok((await bytesOf(version)).equals(Buffer.concat(parts.map(({ body }) => body))));
 });
 
+test("Volume: a size beyond 32 bits is exact", async (t) => {
+  const { fake } = oneDisk(t);
+  const parts = [{ number: 1, body: Buffer.of(0), plainBytes: 5 * 2 ** 30 + 1 }];
+  fake.put("photos", "a", [{ parts, internal: { "X-Minio-Internal-compression": "klauspost/compress/s2" } }]);
+  assert.equal((await scan(fake.disks, "photos")).objects.get("a")?.versions[0]?.sizeBytes, 5 * 2 ** 30 + 1);
+});
+
 test("Volume: the bytes are found if the inline flag is absent or stale", async (t) => {
   const { fake } = oneDisk(t);
   fake.put("photos", "a", [
@@ -215,7 +222,7 @@ test("Volume: the fs format is refused with the commands that copy its buckets",
   for (const folder of [".minio.sys", "photos"]) mkdirSync(join(disk, folder), { recursive: true });
   writeFileSync(join(disk, ".minio.sys/format.json"), '{"version":"1","format":"fs","id":"x","fs":{"version":"2"}}');
   await assert.rejects(open([disk]), ({ message }: Error) => {
-    assert.ok(message.includes(`\n  deposito mb photos\n  deposito sync '${disk}/photos' photos/\n`), message);
+    assert.ok(message.includes(`(cd '${disk}' && for b in */; do`), message);
     return message.includes("fs.json");
   });
 });
@@ -224,7 +231,7 @@ test("Volume: a file that cannot be opened stops the import, and is not taken fo
   const { fake, disk } = oneDisk(t);
   fake.put("photos", "a", [{}]);
   await assert.rejects((await open(fake.disks)).object("photos", "a".repeat(300)), /ENAMETOOLONG/);
-  if (process.getuid?.() === 0) return t.skip("root may read every file");
+  if (process.getuid?.() === 0) return; // root may read every file
   chmodSync(join(disk, "photos/a/xl.meta"), 0);
   await assert.rejects(scan(fake.disks, "photos"), /EACCES.*as the owner of MinIO's files/);
 });

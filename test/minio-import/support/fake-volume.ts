@@ -73,7 +73,7 @@ export function encodeKey(versions: readonly FakeVersion[], diskIndex = 0, diskC
   const dataCount = Math.ceil(diskCount / 2);
   const records = versions.map((version, index) => {
     const { id, isMarker, body = "", blockBytes = 1024 * 1024, isInline = version.parts === undefined } = version;
-    const parts = version.parts ?? [{ number: 1, body: Buffer.from(body) }];
+    const parts: NonNullable<FakeVersion["parts"]> = version.parts ?? [{ number: 1, body: Buffer.from(body) }];
     const MTime = BigInt(version.modifiedAtMs ?? 1_700_000_000_000 + index * 1000) * 1_000_000n;
     const internal = {
       "x-minio-internal-inline-data": isInline && !isMarker ? "true" : undefined,
@@ -103,7 +103,7 @@ export function encodeKey(versions: readonly FakeVersion[], diskIndex = 0, diskC
       CSumAlgo: 1,
       PartNums: parts.map((part) => part.number),
       PartSizes: parts.map((part) => part.body.length),
-      PartASizes: parts.map((part) => part.plainBytes ?? part.body.length),
+      PartASizes: parts.map((part) => BigInt(part.plainBytes ?? part.body.length)),
       Size: whole.length,
       MetaUsr: { etag: md5(whole).toString("hex"), ...version.headers },
     };
