@@ -20,11 +20,13 @@ export interface PlannedVersion {
   readonly imported: Imported;
   /** Undefined for a delete marker. */
   readonly metadata: FileMetadata | undefined;
+  /** Names the attributes that `metadata` lacks. */
+  readonly loss?: Problem | undefined;
 }
 
 /** At most one problem for each version, oldest first. */
 export function checkObject(object: StoredObject, limits: ObjectLimits): readonly Problem[] {
-  return planObject(object, limits).filter((plan) => "kind" in plan);
+  return planObject(object, limits).flatMap((plan) => ("kind" in plan ? plan : (plan.loss ?? [])));
 }
 
 /** One item for each version, oldest first. */
@@ -51,8 +53,11 @@ function planVersion(object: StoredObject, version: StoredVersion, { maxFileByte
   if (version.modifiedAtMs < 0) throw new UnreadableError("unsupported", "it is dated before 1970");
   if (version.sizeBytes > maxFileBytes)
     throw new UnreadableError("unsupported", `it has more than the ${maxFileBytes} bytes that maxFileBytes allows`);
-  const metadata = version.isMarker ? undefined : metadataOf(version);
-  return { name: fileNameOf(object), imported: { id, at: version.modifiedAtMs }, metadata };
+  const omitted: string[] = [];
+  const metadata = version.isMarker ? undefined : metadataOf(version, (attribute) => omitted.push(attribute));
+  const reason = `it can only be stored without ${omitted.join(", ")}`;
+  const loss = omitted.length === 0 ? undefined : problemOf(object, version, { kind: "setting", reason });
+  return { name: fileNameOf(object), imported: { id, at: version.modifiedAtMs }, metadata, loss };
 }
 
 export function problemOf(

@@ -31,7 +31,7 @@ type Cause = Omit<Problem, "subject">;
 const unconditional = { ifMatch: undefined, ifNoneMatch: undefined } as const;
 
 /**
- * Reports every version that it leaves out, also on a later attempt, and stops at one whose kind is not in `skips`. The
+ * Reports every version or attribute that it leaves out, also on a later attempt, and stops at one whose kind is not in `skips`. The
  * key's bucket must exist, with its versioning state. Call it again after an error.
  */
 export async function importObject(context: ImportContext, object: StoredObject): Promise<void> {
@@ -44,9 +44,14 @@ export async function importObject(context: ImportContext, object: StoredObject)
   const newestStored = stored.lastIndexOf(true);
   const hasHistory = versions.length > 1 || versions.some(({ id, isMarker }) => isMarker || id !== undefined);
   const lacksVersioning = hasHistory && service.versions.s3.versioning(grant, name) === undefined;
+  const goesOnAfter = (problem: Problem): boolean => {
+    report(problem);
+    return skips.has(problem.kind);
+  };
   let [hasAny, hasNewest] = [false, false];
   for (const [at, version] of versions.entries()) {
     const plan = plans[at] as PlannedVersion | Problem;
+    if (!("kind" in plan) && plan.loss !== undefined && !goesOnAfter(plan.loss)) return;
     let cause: Cause | undefined;
     if ("kind" in plan) cause = plan;
     else if (stored[at] === true) context.onBytes(version.sizeBytes);
@@ -55,9 +60,7 @@ export async function importObject(context: ImportContext, object: StoredObject)
     else cause = await store(context, plan, version);
     hasNewest = cause === undefined;
     hasAny ||= hasNewest;
-    if (cause === undefined) continue;
-    report(problemOf(object, version, cause));
-    if (!skips.has(cause.kind)) return;
+    if (cause !== undefined && !goesOnAfter(problemOf(object, version, cause))) return;
   }
   if (standIn !== undefined && hasAny && !hasNewest) await store(context, standIn, versions.at(-1) as StoredVersion);
 }

@@ -27,12 +27,20 @@ const translated: ReadonlySet<string> = new Set([
 const bookkeeping =
   /^(?:x-minio-(?:internal|replication|multipart)-|x-amz-meta-x-amz-unencrypted-content-(?:length|md5)$|x-amz-restore|(?:x-amz-replication-status|purgestatus|last-modified)$)/;
 
-/** @throws {UnreadableError} `unsupported`; {S3Error} for what deposito would refuse in an upload */
-export function metadataOf(version: StoredVersion): FileMetadata {
-  const headers = headersOf(version);
+/** A version is never stored without such a header, even if the operator accepts lost settings. */
+const protection = /^x-amz-(?:object-lock|server-side-encryption)/;
+
+/**
+ * Calls `omit` for each attribute that deposito cannot keep, but that the version is still of use without.
+ * @throws {UnreadableError} `unsupported`; {S3Error} for what deposito would refuse in an upload
+ */
+export function metadataOf(version: StoredVersion, omit: (attribute: string) => void): FileMetadata {
+  const headers = headersOf(version, omit);
   const { "x-amz-storage-class": storageClass = "STANDARD", etag = headers["md5sum"] } = headers;
-  if (storageClass !== "STANDARD") throw unsupported(`it has the storage class ${storageClass}`);
-  const checksum = version.internal["x-minio-internal-crc"];
+  if (storageClass !== "STANDARD") omit(`the storage class ${storageClass}`);
+  const crc = version.internal["x-minio-internal-crc"];
+  const checksum = crc === undefined || crc.length === 0 ? {} : checksumAttributes(crc);
+  if (checksum === undefined) omit("a checksum of an unknown format");
   const tagging = version.headers["x-amz-tagging"];
   const attributes = withAttributes(undefined, {
     ...Object.fromEntries(contentHeaders.map(([name, field]) => [name, headers[field]])),
@@ -42,21 +50,22 @@ export function metadataOf(version: StoredVersion): FileMetadata {
     metadata: parseUserMetadata(headers),
     tags: tagging ? checkTags([...new URLSearchParams(tagging)]) : undefined,
     ...parseLockHeaders(headers),
-    ...(checksum !== undefined && checksum.length > 0 && checksumAttributes(checksum)),
+    ...checksum,
   });
   return { contentType: headers["content-type"] ?? "binary/octet-stream", attributes };
 }
 
 /** The headers as Node would deliver them in an upload. */
-function headersOf(version: StoredVersion): Readonly<Record<string, string>> {
+function headersOf(version: StoredVersion, omit: (attribute: string) => void): Readonly<Record<string, string>> {
   const headers: Record<string, string> = {};
   for (const [name, text] of Object.entries(version.headers)) {
     const isUserMetadata = name.startsWith("x-amz-meta-");
     // MinIO removes a retention or the tags by storing empty values.
     if (bookkeeping.test(name) || (text === "" && !isUserMetadata)) continue;
-    if (!isUserMetadata && !translated.has(name)) throw unsupported(`it has the header ${name}`);
-    if (text.includes("\ufffd")) throw unsupported(`its header ${name} is not valid UTF-8`);
-    if (name === "x-amz-tagging") continue;
+    const isUnknown = !isUserMetadata && !translated.has(name);
+    if (isUnknown && protection.test(name)) throw unsupported(`it has the header ${name}`);
+    if (isUnknown) omit(`the header ${name}`);
+    if (isUnknown || name === "x-amz-tagging") continue;
     const value = toHeaderValue(name, text);
     const maxBytes = name === "content-type" ? maxContentTypeLength : maxAttributeLength;
     if (value.length > maxBytes) throw unsupported(`its header ${name} has more than ${maxBytes} bytes`);

@@ -83,7 +83,7 @@ test("Imported entries: an id stays through edits, a move and an undeletion, and
   catalog.apply(marker(own(2)));
   put(catalog, name, "three", 3, own(3));
   catalog.apply(edit({ name, attributes: { tags: { a: "b" } } }));
-  catalog.apply(edit({ name, newName: parseFileName("b/moved"), ...copyOf("three", 4) }));
+  catalog.apply(edit({ name, newName: parseFileName("b/moved"), ...(copyOf("three", 4) as object) }));
   assert.deepEqual([find(catalog, 3)?.type, find(catalog, 3, "b/moved")], ["version", undefined]);
   for (const expected of ["3* - 1", "- 1", "1*"]) {
     catalog.apply(removalOf(catalog, name, 0));

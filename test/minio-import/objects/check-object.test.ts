@@ -10,24 +10,21 @@ const limits = { maxFileBytes: 100 };
 const withHeaders = (headers: Record<string, string>) => version(1, "one", { headers });
 const withChecksum = (hex: string) => ({ internal: { "x-minio-internal-crc": Buffer.from(hex, "hex") } });
 
-test("Object check: whatever deposito would refuse or serve differently is unsupported, with the reason", () => {
+test("Object check: whatever deposito would refuse is unsupported, with the reason", () => {
   const manyTags = Array.from({ length: 11 }, (_, at) => `t${at}=v`).join("&");
   const cases: readonly (readonly [Partial<StoredVersion>, RegExp])[] = [
     [{ sizeBytes: 101 }, /maxFileBytes/],
     [{ id: uuid(1).replace("-4", "-7") }, /UUID/],
     [{ modifiedAtMs: -1 }, /1970/],
     [{ parts: Array.from({ length: 10_001 }, (_, at) => ({ number: at + 1, sizeBytes: 0 })) }, /parts/],
-    [{ headers: { "x-amz-storage-class": "REDUCED_REDUNDANCY" } }, /storage class/],
-    [{ headers: { "x-minio-meta-a": "b" } }, /x-minio-meta-a/],
+    [{ headers: { "x-amz-object-lock-event-hold": "ON" } }, /event-hold/],
     [{ headers: { "x-amz-meta-a": "x".repeat(2048) } }, /metadata size/],
     [{ headers: { "x-amz-meta-a b": "c" } }, /header name/],
     [{ headers: { "x-amz-meta-a": "b\r\nc" } }, /not allowed/],
-    [{ headers: { "x-amz-meta-a": "\ufffd" } }, /UTF-8/],
     [{ headers: { "content-type": "x".repeat(1025) } }, /1024 bytes/],
     [{ headers: { "content-disposition": "é".repeat(2049) } }, /4096 bytes/],
     [{ headers: { "x-amz-tagging": manyTags } }, /10 tags/],
     [{ headers: { "x-amz-object-lock-mode": "GOVERNANCE" } }, /must both/],
-    ...["20aabbccdd", "08aabbcc", "08aabbccdd00"].map((hex) => [withChecksum(hex), /checksum/] as const),
   ];
   for (const [fields, reason] of cases) {
     const [problem, ...others] = checkObject(object("b/a", version(1, "one", fields)), limits);
@@ -36,6 +33,15 @@ test("Object check: whatever deposito would refuse or serve differently is unsup
   }
   for (const key of ["a/../b", "a\0", "x".repeat(1025)])
     assert.equal(checkObject(object(`b/${key}`, marker(1)), limits)[0]?.kind, "unsupported");
+});
+
+test("Object check: a storage class, an unknown header and an unreadable checksum are settings that would be lost", () => {
+  const headers = { "x-minio-meta-a": "b", "x-amz-storage-class": "REDUCED_REDUNDANCY" };
+  const lost = "the header x-minio-meta-a, the storage class REDUCED_REDUNDANCY, a checksum of an unknown format";
+  for (const hex of ["20aabbccdd", "08aabbcc", "08aabbccdd00"])
+    assert.deepEqual(checkObject(object("b/a", version(1, "one", { headers, ...withChecksum(hex) })), limits), [
+      { kind: "setting", subject: `b/a (version ${uuid(1)})`, reason: `it can only be stored without ${lost}` },
+    ]);
 });
 
 test("Object check: a problem names its version, and the reader's finding comes first", () => {
@@ -61,12 +67,15 @@ test("Object check: MinIO's bookkeeping, a removed lock and an Expires that it n
     "x-amz-tagging": "",
     expires: "0",
   });
-  assert.deepEqual(metadataOf(stored), { contentType: "text/plain", attributes: { s3Tag: etag } });
+  assert.deepEqual(
+    metadataOf(stored, (omitted) => assert.fail(omitted)),
+    { contentType: "text/plain", attributes: { s3Tag: etag } },
+  );
 });
 
 test("Object check: a checksum is of the bytes, unless it is made of the parts' checksums", () => {
   const read = (hex: string) => {
-    const { checksum, partChecksums } = checksumAttributes(Buffer.from(hex, "hex"));
+    const { checksum, partChecksums } = checksumAttributes(Buffer.from(hex, "hex")) ?? {};
     return [checksum?.algorithm, checksum?.value, checksum?.of, partChecksums];
   };
   assert.deepEqual(read("0900000001"), ["crc32", "AAAAAQ==", "bytes", ""]);

@@ -133,6 +133,12 @@ test("Object import: damage stops a key until its kind is skipped, and every lat
   }
 });
 
+test("Object import: a version is stored without its storage class only if settings are skipped", async () => {
+  const stored = object("kept/class", version(1, "one", { headers: { "x-amz-storage-class": "REDUCED_REDUNDANCY" } }));
+  assert.deepEqual([(await run(stored)).length, await idsOf(stored)], [1, []]);
+  assert.deepEqual([(await run(stored, { skips: new Set(["setting"]) })).length, await idsOf(stored)], [1, [uuid(1)]]);
+});
+
 test("Object import: if the newest version is left out, one marker keeps the older ones from being current", async () => {
   const stored = object("kept/newest", version(1, "one"), failing(2, flipped), failing(3, flipped));
   await run(stored, skipsDamaged);
