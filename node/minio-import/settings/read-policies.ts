@@ -14,7 +14,7 @@ export type NamedPolicy = CompiledPolicy & { readonly name: string };
 export interface Policies {
   readonly policies: readonly NamedPolicy[];
   /** The names of the policies to attach to a user. Reports what the user loses beyond the refused policies. */
-  policiesOf(user: string): readonly string[];
+  readonly policiesOf: (user: string) => readonly string[];
 }
 
 /** Early releases stored the document without a wrapper. */
