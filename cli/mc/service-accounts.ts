@@ -19,7 +19,7 @@ const details = z.object({
   policy: z.string(),
   name: z.string().optional(),
   description: z.string().optional(),
-  expiration,
+  expiration: expiration.default(never),
 });
 
 export const serviceAccountCommands: McCommands = {

@@ -29,7 +29,9 @@ export const serviceAccountCalls: AdminCalls = {
   "PUT add-service-account": adminCall({ query: {}, body: "encrypted", encryptsResponse: true }, addAccount),
   "GET info-service-account": adminCall({ query, encryptsResponse: true }, async (request, { accessKey }) => {
     const account = await requireAccount(request, accessKey);
-    return { ...accountJson(account), policy: account.key.policyDocument ?? "" };
+    const { endsAt, policyDocument = "" } = account.key;
+    // Only here does `mc` take 1970 for a date, and not for "never".
+    return { ...accountJson(account), ...(endsAt === undefined && { expiration: undefined }), policy: policyDocument };
   }),
   "GET list-service-accounts": adminCall(
     { query: { user: optionalText }, encryptsResponse: true },

@@ -126,6 +126,8 @@ test("mc admin: a service account has its parent's rights, narrowed by its polic
   assert.deepEqual(await ok("GET list-service-accounts?user=eva"), { accounts: [listed] });
   const info = await ok(`GET info-service-account?accessKey=${accessKey}`);
   assert.deepEqual(info, { ...listed, policy: JSON.stringify(created.policy) });
+  await ok("PUT add-service-account", { targetUser: "eva", accessKey: "lasting", secretKey: "never expires" });
+  assert.ok(!("expiration" in (await ok("GET info-service-account?accessKey=lasting"))));
   await refused(/^404 XMinioInvalidIAMCredentials/, "DELETE delete-service-account?accessKey=eva");
   await ok(`DELETE delete-service-account?accessKey=${accessKey}`);
   assert.equal(await read(key), 403);
