@@ -8,6 +8,7 @@
  */
 
 import { hasCode } from "../base/errors.ts";
+import { unlessAborted } from "../base/flow/abort.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { minioStamp } from "../server/directory/minio-state.ts";
 import { findServerDirectory } from "../server/directory/server-directory.ts";
@@ -85,7 +86,9 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   for (const { name } of settings.buckets) await forEachObject(volume.objects(name, unlisted), copyObject);
   const flag = report.conclude();
   if (flag !== undefined) throw stoppedBy(flag, "The next start resumes the import");
-  await nodes.until(() => applySettings({ service, grant }, settings));
+  job.print(["Importing the users and the buckets' rules"]);
+  // Hashing the secrets of many users takes a minute, which a stop must not wait for.
+  await nodes.until(() => unlessAborted(nodes.signal, applySettings({ service, grant }, settings)));
   job.print([
     `Finished the import of ${totalsText(totals)}. MinIO's files are unchanged, and no longer needed to serve`,
   ]);

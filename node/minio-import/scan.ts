@@ -28,7 +28,8 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   };
   const volume = await openVolume(job.directories, report);
   const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id });
-  addToDigest(settings);
+  // Without the root user, who comes from the environment and may be replaced.
+  addToDigest(await readSettings(volume, () => undefined, { rootUser: undefined }));
   for (const { name } of settings.buckets)
     for await (const object of volume.objects(name, report)) {
       job.stop.throwIfAborted();
