@@ -98,8 +98,9 @@ async function served(s3: S3Port, bucket: string): Promise<Map<string, string[]>
   const keys = new Map<string, string[]>();
   for (const [xml, type] of listing.matchAll(/<(Version|DeleteMarker)>.*?<\/\1>/g)) {
     const [key, id] = [element(xml, "Key"), element(xml, "VersionId")];
-    const content =
-      type === "Version" && sha256((await s3.call("GET", `${pathOf(bucket, key)}?versionId=${id}`)).bytes);
+    const response = type === "Version" && (await s3.send("GET", `${pathOf(bucket, key)}?versionId=${id}`));
+    // MinIO 2024-02 deletes the part files of a version that it copies onto its key while versioning is suspended.
+    const content = response && (response.status === 200 ? sha256(response.bytes) : "damaged");
     keys.set(key, [`${id} ${Date.parse(element(xml, "LastModified"))} ${content}`, ...(keys.get(key) ?? [])]);
   }
   return keys;
@@ -111,10 +112,11 @@ async function stored(disks: readonly string[], bucket: string): Promise<Map<str
   const keys = new Map<string, string[]>();
   for (const [key, { versions }] of objects) {
     const lines = versions.map(async (version) => {
-      if (version.unreadable) return version.unreadable.reason;
+      const name = `${version.id ?? "null"} ${version.modifiedAtMs}`;
+      if (version.unreadable) return `${name} ${version.unreadable.kind}`;
       const bytes = await bytesOf(version);
       assert.equal(bytes.length, version.sizeBytes);
-      return `${version.id ?? "null"} ${version.modifiedAtMs} ${!version.isMarker && sha256(bytes)}`;
+      return `${name} ${!version.isMarker && sha256(bytes)}`;
     });
     keys.set(key, await Promise.all(lines));
   }
@@ -134,7 +136,7 @@ for (const diskCount of [1, 4])
     }
     await stop();
     for (const [bucket, keys] of expected) assert.deepEqual(await stored(disks.toReversed(), bucket), keys);
-    const { objects } = await scan(disks, "plain");
+    const { objects } = await scan(disks, "locked");
     assert.ok(objects.get("gaps.txt")?.versions[0]?.internal["x-minio-internal-compression"]);
   });
 
