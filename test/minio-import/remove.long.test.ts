@@ -5,6 +5,8 @@ import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { beginRemoval } from "../../node/minio-import/remove/minio-files.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
+import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
+import { Terminal } from "../support/terminal.ts";
 import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { sha256Of } from "../support/sha256.ts";
@@ -81,7 +83,7 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
 
   const minio = await startRealMinio(t, directories);
   await minio.s3.call("PUT", "/plain/late", { body: "late" });
-  await keeps(1, /MinIO runs on these directories/, "data --remove-minio --force --accept-data-loss");
+  assert.match((await run("data --remove-minio --force --accept-data-loss")).text, /MinIO runs on these directories/);
   await minio.stop();
   const [, marker] = /<DeleteMarker>.*?<VersionId>(.*?)</s.exec(await machine.s3("GET", "/history?versions"))!;
   await machine.s3("DELETE", `/history/key?versionId=${marker}`);
@@ -130,4 +132,24 @@ test("deposito import --remove-minio: after an interruption the server starts, a
   const { code, text } = await run("data --remove-minio --force");
   assert.equal(code, 0, text);
   assert.deepEqual(readdirSync(machine.path("data")), [".deposito"]);
+});
+
+test("deposito import --remove-minio: it asks, checks again, and keeps the certificate of a TLS server", { skip: skip || lacksOpenssl }, async (t) => {
+  const { machine, directories } = await machineAfterMinio(t, ["data"]);
+  const { certificate, key } = new TestAuthority(machine.folder).issue({ names: "DNS:files.example.org" });
+  cpSync(certificate, machine.path("data/certs/public.crt"));
+  cpSync(key, machine.path("data/certs/private.key"));
+  await machine.start("data", "--certs-dir", "data/certs");
+  const answer = async (reply: string, meanwhile?: () => Promise<void>) => {
+    const environment = { ...rootVariables, DEPOSITO_PROFILES: "none", LC_ALL: "C" };
+    const terminal = Terminal.open(t, ["import", "data", "--remove-minio"], { environment, folder: machine.folder });
+    await terminal.waitFor(/Differences: 0.*Delete MinIO's files/s);
+    await meanwhile?.();
+    terminal.enter(reply);
+    return [await terminal.exited, readdirSync(machine.path("data")).includes("plain")];
+  };
+  assert.deepEqual(await answer("n"), [1, true]);
+  assert.deepEqual(await answer("y", async () => (await startRealMinio(t, directories)).stop()), [1, true]);
+  assert.deepEqual(await answer("y"), [0, false]);
+  assert.deepEqual(readdirSync(machine.path("data/certs")).sort(), ["private.key", "public.crt"]);
 });

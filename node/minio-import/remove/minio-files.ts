@@ -87,7 +87,7 @@ export async function beginRemoval(disks: readonly string[], buckets: readonly s
 export async function finishRemoval(
   disks: readonly string[],
   buckets: readonly string[],
-  events: { onDeleted(): void; onKept(path: string): void },
+  events: { readonly onDeleted: () => void; readonly onKept: (path: string) => void },
 ): Promise<boolean> {
   for (const disk of disks) {
     if (has(disk, format)) fs.renameSync(join(disk, format), join(disk, renamedFormat));
