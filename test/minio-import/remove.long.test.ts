@@ -6,10 +6,10 @@ import { gzipSync } from "node:zlib";
 import { beginRemoval } from "../../node/minio-import/remove/minio-files.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
-import { Terminal } from "../support/terminal.ts";
 import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { sha256Of } from "../support/sha256.ts";
+import { Terminal } from "../support/terminal.ts";
 import { lacks, startRealMinio } from "./support/real-minio.ts";
 import { pathOf, root } from "./support/s3-port.ts";
 
@@ -134,7 +134,9 @@ test("deposito import --remove-minio: after an interruption the server starts, a
   assert.deepEqual(readdirSync(machine.path("data")), [".deposito"]);
 });
 
-test("deposito import --remove-minio: it asks, checks again, and keeps the certificate of a TLS server", { skip: skip || lacksOpenssl }, async (t) => {
+test("deposito import --remove-minio: it asks, checks again, and keeps the certificate of a TLS server", {
+  skip: skip || lacksOpenssl,
+}, async (t) => {
   const { machine, directories } = await machineAfterMinio(t, ["data"]);
   const { certificate, key } = new TestAuthority(machine.folder).issue({ names: "DNS:files.example.org" });
   cpSync(certificate, machine.path("data/certs/public.crt"));

@@ -98,7 +98,7 @@ async function findServer(directories: readonly string[]): Promise<LocalServer> 
       "Start it, and run this command beside it, as its user or root",
     );
   });
-  const [first] = servers as [LocalServer, ...LocalServer[]];
+  const first = servers[0] as LocalServer;
   const all = running.filter(({ apiUrl }) => apiUrl === first.apiUrl).map(({ layout }) => layout.root);
   if (all.toSorted().join("\0") !== paths.toSorted().join("\0"))
     throw stopped(
