@@ -7,6 +7,7 @@
  * Every step is idempotent, so after a crash all of them simply run again. MinIO's files are only read.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
@@ -75,7 +76,7 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
     };
     const listed = checkObject(object, limits);
     const reportNew = (problem: Problem): void => {
-      if (!listed.some(({ subject }) => subject === problem.subject)) report.add(problem);
+      if (!listed.some((each) => isDeepStrictEqual(each, problem))) report.add(problem);
     };
     const context = { service, grant, skips: job.skips, limits, report: reportNew, onBytes, signal: nodes.signal };
     await nodes.until(() => importObject(context, object));

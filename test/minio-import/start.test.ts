@@ -47,8 +47,8 @@ async function onMinio(t: TestContext) {
 }
 
 /** Flips a bit that only MinIO's block hash covers. Returns a function that undoes it. */
-function damage(volume: FakeVolume, key: string): () => void {
-  volume.put("photos", key, [{ parts: [{ number: 1, body: Buffer.from("in a file") }] }]);
+function damage(volume: FakeVolume, key: string, headers = {}): () => void {
+  volume.put("photos", key, [{ headers, parts: [{ number: 1, body: Buffer.from("in a file") }] }]);
   const [part = ""] = globSync(join(volume.disks[0]!, "photos", key, "*/part.1"));
   const bytes = readFileSync(part);
   writeFileSync(part, Buffer.concat([bytes.subarray(0, -1), Buffer.from("E")]));
@@ -117,6 +117,15 @@ test("Import: damage that only the bytes show stops it unfinished, and it resume
   await minio.import();
   await server.start();
   assert.deepEqual([await minio.read("/photos/a"), await minio.read("/photos/rotten")], ["first", "in a file"]);
+});
+
+test("Import: damage is reported also in a version that has another, accepted problem", async (t) => {
+  const { volume, ...minio } = await onMinio(t);
+  damage(volume, "rotten", { "x-amz-storage-class": "REDUCED_REDUNDANCY" });
+
+  await assert.rejects(minio.import({ importSkip: "setting" }), /--import-skip setting,damaged /);
+
+  assert.equal(minio.output().match(/^ {2}setting: /gm)?.length, 1);
 });
 
 test("Import: an unfinished one is never served, and does not mix two states of MinIO's data", async (t) => {
