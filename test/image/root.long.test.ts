@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { suite, type TestContext, test } from "node:test";
 import { composeFile } from "../../cli/setup/machine-files.ts";
+import { lacks, startRealMinio } from "../minio-import/support/real-minio.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { send } from "./support/application.ts";
 import { type Container, type Service, startContainer } from "./support/container.ts";
@@ -86,6 +87,37 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     assert.equal((await container.stop()).code, 0, container.output());
     assert.deepEqual([fs.statSync(volume).uid, fs.statSync(volume).mode & 0o777], [0, 0o755]);
     assert.deepEqual(ownersIn(join(volume, ".deposito")), [1000]);
+  });
+
+  test("Root: a volume that MinIO has written as root is imported without root, and root can remove MinIO's files", {
+    skip: lacks("minio"),
+  }, async (t) => {
+    const volume = await hostFolder();
+    const minio = await startRealMinio(t, [volume]);
+    for (const path of ["/empty", "/letters"]) await minio.s3.call("PUT", path);
+    const body = "a long letter ".repeat(20_000);
+    await minio.s3.call("PUT", "/letters/one.txt", { body: Buffer.from(body) });
+    await minio.stop();
+    const minioFiles = () =>
+      entriesOf(volume)
+        .filter((name) => !name.startsWith(".deposito"))
+        .map((name) => {
+          const { uid, mode, ctimeMs } = fs.lstatSync(join(volume, name));
+          return { name, uid, mode, ctimeMs };
+        });
+    const before = minioFiles();
+
+    const first = await startOn(t, volume);
+
+    assert.equal(await userOf(first), "1000:1000");
+    assert.equal(await send(first, application, { path: "one.txt" }), body);
+    await first.stop();
+    const second = await startOn(t, volume);
+    await second.healthy();
+    await assertRuns(second, "deposito", "import", "/data", "--dry-run");
+    assert.deepEqual(minioFiles(), before);
+    await assertRuns(second, "deposito", "import", "/data", "--remove-minio", "--force");
+    assert.deepEqual([fs.readdirSync(volume), ownersIn(join(volume, ".deposito"))], [[".deposito"], [1000]]);
   });
 
   test("Root: a folder that root has made becomes a bucket, which stays deleted", async (t) => {

@@ -58,7 +58,7 @@ export async function backup(options: RecoveryTarget & BackupRequest): Promise<S
 
 function jobOf(target: RecoveryTarget, backupFile?: string): Job {
   const files = [target.secrets, backupFile];
-  if ("directory" in target) return directoryJob([target.directory], files, {});
+  if ("directory" in target) return directoryJob([target.directory], files, { command: "restore" });
   return configuredJob(loadNodeConfig(target).self, [target.config, ...files]);
 }
 

@@ -11,7 +11,7 @@ import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.t
 import { asUser, imageUser, testAs, type User } from "./users.ts";
 
 interface Start extends Partial<Pick<ServerSettings, "tls" | "node">> {
-  readonly command?: "server" | "lend";
+  readonly command?: "server" | "lend" | "restore";
   /** Set if the command is going to refuse directories that are all blank. */
   readonly needsData?: boolean;
 }
