@@ -288,6 +288,15 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     assert.deepEqual(entriesOf(volume), before);
   });
 
+  test("Helm: the charts' folder is refused with only one of the files, or if the user cannot look into it", async (t) => {
+    const service = { command: ["server", "/data", "-S", "/etc/minio/certs/"], user: "1000:1000" };
+    for (const mode of [0o755, 0o700]) {
+      const certs = { source: await hostFolder(0, mode), target: "/etc/minio/certs" };
+      fs.writeFileSync(join(certs.source, "public.crt"), "");
+      await assertRefused(await startOn(t, await hostFolder(1000), service, certs), /is missing or cannot be reached/);
+    }
+  });
+
   for (const [chart, flags, variables] of [
     ["minio/minio", "server /export -S /etc/minio/certs/ --address :9000 --console-address :9001", environment],
     [
