@@ -6,7 +6,7 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { parseJson } from "../../base/json.ts";
 import { refusal } from "../../server/refusal.ts";
 import type { ReportProblem } from "../problems.ts";
-import { asUnreadable, listFolder, readBytes, statOf } from "./files.ts";
+import { asUnreadable, readBytes, statOf } from "./files.ts";
 
 /** The directories of the disks that share their keys, in MinIO's order. A missing disk is undefined. */
 export type ErasureSet = readonly (string | undefined)[];

@@ -34,8 +34,8 @@ export function agreedVersions(views: readonly DiskView[]): AgreedVersion[] {
       writes.set(writeOf(record), copies);
     }
   const candidates = [...writes.values()].flatMap((copies) => judge(copies, faults[0]) ?? []);
-  if (candidates.length === 0 && faults.length >= views.length / 2)
-    throw faults.find(({ kind }) => kind !== "missing-disk") ?? faults[0];
+  const cause = faults.find(({ kind }) => kind !== "missing-disk") ?? faults[0];
+  if (cause !== undefined && candidates.length === 0 && faults.length >= views.length / 2) throw cause;
   candidates.sort((a, b) => Number(b.record.modifiedAtNs - a.record.modifiedAtNs));
   // An overwrite reuses the id `null`. The newest write counts, unless it is in doubt and an older one is not.
   const byId = Map.groupBy(candidates, ({ record }) => record.id);

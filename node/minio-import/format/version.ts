@@ -67,7 +67,7 @@ async function findShards(
   if (layout === undefined) return [];
   if (isEncrypted(record)) throw new UnreadableError("encrypted", "MinIO has encrypted this version");
   if (String(internal["x-minio-internal-transition-status"]) === "complete")
-    throw new UnreadableError("tiered", `its bytes are on the tier ${internal["x-minio-internal-transition-tier"]}`);
+    throw new UnreadableError("tiered", "MinIO has moved its bytes to another store");
   if (!record.hasExactHeaders) throw new UnreadableError("unsupported", "one of its headers is not UTF-8");
   const compression = internal["x-minio-internal-compression"]?.toString();
   if (compression !== undefined && !compressions.includes(compression))

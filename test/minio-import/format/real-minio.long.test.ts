@@ -79,7 +79,7 @@ async function fill(s3: S3Port, bucket: string): Promise<void> {
       body: "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>",
     });
     await s3.call("PUT", path, { headers: { ...replace, "x-amz-copy-source": path } });
-    if (id !== undefined && id !== "null")
+    if (typeof id === "string" && id !== "null")
       await s3.call("PUT", path, { headers: { ...replace, "x-amz-copy-source": `${path}?versionId=${id}` } });
     if (bucket !== "locked") continue;
     await s3.call("PUT", `${path}?legal-hold`, { body: "<LegalHold><Status>ON</Status></LegalHold>" });
