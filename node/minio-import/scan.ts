@@ -1,6 +1,8 @@
 /** Reads all of MinIO's metadata and writes nothing: finds the problems, the totals, and a digest of the content. */
 
 import { hash } from "node:crypto";
+import { systemClock } from "../base/clock.ts";
+import { systemBucket } from "./format/disks.ts";
 import type { StoredObject, StoredVersion, Volume } from "./format/types.ts";
 import { openVolume } from "./format/volume.ts";
 import type { Job } from "./job.ts";
@@ -8,6 +10,9 @@ import { checkObject, problemOf } from "./objects/check-object.ts";
 import { type ReportProblem, UnreadableError } from "./problems.ts";
 import type { Totals } from "./progress.ts";
 import { readSettings, type Settings } from "./settings/settings.ts";
+
+/** After this long, MinIO deletes an unfinished upload. */
+const uploadLifetimeMs = 86_400_000;
 
 export interface Scan {
   readonly volume: Volume;
@@ -30,6 +35,7 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id });
   // Without the root user, who comes from the environment and may be replaced.
   addToDigest(await readSettings(volume, () => undefined, { rootUser: undefined }));
+  await reportUploads(volume, report);
   for (const { name } of settings.buckets)
     for await (const object of volume.objects(name, report)) {
       job.stop.throwIfAborted();
@@ -44,6 +50,16 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
       }
     }
   return { volume, settings, totals, readableBytes, digest: digest.toString(16) };
+}
+
+async function reportUploads(volume: Volume, report: ReportProblem): Promise<void> {
+  // MinIO itself cannot complete an upload whose metadata is unreadable.
+  for await (const { key, versions } of volume.objects(systemBucket, () => undefined, "multipart")) {
+    const beganAtMs = versions[0]?.modifiedAtMs ?? 0;
+    const reason = `an upload that began at ${new Date(beganAtMs).toISOString()} is unfinished: complete or abort it`;
+    if (systemClock.wallMs() - beganAtMs < uploadLifetimeMs)
+      report({ kind: "uploads", subject: `${systemBucket}/${key}`, reason });
+  }
 }
 
 function contentOf({ id, isMarker, modifiedAtMs, sizeBytes, headers }: StoredVersion): unknown {

@@ -89,6 +89,16 @@ test("Import: a problem stops the start before any write, unless its kind is nam
   assert.deepEqual((await minio.read("/photos")).match(/(?<=<Key>)[^<]+/g), ["a"]);
 });
 
+test("Import: an unfinished upload stops the start, unless MinIO would have deleted it", async (t) => {
+  const { volume, ...minio } = await onMinio(t);
+  volume.put(".minio.sys", "multipart/hash/stale", [{ modifiedAtMs: Date.now() - 25 * 3_600_000 }]);
+  volume.put(".minio.sys", "multipart/hash/recent", [{ modifiedAtMs: Date.now() }]);
+
+  await assert.rejects(minio.import(), /--import-skip uploads /);
+
+  assert.deepEqual(minio.output().match(/(?<=uploads: \S+hash\/)\w+/g), ["recent"]);
+});
+
 test("Import: a dry run prints the start's report with every problem, and writes nothing", async (t) => {
   const { server, volume, print, ...minio } = await onMinio(t);
   const settings = server.settings({});
