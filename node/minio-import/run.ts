@@ -95,11 +95,12 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   ]);
 }
 
-/** Also after `--import-skip changes`, so that the next start need not compare again. */
+/** Accepted changes get a new stamp, but not a new digest: the removal of MinIO's files must still find them. */
 async function markFinished({ directories, stored, isFinished }: Job, { digest, stamps }: Checked): Promise<void> {
   // A server that has its data starts also while one of its disks cannot be read.
-  for (const path of isFinished ? stored.map(({ layout }) => layout.root) : directories) {
-    const minioImport = { isFinished: true, digest, stamp: stamps.get(path) };
-    await updateManifest(path, (manifest) => ({ ...manifest, minioImport }));
-  }
+  for (const path of isFinished ? stored.map(({ layout }) => layout.root) : directories)
+    await updateManifest(path, (manifest) => ({
+      ...manifest,
+      minioImport: { digest, ...manifest.minioImport, isFinished: true, stamp: stamps.get(path) },
+    }));
 }

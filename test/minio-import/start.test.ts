@@ -176,6 +176,8 @@ test("Import: a later run of MinIO stops the start only if it has written", asyn
   assert.equal(await minio.state(), undefined);
   await server.start();
   assert.equal(await minio.read("/photos/a"), "first");
+  minio.runMinio();
+  await assert.rejects(minio.import(), /--import-skip changes/);
 });
 
 test("Import: what MinIO writes during the copy stops the start", async (t) => {
