@@ -25,9 +25,12 @@ export function lacks(...programs: readonly ("minio" | "mc")[]): string | false 
   return missing !== undefined && `NOT RUN: there is no ${missing}`;
 }
 
+let release: string | undefined;
+
 /** The date of MinIO's release, such as `2025-01-20`. */
 export function minioRelease(): string {
-  return /\d{4}-\d\d-\d\d/.exec(spawnSync("minio", ["--version"], { encoding: "utf8" }).stdout)?.[0] ?? "";
+  release ??= /\d{4}-\d\d-\d\d/.exec(spawnSync("minio", ["--version"], { encoding: "utf8" }).stdout)?.[0];
+  return release ?? "";
 }
 
 /**
@@ -79,6 +82,7 @@ export async function startRealMinio(
       await setTimeout(50);
     }
   }
-  const mc = async (...args: readonly string[]) => (await promisify(execFile)("mc", args, { env })).stdout;
+  const mc = async (...args: readonly string[]) =>
+    (await promisify(execFile)("mc", args, { env, maxBuffer: 2 ** 28 })).stdout;
   return { s3, mc, stop };
 }
