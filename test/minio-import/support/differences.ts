@@ -37,17 +37,23 @@ export const afterImport: Allowed = {
   ...betweenRuns,
 
   "numbers the parts without gaps, so the last one can be read": (d) =>
-    (d.field.startsWith("/ObjectParts/") && d.ofMinio["/ObjectParts/order of parts"] === "[2][5][10000]") ||
+    (/^\/ObjectParts\/(Part\[|order|Next|IsTruncated)/.test(d.field) &&
+      d.ofMinio["/ObjectParts/order of parts"] === "[2][5][10000]" &&
+      d.ofDeposito["/ObjectParts/order of parts"] === "[1][2][3]") ||
     (d.request.endsWith("partNumber=3") && d.minio === "416" && d.deposito === "206"),
 
   "gives a compressed part's size as it was uploaded": (d) =>
     /^\/ObjectParts\/.*\/Size$/.test(d.field) &&
     d.deposito ===
-      d.allOfMinio.get(d.request.replace(/attributes=.*/, `partNumber=${/\d+/.exec(d.field)}`))?.["content-length"],
+      d.allOfMinio.get(d.request.replace(/attributes=.*/, `partNumber=${/\d+/.exec(d.field)?.[0]}`))?.[
+        "content-length"
+      ],
 
   "treats a legal hold that is off like none": (d) =>
     (d.field === "x-amz-object-lock-legal-hold" && d.minio === "OFF" && d.deposito === undefined) ||
-    (d.ofMinio["/Code"] === "NoSuchObjectLockConfiguration" && d.ofDeposito["/Status"] === "OFF"),
+    (d.field === "status" &&
+      d.ofMinio["/Code"] === "NoSuchObjectLockConfiguration" &&
+      d.ofDeposito["/Status"] === "OFF"),
 
   "lists an object although its folder's name is an object too": (d) =>
     /^GET \/nested(\?|$)/.test(d.request) &&
@@ -67,7 +73,7 @@ export const afterImport: Allowed = {
     (/\/Owner\/(ID|DisplayName)$/.test(d.field) && d.minio !== undefined && d.deposito !== undefined),
 
   "sends its own headers about the server, the connection and browsers": (d) =>
-    /^(server|connection|keep-alive|vary|x-request-id|x-minio-[\w-]+|deposito-\w+)$/.test(d.field) ||
+    /^(server|connection|keep-alive|vary|x-request-id|x-minio-(compressed|error-desc)|deposito-\w+)$/.test(d.field) ||
     /^(strict-transport-security|x-xss-protection|x-content-type-options|[\w-]+-policy)$/.test(d.field) ||
     (/^(accept-ranges|content-type|content-length)$/.test(d.field) && d.deposito === undefined && !isObject(d.ofMinio)),
 
