@@ -58,8 +58,9 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
 
 test("Tidy: no log call passes a `node` field, which would name a node twice in one line", () => {
   const named = /[lL]ogger\.\w+\(\s*\{[^}]*[{,]\s*node\s*[:,}]|[lL]ogger\.\w+\(\s*\{\s*node\s*[:,}]/;
-  // node/server/ makes each node's logger, and gives it that field.
-  const twice = sources.filter(({ path, lines }) => /^node\/(?!server\/)/.test(path) && named.test(lines.join("\n")));
+  // Whoever starts a node makes its logger, and gives it that field.
+  const inNode = /^node\/(?!server\/|minio-import\/nodes\.ts)/;
+  const twice = sources.filter(({ path, lines }) => inNode.test(path) && named.test(lines.join("\n")));
   assert.deepEqual(
     twice.map(({ path }) => path),
     [],
