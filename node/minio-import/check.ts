@@ -37,11 +37,13 @@ export async function checkMinio(job: Job, { maxListed = Infinity, verify = fals
   else if (written !== undefined)
     report.add({ kind: "running", subject: written, reason: "MinIO has written here just now: stop it" });
   const paths = directories.map(shellQuote).join(" ");
-  const again = `run deposito reset ${paths} and start again`;
   if (stored.some(({ manifest }) => (manifest.minioImport?.digest ?? scan.digest) !== scan.digest)) {
     if (!isFinished)
-      throw refusal(`MinIO's data has changed since the import began. Nothing has been served yet, so ${again}`);
-    const reason = `MinIO has written since the import. To import it anew and lose what deposito has stored since, ${again}`;
+      throw refusal(
+        `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
+      );
+    // No advice to import again: these may be new, empty files of MinIO, and deposito may have the only copy.
+    const reason = "MinIO has written since the import. See docs/from-minio.md";
     report.add({ kind: "changes", subject: directories.join(", "), reason });
   }
   if (!isFinished) print([summaryOf(scan)]);

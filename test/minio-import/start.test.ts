@@ -170,7 +170,9 @@ test("Import: a later run of MinIO stops the start only if it has written", asyn
 
   await assert.rejects(minio.import(), /--import-skip changes/);
 
-  assert.match(minio.output(), /MinIO has written since the import/);
+  const output = minio.output();
+  assert.match(output, /MinIO has written since the import/);
+  assert.doesNotMatch(output, /reset/, "deposito may have the only copy");
   assert.equal(await minio.state(), "touched");
   await minio.import({ importSkip: "changes" });
   assert.equal(await minio.state(), undefined);
