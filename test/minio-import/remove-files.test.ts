@@ -78,12 +78,12 @@ test("Removing MinIO's files: after a stop at any file, no disk is MinIO's, and 
   }
 });
 
-test("Removing MinIO's files: a stop between two disks is resumed, unless MinIO has formatted one again", async (t) => {
+test("Removing MinIO's files: nothing is deleted without a comparison while MinIO could have run on a disk", async (t) => {
   const disks = [diskWith(t, minioFiles), diskWith(t, minioFiles)];
   await beginRemoval(disks, ["photos"]);
   const format = join(disks[0]!, ".minio.sys/format.json");
   renameSync(format, `${format}.removed`);
-  assert.deepEqual(interruptedRemoval(disks), ["photos"]);
+  assert.throws(() => interruptedRemoval(disks), /Run mv \S+format.json.removed \S+format.json, and try again/);
   writeFileSync(format, "");
   renameSync(join(disks[1]!, ".minio.sys/format.json"), join(disks[1]!, ".minio.sys/format.json.removed"));
   assert.equal(interruptedRemoval(disks), undefined);

@@ -83,6 +83,7 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
 
   const minio = await startRealMinio(t, directories);
   await minio.s3.call("PUT", "/plain/late", { body: "late" });
+  await minio.s3.call("POST", "/plain/unfinished?uploads");
   assert.match((await run("data --remove-minio --force --accept-data-loss")).text, /MinIO runs on these directories/);
   await minio.stop();
   const [, marker] = /<DeleteMarker>.*?<VersionId>(.*?)</s.exec(await machine.s3("GET", "/history?versions"))!;
@@ -91,7 +92,7 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
   await machine.s3("PUT", "/plain/small", "SMALL");
   writeFileSync(machine.path("data/plain/notes.txt"), "notes");
   for (const flag of ["--dry-run", "--force"]) {
-    const text = await keeps(1, /Differences: 6.*--accept-data-loss/s, `data --remove-minio ${flag}`);
+    const text = await keeps(1, /Differences: 7.*--accept-data-loss/s, `data --remove-minio ${flag}`);
     for (const subject of [
       "changed since the import",
       "plain/late",
@@ -99,6 +100,7 @@ test("deposito import --remove-minio: what only MinIO's files have stops it unti
       "plain/zipped",
       "plain/small",
       "notes.txt",
+      "is unfinished",
     ])
       assert.ok(text.includes(subject), `${subject} in ${text}`);
   }

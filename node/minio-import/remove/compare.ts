@@ -7,13 +7,11 @@ import { refusal } from "../../server/refusal.ts";
 import type { RootKey } from "../../server/settings/root-key.ts";
 import { forEachObject } from "../for-each-object.ts";
 import type { StoredObject, StoredVersion } from "../format/types.ts";
-import { openVolume } from "../format/volume.ts";
 import type { Job } from "../job.ts";
 import { problemOf } from "../objects/check-object.ts";
 import { type ReportProblem, UnreadableError } from "../problems.ts";
 import { type Totals, totalsText } from "../progress.ts";
 import { scanMinio } from "../scan.ts";
-import { readSettings } from "../settings/settings.ts";
 import { uncomparedFiles } from "./minio-files.ts";
 
 export interface RunningServer {
@@ -38,12 +36,10 @@ export async function compareMinio(
     job.print([`  ${line}`]);
   };
   const report: ReportProblem = ({ subject, reason }) => list(`${subject}: ${reason}`);
-  // The digest also covers what no download shows, such as users and rules.
-  const { digest, totals } = await scanMinio(job, () => undefined);
+  // The scan covers what no download shows, such as users, rules and uploads. It may list a version that is listed again.
+  const { digest, totals, volume } = await scanMinio(job, report);
   if (job.stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest))
     list("objects or settings that MinIO has changed since the import");
-  const volume = await openVolume(job.directories, report);
-  await readSettings(volume, report, { rootUser: server.rootKey.id });
   const buckets = await volume.buckets();
   const done = job.progress.begin("Comparing", totals);
   for (const bucket of buckets) {

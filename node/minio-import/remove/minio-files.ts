@@ -11,6 +11,7 @@
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { readJsonFile } from "../../config/settings-file.ts";
 import { minioFolder as system } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
@@ -68,11 +69,17 @@ export function findMinioDisks(directories: readonly string[]): readonly string[
   throw refusal(`${join(linked, system)} is a symbolic link or a mount point. Nothing was deleted. Move it into place`);
 }
 
-/** The buckets of a removal that was interrupted; undefined if none was, or if MinIO has formatted a disk since. */
+/**
+ * The buckets of a removal that was interrupted; undefined if none was, or if MinIO has formatted a disk since.
+ * @throws {DepositoError} `config-invalid` if it was interrupted between two disks, because MinIO runs on the others.
+ */
 export function interruptedRemoval(disks: readonly string[]): readonly string[] | undefined {
   if (disks.some((disk) => has(disk, format) && has(disk, renamedFormat))) return undefined;
-  const begun = disks.find((disk) => !has(disk, format));
-  return begun === undefined ? undefined : planSchema.parse(readJsonFile(join(begun, plan)));
+  const begun = disks.filter((disk) => !has(disk, format));
+  if (begun[0] === undefined) return undefined;
+  if (begun.length === disks.length) return planSchema.parse(readJsonFile(join(begun[0], plan)));
+  const moves = begun.map((disk) => `mv ${shellQuote(join(disk, renamedFormat))} ${shellQuote(join(disk, format))}`);
+  throw refusal(`an earlier removal stopped before it deleted anything. Run ${moves.join("; ")}, and try again`);
 }
 
 export async function beginRemoval(disks: readonly string[], buckets: readonly string[]): Promise<void> {
