@@ -28,9 +28,11 @@ async function setAlias(call: Call, api: string | undefined): Promise<void> {
   const [given = "", url = "", ...keys] = call.operands;
   const name = given.replace(/\/$/, "");
   const path = call.valueOf("path") ?? "auto";
+  // These errors repeat no operand: after a missing or a split one, any of them may hold the secret.
   if (!/^[a-z][\w-]*$/i.test(name))
-    throw new McError(`the alias \`${name}\` must start with a letter, and have only letters, digits, - and _`);
-  if (api !== undefined && api.toLowerCase() !== "s3v4") throw new McError(`--api ${api} is not supported: use S3v4`);
+    throw new McError("the alias must start with a letter, and have only letters, digits, - and _");
+  if (api !== undefined && api.toLowerCase() !== "s3v4")
+    throw new McError("the API must be S3v4: --api S3v2 is not supported");
   if (!/^(?:auto|on)$/i.test(path)) throw new McError(`--path ${path} is not supported: use auto or on`);
   const alias = { url: parseUrl(url, "the URL"), ...(await readKeys(keys)), api: api ?? "s3v4", path };
   // Jobs repeat this command until the server is up. MinIO's client contacts the server only to choose the API.

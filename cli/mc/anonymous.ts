@@ -1,5 +1,6 @@
 /** `mc anonymous`, which edits a bucket's policy for one prefix and keeps the rest of it. */
 
+import { PatternSet } from "../../node/base/pattern-set.ts";
 import { s3Codecs } from "../../node/server/server.ts";
 import { bucketOf, type Target } from "./aliases.ts";
 import { type Call, ignoring, type McCommands, McError } from "./command.ts";
@@ -26,17 +27,24 @@ export const anonymousCommands: McCommands = {
       call.print(`Access permission for \`${bucket}\` is \`${permission}\``, fields);
     },
   },
-  // MinIO's client succeeds here and changes nothing. Jobs that still have the line run on private buckets,
-  // which must not become public now.
-  policy: {
-    usage: "[IGNORED]...",
-    run: () => void process.stdout.write("mc: Please use 'mc anonymous'. 'mc policy' has changed nothing.\n"),
-  },
+  policy: { usage: "[IGNORED]...", run: olderPolicy },
 };
 
+const closing = ["private", "none"];
+
+/**
+ * MinIO's client succeeds here and changes nothing. Jobs that still have the line run on private buckets, which must
+ * not become public now. But a line that is to close a bucket must not seem to have done so.
+ */
+function olderPolicy({ operands }: Call): void {
+  const [wanted = "", bucket = "ALIAS/BUCKET"] = operands.slice(operands[0] === "set" ? 1 : 0);
+  if (closing.includes(wanted)) throw new McError(`mc policy has changed nothing: use mc anonymous set none ${bucket}`);
+  process.stdout.write("mc: Please use 'mc anonymous'. 'mc policy' has changed nothing.\n");
+}
+
 async function setAccess(call: Call): Promise<void> {
-  const [wanted = "", bucket] = call.operands;
-  if (!["download", "private", "none"].includes(wanted))
+  const [wanted = "", bucket = ""] = call.operands;
+  if (!["download", ...closing].includes(wanted))
     throw new McError(
       `anonymous set ${wanted} is not supported, and nothing has changed: use download or private. Writing always needs a key`,
     );
@@ -55,12 +63,30 @@ async function setAccess(call: Call): Promise<void> {
     const put = { method: "PUT", query, body: formatBucketPolicy(target.bucket, after) } as const;
     await callS3(call, { ...target, key: "" }, countOf(after) === 0 ? { method: "DELETE", query } : put);
   }
+  if (closing.includes(wanted)) checkClosed(call, bucket, target, after);
   const permission = accessOf(after, target);
   call.print(`Access permission for \`${bucket}\` is set to \`${permission}\``, {
     operation: "set",
     bucket,
     permission,
   });
+}
+
+/**
+ * Fails if another rule keeps the whole target public. A public part of it gets only a warning, because jobs close a
+ * bucket and then open one folder, on every run.
+ */
+function checkClosed(call: Call, operand: string, { bucket, key }: Target, { reads, lists }: Permissions): void {
+  const folder = key.replace(/[^/]$/, "$&/");
+  const rules = [...new Set([...reads, ...lists.map((prefix) => `${prefix}*`)])]
+    .map((pattern) => ({ pattern, set: new PatternSet([pattern]) }))
+    .filter(({ set }) => set.coverage(key) !== "none");
+  if (rules.length === 0) return;
+  const [alias] = operand.split("/");
+  const names = rules.map(({ pattern }) => `\`${alias}/${bucket}/${pattern}\``).join(", ");
+  const problem = `\`${operand}\` is still public through ${names}: run mc anonymous set none for each, without the final *`;
+  if (rules.some(({ set }) => set.matches(key) || set.coverage(folder) === "all")) throw new McError(problem);
+  call.warn(`a part of ${problem}`);
 }
 
 async function readPolicy(call: Call, target: Target): Promise<Permissions & { readonly document?: unknown }> {

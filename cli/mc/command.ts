@@ -11,8 +11,10 @@ export interface Call {
   readonly valueOf: (flag: string) => string | undefined;
   /** Prints the lines, or with `--json` the fields. */
   readonly print: (lines: string | readonly string[], fields?: object) => void;
-  /** Prints the error and sets the exit code, for a command that goes on with its next operand. */
-  readonly fail: (error: unknown) => void;
+  /** Prints to standard error, and leaves the exit code. */
+  readonly warn: (message: string) => void;
+  /** Prints the summary and the error and sets the exit code, for a command that goes on with its next operand. */
+  readonly fail: (error: unknown, summary?: string) => void;
 }
 
 export interface McCommand {

@@ -37,16 +37,24 @@ async function list(call: Call, operand: string): Promise<void> {
 }
 
 async function listBuckets(call: Call, target: Target): Promise<void> {
-  const { childrenOf, textOf } = await s3Codecs();
   const url = `${target.alias.url}/`;
-  for await (const page of pagesOf(call, target, { "max-buckets": "1000" }, "ContinuationToken"))
-    for (const element of childrenOf(page, "Buckets").flatMap(({ children }) => children)) {
-      const bucket = textOf(element, "Name") ?? "";
-      if (call.isSet("recursive"))
-        for await (const entry of objectsOf(call, { ...target, bucket }))
-          printEntry(call, url, { ...entry, key: `${bucket}/${entry.key}` });
-      else printEntry(call, url, { key: `${bucket}/`, lastModified: textOf(element, "CreationDate") ?? "" });
-    }
+  for await (const { bucket, lastModified } of bucketsOf(call, target))
+    if (call.isSet("recursive"))
+      for await (const entry of objectsOf(call, { ...target, bucket }))
+        printEntry(call, url, { ...entry, key: `${bucket}/${entry.key}` });
+    else printEntry(call, url, { key: `${bucket}/`, lastModified });
+}
+
+/** Yields the buckets whose names start with the target's bucket. */
+export async function* bucketsOf(
+  call: Call,
+  { alias, bucket: prefix }: Target,
+): AsyncGenerator<{ readonly bucket: string; readonly lastModified: string }> {
+  const { childrenOf, textOf } = await s3Codecs();
+  const query = { "max-buckets": "1000", prefix };
+  for await (const page of pagesOf(call, { alias, bucket: "", key: "" }, query, "ContinuationToken"))
+    for (const element of childrenOf(page, "Buckets").flatMap(({ children }) => children))
+      yield { bucket: textOf(element, "Name") ?? "", lastModified: textOf(element, "CreationDate") ?? "" };
 }
 
 async function* pagesOf(call: Call, target: Target, query: Readonly<Record<string, string>>, tokenName: string) {

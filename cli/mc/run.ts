@@ -4,11 +4,12 @@
  */
 
 import { join } from "node:path";
-import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
+import type { ParseArgsOptionsConfig } from "node:util";
 import { DepositoError } from "../../node/base/errors.ts";
 import { describeError } from "../errors/describe-error.ts";
 import { sanitize } from "../output/terminal-text.ts";
 import { homeFolder } from "../profile/app-folders.ts";
+import { type Arguments, type Flag, splitArguments } from "./arguments.ts";
 import { type Call, type McCommand, type McCommands, McError } from "./command.ts";
 import { readyCommands } from "./ready.ts";
 
@@ -43,28 +44,28 @@ const alternatives: readonly (readonly [refused: RegExp, advice: string])[] = [
 
 /** Sets the exit code to 1 after any failure. */
 export async function runMc(args: readonly string[]): Promise<void> {
-  // The command's own flags are not known yet. They follow its words, so they cannot be mistaken for them.
-  const { values, positionals } = parseArgs({ args, options: globalFlags, strict: false });
-  const output = outputOf(isOn(values, "json"));
+  // The command's own flags are not known yet. Its words precede them, and what follows one may be a secret.
+  const global = splitArguments(args, globalFlags);
+  const firstUnknown = global.flags.find(({ name }) => name === undefined);
+  const words = global.words.slice(0, firstUnknown?.wordsBefore).map((word) => shortWords.get(word) ?? word);
+  let output = outputOf(global);
   // A reader such as `grep -q` may stop early.
   process.stdout.on("error", () => process.exit(1));
   try {
-    const words = positionals.map((word) => shortWords.get(word) ?? word);
     const commands = Object.entries(words[0] === "ready" ? readyCommands : await allCommands());
     const found = commands.find(([name]) => name.split(" ").every((word, index) => word === words[index]));
-    if (values["help"] === true || args.length === 0)
+    const given = splitArguments(args, { ...globalFlags, ...found?.[1].flags });
+    output = outputOf(given);
+    if (given.flags.some(({ name, value }) => name === "help" && value === undefined) || args.length === 0)
       return write(
         process.stdout,
         (found === undefined ? commands : [found]).map((entry) => usageOf(...entry)),
       );
-    if (found === undefined)
-      throw refusal(
-        unknownCommand(
-          words,
-          commands.map(([name]) => name),
-        ) ?? `${args[0]}`,
-      );
-    await found[1].run({ ...output, ...parseCall(args, ...found) });
+    if (found === undefined) {
+      const names = commands.map(([name]) => name);
+      throw unknownCommand(words, names, firstUnknown);
+    }
+    await found[1].run({ ...output, ...parseCall(given, ...found) });
   } catch (error) {
     output.fail(error);
   }
@@ -82,30 +83,33 @@ async function allCommands(): Promise<McCommands> {
   };
 }
 
-function parseCall(args: readonly string[], name: string, command: McCommand): Omit<Call, "print" | "fail"> {
+function parseCall(given: Arguments, name: string, command: McCommand): Omit<Call, "print" | "warn" | "fail"> {
   const options = { ...globalFlags, ...command.flags };
-  const { values, positionals, tokens } = parseArgs({ args, options, strict: false, tokens: true });
   const usage = `usage: ${usageOf(name, command)}`;
-  for (const token of tokens) {
-    if (token.kind !== "option") continue;
-    if (!Object.hasOwn(options, token.name)) throw refusal(`${name} ${token.rawName}`, usage);
-    const needsValue = options[token.name]?.type === "string";
-    if (needsValue !== (token.value !== undefined))
-      throw new McError(`${token.rawName} ${needsValue ? "needs a" : "takes no"} value`);
+  for (const flag of given.flags) {
+    // In a command that takes a secret, an unknown flag may be that secret.
+    if (flag.name === undefined && /secret.key/i.test(usage))
+      throw new McError(
+        `argument ${flag.position} is not a flag of mc ${name}: put -- before an operand that starts with -; ${usage}`,
+      );
+    if (flag.name === undefined) throw refusal(`${name} ${flag.text}`, usage);
+    const needsValue = options[flag.name]?.type === "string";
+    if (needsValue !== (flag.value !== undefined))
+      throw new McError(`${flag.text} ${needsValue ? "needs a" : "takes no"} value`);
   }
-  const operands = positionals.slice(name.split(" ").length);
+  const operands = given.words.slice(name.split(" ").length);
   const expected = command.usage.split(" ");
   const hasTooMany = operands.length > expected.length && !command.usage.endsWith("...");
   if (hasTooMany || operands.length < expected.filter((word) => !word.startsWith("[")).length) throw new McError(usage);
-  const valueOf = (flag: string) => values[flag]?.toString();
+  const valueOf = (flag: string) => given.flags.findLast((each) => each.name === flag)?.value;
   const configDir = valueOf("config-dir") || process.env["MC_CONFIG_DIR"] || join(homeFolder(), ".mc");
-  return { operands, configDir, valueOf, isSet: (flag) => isOn(values, flag) };
+  return { operands, configDir, valueOf, isSet: (flag) => isOn(given, flag) };
 }
 
 /** A global flag can also be set by a variable, such as `MC_INSECURE=true`. */
-function isOn(values: Readonly<Record<string, unknown>>, flag: string): boolean {
+function isOn({ flags }: Arguments, flag: string): boolean {
   const variable = flag in globalFlags ? process.env[`MC_${flag.toUpperCase()}`] : undefined;
-  return values[flag] === true || /^(?:1|t|true)$/i.test(variable ?? "");
+  return flags.some(({ name }) => name === flag) || /^(?:1|t|true)$/i.test(variable ?? "");
 }
 
 function usageOf(name: string, { usage, flags = {} }: McCommand): string {
@@ -113,13 +117,13 @@ function usageOf(name: string, { usage, flags = {} }: McCommand): string {
   return ["mc", name, ...shown, usage].join(" ");
 }
 
-/** Returns the words up to the first unknown one. Those after it may be secrets. */
-function unknownCommand(words: readonly string[], names: readonly string[]): string | undefined {
+/** Names the words up to the first unknown one. Those after it may be secrets. */
+function unknownCommand(words: readonly string[], names: readonly string[], flag: Flag | undefined): McError {
   const beginnings = words.map((_, index) => words.slice(0, index + 1).join(" "));
   const unknown = beginnings.find((beginning) => !names.some((name) => name.startsWith(`${beginning} `)));
-  if (unknown === undefined && words.length > 0)
-    throw new McError(`mc ${words.join(" ")} needs a subcommand: mc --help lists them`);
-  return unknown;
+  if (unknown !== undefined) return refusal(unknown);
+  if (flag !== undefined) return refusal([...words, flag.text].join(" "));
+  return new McError(`${["mc", ...words].join(" ")} needs a subcommand: mc --help lists them`);
 }
 
 function refusal(what: string, otherwise = "mc --help lists what it does"): McError {
@@ -127,19 +131,23 @@ function refusal(what: string, otherwise = "mc --help lists what it does"): McEr
   return new McError(`deposito's mc does not support \`mc ${what}\`: ${advice}`);
 }
 
-function outputOf(isJson: boolean): Pick<Call, "print" | "fail"> {
+function outputOf(given: Arguments): Pick<Call, "print" | "warn" | "fail"> {
+  const isJson = isOn(given, "json");
   return {
     print(lines, fields) {
       if (!isJson) write(process.stdout, lines);
       else if (fields !== undefined) write(process.stdout, JSON.stringify({ status: "success", ...fields }));
     },
-    fail(error) {
+    warn: (message) => write(process.stderr, `mc: ${message}`),
+    fail(error, summary) {
       process.exitCode = 1;
       const isExpected = error instanceof McError || error instanceof DepositoError;
       const message = isExpected ? error.message : describeError(error).join(" ");
-      const cause = { message, error: { Code: error instanceof McError ? error.code : undefined } };
-      if (isJson) write(process.stdout, JSON.stringify({ status: "error", error: { message, cause, type: "fatal" } }));
-      else write(process.stderr, `mc: <ERROR> ${message}`);
+      const code = error instanceof McError ? error.code : undefined;
+      const cause = { message, error: { Code: code, Message: code && message } };
+      const fields = { message: summary ?? message, cause, type: summary === undefined ? "fatal" : "error" };
+      if (isJson) write(process.stdout, JSON.stringify({ status: "error", error: fields }));
+      else write(process.stderr, `mc: <ERROR> ${summary === undefined ? "" : `${summary} `}${message}`);
     },
   };
 }

@@ -14,14 +14,16 @@ const theImage = () => (built ??= buildImage());
 for (const { name, service, job: original, application, needs } of setUps) {
   const { job } = { job: original, ...needs };
   if (job === undefined) continue;
-  test(`Image: its mc runs the init job of ${name}`, { skip }, async (t) => {
+  test(`Image: its mc runs the init job of ${name} twice`, { skip }, async (t) => {
     const aliases = [`${application.bucket}.minio`];
     const container = await startContainer(t, await theImage(), { ...service, ...needs?.service }, { aliases });
     await container.healthy();
 
-    const { code, output } = await container.job(job, { HOME: "/dev" });
+    for (const run of ["first", "second"]) {
+      const { code, output } = await container.job(job, { HOME: "/dev" });
+      assert.equal(code, 0, `${run} run: ${output}`);
+    }
 
-    assert.equal(code, 0, output);
     if (application.createsBucket === true) await send(container, application, { method: "PUT", path: "" });
     await send(container, application, { method: "PUT", path: "letter.txt", body: "a letter" });
     await send(container, application, { path: "letter.txt", isAnonymous: true }, 403);
@@ -48,7 +50,8 @@ test("Image: a command for the image of MinIO's client runs mc", { skip }, async
     ["--insecure", "version", "enable", "s"],
   ]) {
     const { code, output } = await (await startContainer(t, await theImage(), { command, environment })).exited();
-    assert.deepEqual([code, output], [1, "mc: <ERROR> `s` is not a bucket: write ALIAS/BUCKET\n"]);
+    assert.equal(code, 1, output);
+    assert.match(output, /^mc: <ERROR> .*`s` is not a bucket: write ALIAS\/BUCKET\n$/);
   }
 });
 

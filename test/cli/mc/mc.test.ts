@@ -53,6 +53,92 @@ test("mc: the older commands and keys on standard input make a bucket and a user
   assert.match((await mc("mb -p --with-lock s/photos")).stderr, /has not turned on Object Lock/);
 });
 
+async function started(t: TestContext) {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const host = (keys: string) => server.s3Url.replace("//", `//${keys}@`);
+  const aliases = { MC_HOST_s: host(`${root.id}:${root.secret}`), MC_HOST_app: host("app:-9xhQ2secret") };
+  const mc = mcIn(server.folder, aliases);
+  const succeed = async (...lines: readonly string[]) => {
+    for (const line of lines) {
+      const { code, stderr } = await mc(line);
+      assert.deepEqual([line, code, stderr], [line, 0, ""]);
+    }
+  };
+  return { folder: server.folder, mc, succeed };
+}
+
+test("mc: `mb` fails for a bucket that exists, so that `mb X && ...` does not change it", async (t) => {
+  const { mc, succeed } = await started(t);
+  await succeed("mb s/photos-2", "mb s/photos", "mb -p s/photos", "mb s/photos/2026", "mb --with-lock s/vault");
+  const owned = "Your previous request to create the named bucket succeeded and you already own it.";
+
+  for (const line of ["s/photos", "s/photos/", "--with-versioning s/photos", "-l s/photos", "-l s/vault"]) {
+    const { code, stdout, stderr } = await mc(`mb ${line}`);
+    const expected = `mc: <ERROR> Unable to make bucket \`${line.split(" ").at(-1)}\`. ${owned}\n`;
+    assert.deepEqual([code, stdout, stderr], [1, "", expected]);
+  }
+
+  assert.match((await mc("version info s/photos")).stdout, /un-versioned/);
+  const cause = { message: owned, error: { Code: "BucketAlreadyOwnedByYou", Message: owned } };
+  assert.deepEqual(JSON.parse((await mc("mb --json s/photos")).stdout), {
+    status: "error",
+    error: { message: "Unable to make bucket `s/photos`.", cause, type: "error" },
+  });
+});
+
+for (const [Action, resource] of [
+  ["s3:*", "photos"],
+  [["s3:CreateBucket", "s3:PutObject"], "photos"],
+  [["s3:CreateBucket", "s3:PutObject"], "*"],
+])
+  test(`mc: a user with only ${Action} on ${resource} makes a bucket once`, async (t) => {
+    const { folder, mc, succeed } = await started(t);
+    const Statement = [
+      { Effect: "Allow", Action, Resource: [`arn:aws:s3:::${resource}`, `arn:aws:s3:::${resource}/*`] },
+    ];
+    writeFileSync(join(folder, "own.json"), JSON.stringify({ Version: "2012-10-17", Statement }));
+    await succeed("admin user add s app -- -9xhQ2secret", "admin policy create s own own.json");
+
+    await succeed("admin policy attach s own --user app", "mb app/photos");
+
+    assert.match((await mc("mb app/photos")).stderr, /you already own it/);
+  });
+
+test("mc: the value of a flag may look like a flag, and only -h and --help ask for help", async (t) => {
+  const { mc, succeed } = await started(t);
+  await succeed("admin user add s ana a-password", "admin policy attach s readwrite --user ana");
+
+  const add = "admin user svcacct add s ana --access-key app --secret-key -9xhQ2secret --description";
+  assert.match((await mc(`${add} --help`)).stdout, /^Access Key: app\n/);
+
+  await succeed("mb app/photos");
+  for (const flag of ["-h", "--help"]) assert.match((await mc(`mb s/other ${flag}`)).stdout, /^mc mb \[/);
+});
+
+test("mc: a command fails if it leaves its target without the protection that it asks for", async (t) => {
+  const { mc, succeed } = await started(t);
+  await succeed("mb s/site s/mixed", "anonymous set download s/site", "anonymous set download s/mixed/pub/");
+
+  for (const [line, reason] of [
+    ["policy set none s/site", /mc anonymous set none s\/site/],
+    ["policy set private s/site", /mc anonymous set none s\/site/],
+    ["policy none s/site", /mc anonymous set none s\/site/],
+    ["anonymous set none s/site/pub/", /still public.*`s\/site\/\*`/],
+    ["anonymous set private s/mixed/pub", /still public.*`s\/mixed\/pub\/\*`/],
+    ["mb --with-lock s/site/folder", /has not turned on Object Lock/],
+  ] as const) {
+    const { code, stdout, stderr } = await mc(line);
+    assert.deepEqual([line, code, stdout], [line, 1, ""]);
+    assert.match(stderr, reason);
+  }
+
+  // The second run of a job that closes a bucket and then opens one folder.
+  const partly = await mc("anonymous set none s/mixed");
+  assert.deepEqual([partly.code, /still public.*mixed\/pub\//.test(partly.stderr)], [0, true]);
+  await succeed("anonymous set none s/mixed/other/", "mb --with-lock s/vault/a", "mb --with-lock s/vault/b");
+});
+
 test("mc: what it cannot do is refused by name, before any request and without repeating a secret", async (t) => {
   const folder = temporaryFolder(t);
   const { host, paths } = await scripted(t, []);
@@ -71,6 +157,14 @@ test("mc: what it cannot do is refused by name, before any request and without r
     ["anonymous set public s/photos", /Writing always needs a key/],
     ["mb --with-lock=false s/photos", /--with-lock takes no value/],
     ["mb -p photos", /no alias `photos`.*DEPOSITO_BUCKETS/],
+    ["admin user add s ana -ha-secret", /argument 6 is not a flag.* put -- before/],
+    ["admin user add s ana --a-secret", /argument 6 is not a flag/],
+    ["admin user svcacct edit s app --secret-key -ha-secret", /`mc admin user svcacct edit`/],
+    ["admin user --secret-key a-secret svcacct add s ana", /`mc admin user --secret-key`/],
+    ["--secret-key=a-secret", /`mc --secret-key`/],
+    ["mb -ph s/photos", /`mc mb -ph`/],
+    [`alias set http://id:a-secret@${host} id a-secret`, /must start with a letter/],
+    [`config host add s http://${host} id half a-secret`, /must be S3v4/],
     ["admin user", /needs a subcommand/],
     ["mb", /usage: mc mb /],
     ["ls bad", /MC_HOST_bad must name a server/],
@@ -106,7 +200,7 @@ test("mc: `ready` and other commands wait for a server that answers 503", async 
   const mc = mcIn(temporaryFolder(t), { MC_HOST_local: `http://id:a-secret@${host}` });
 
   assert.match((await mc("ready local")).stdout, /not ready: importing\nThe cluster 'local' is ready\n$/);
-  assert.equal((await mc("mb local/photos")).code, 0);
+  assert.equal((await mc("mb -p local/photos")).code, 0);
 
   assert.deepEqual(paths, ["/minio/health/cluster", "/minio/health/cluster", "/photos", "/photos"]);
 });
@@ -132,9 +226,9 @@ test("mc: a private certificate needs its authority in certs/CAs, or --insecure"
   t.after(() => server.close());
   const mc = mcIn(folder, { MC_HOST_s: `https://id:a-secret@127.0.0.1:${await listenOnFreePort(server)}` });
 
-  assert.match((await mc("mb s/photos")).stderr, /put its authority into .*certs\/CAs/);
-  assert.equal((await mc("mb s/photos --insecure")).code, 0);
+  assert.match((await mc("mb -p s/photos")).stderr, /put its authority into .*certs\/CAs/);
+  assert.equal((await mc("mb -p s/photos --insecure")).code, 0);
   mkdirSync(join(folder, "certs", "CAs"), { recursive: true });
   writeFileSync(join(folder, "certs", "CAs", "ca.crt"), readFileSync(authority.caFile));
-  assert.equal((await mc("mb s/photos")).code, 0);
+  assert.equal((await mc("mb -p s/photos")).code, 0);
 });

@@ -10,7 +10,8 @@ import { runCommand } from "../../support/run-deposito.ts";
 
 // Both programs run the same lines against one server. In a line, `%` stands for a word that differs between them, so
 // that each has its own buckets and users. A line that starts with `real` prepares or inspects with MinIO's client, and
-// of one marked `code` only the exit code is compared.
+// of one marked `code` only the exit code is compared. mc.test.ts has the lines that must fail although MinIO's client
+// succeeds with this server, such as `mb` of a bucket that exists.
 const lines = `
   alias set s URL ID SECRET
   alias set wrong URL ID wrong-secret
@@ -27,7 +28,6 @@ const lines = `
   ready missing
   mb wrong/%-one
   --quiet --insecure mb s/%-one
-  mb s/%-one
   mb -p s/%-one --json
   mb --with-lock s/%-one
   mb --with-lock --ignore-existing s/%-one
@@ -63,7 +63,6 @@ const lines = `
   anonymous set download s/%-one
   real anonymous get s/%-one
   anonymous get s/%-one/dir
-  anonymous set none s/%-one/dir
   anonymous set private s/%-one --json
   real anonymous get s/%-one
   anonymous set download s/%-files/dir/
