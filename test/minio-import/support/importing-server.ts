@@ -4,11 +4,14 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { until } from "../../server/in-process-server.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { mapToSource } from "../../support/node-bundle.ts";
 import { startDeposito } from "../../support/run-deposito.ts";
 import { root, S3Port } from "./s3-port.ts";
+
+const pollMs = 15;
 
 export class ImportingServer {
   readonly s3: S3Port;
@@ -91,6 +94,7 @@ export class ImportingServer {
       ]);
       if (this.isFinished) return;
       assert.deepEqual(statuses, [200, 200, 503, 503, 503]);
+      await setTimeout(pollMs); // the import needs the processor
     } while (!isEnough());
   }
 
