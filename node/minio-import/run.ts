@@ -7,7 +7,6 @@
  * Every step is idempotent, so after a crash all of them simply run again. MinIO's files are only read.
  */
 
-import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
@@ -18,14 +17,12 @@ import { refusal } from "../server/refusal.ts";
 import type { ProcessControl } from "../server/run-process.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
 import { type Checked, checkMinio, stoppedBy } from "./check.ts";
+import { Digest } from "./digest.ts";
 import { forEachObject, sizeOf } from "./for-each-object.ts";
 import type { StoredObject } from "./format/types.ts";
 import { type Job, openJob } from "./job.ts";
 import { Nodes } from "./nodes.ts";
-import { checkObject } from "./objects/check-object.ts";
 import { importObject } from "./objects/import-object.ts";
-import type { Problem } from "./problems.ts";
-import { totalsText } from "./progress.ts";
 import { listedAtStart, Report } from "./report.ts";
 import { applySettings, createBuckets } from "./settings/settings.ts";
 import { openWaitingPorts } from "./waiting-ports.ts";
@@ -68,31 +65,31 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   await nodes.until(() => createBuckets({ service, grant }, settings));
   const report = new Report(job.skips, job.print, listedAtStart);
   const { limits } = job.config;
+  const context = { service, grant, skips: job.skips, limits, report: report.add, signal: nodes.signal };
+  const digest = await Digest.ofSettings(volume);
   const copyObject = async (object: StoredObject): Promise<void> => {
-    let uncounted = sizeOf(object);
-    const onBytes = (count: number): void => {
-      done.bytes += Math.min(count, uncounted);
-      uncounted = Math.max(0, uncounted - count);
+    digest.add(object);
+    const counted = { versions: 0, bytes: 0 };
+    const count = (versions: number, bytes: number): void => {
+      [done.versions, done.bytes] = [done.versions + versions, done.bytes + bytes];
+      [counted.versions, counted.bytes] = [counted.versions + versions, counted.bytes + bytes];
     };
-    const listed = checkObject(object, limits);
-    const reportNew = (problem: Problem): void => {
-      if (!listed.some((each) => isDeepStrictEqual(each, problem))) report.add(problem);
-    };
-    const context = { service, grant, skips: job.skips, limits, report: reportNew, onBytes, signal: nodes.signal };
-    await nodes.until(() => importObject(context, object));
-    onBytes(uncounted);
-    done.versions += object.versions.length;
+    await nodes.until(() => {
+      // A repeated attempt counts everything again.
+      count(-counted.versions, -counted.bytes);
+      return importObject({ ...context, onBytes: (bytes) => count(0, bytes), onVersion: () => count(1, 0) }, object);
+    });
+    count(object.versions.length - counted.versions, sizeOf(object) - counted.bytes);
   };
-  const unlisted = (problem: Problem) => job.skips.has(problem.kind) || report.add(problem);
-  for (const { name } of settings.buckets) await forEachObject(volume.objects(name, unlisted), copyObject);
+  for (const { name } of settings.buckets) await forEachObject(volume.objects(name, report.add), copyObject);
   const flag = report.conclude();
   if (flag !== undefined) throw stoppedBy(flag, "The next start resumes the import");
+  if (String(digest) !== checked.digest)
+    throw refusal("MinIO's files have changed during the import, which is unfinished. Stop MinIO, and start again");
   job.print(["Importing the users and the buckets' rules"]);
   // Hashing the secrets of many users takes a minute, which a stop must not wait for.
   await nodes.until(() => unlessAborted(nodes.signal, applySettings({ service, grant }, settings)));
-  job.print([
-    `Finished the import of ${totalsText(totals)}. MinIO's files are unchanged, and no longer needed to serve`,
-  ]);
+  job.print(["Finished the import. MinIO's files are unchanged"]);
 }
 
 /** Accepted changes get a new stamp, but not a new digest: the removal of MinIO's files must still find them. */

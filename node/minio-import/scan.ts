@@ -1,7 +1,8 @@
 /** Reads all of MinIO's metadata and writes nothing: finds the problems, the totals, and a digest of the content. */
 
-import { hash } from "node:crypto";
 import { systemClock } from "../base/clock.ts";
+import { replacementRootUser } from "../server/settings/root-key.ts";
+import { Digest } from "./digest.ts";
 import { systemBucket } from "./format/disks.ts";
 import type { StoredObject, StoredVersion, Volume } from "./format/types.ts";
 import { openVolume } from "./format/volume.ts";
@@ -20,26 +21,23 @@ export interface Scan {
   readonly totals: Totals;
   /** The size of the versions that can be read. */
   readonly readableBytes: number;
-  /** Changes with what clients wrote, but not with MinIO's own housekeeping or the order of files. */
   readonly digest: string;
 }
 
 /** With `verify`, also reads every byte. @throws {DepositoError} if the format is refused, or the job is stopped. */
 export async function scanMinio(job: Job, report: ReportProblem, verify = false): Promise<Scan> {
   const totals = job.progress.begin("Checking");
-  let [digest, readableBytes] = [0n, 0];
-  const addToDigest = (value: unknown): void => {
-    digest ^= BigInt(`0x${hash("sha256", JSON.stringify(value)).slice(0, 32)}`);
-  };
+  let readableBytes = 0;
   const volume = await openVolume(job.directories, report);
-  const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id });
-  // Without the root user, who comes from the environment and may be replaced.
-  addToDigest(await readSettings(volume, () => undefined, { rootUser: undefined }));
+  const digest = await Digest.ofSettings(volume);
+  const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id ?? replacementRootUser });
   await reportUploads(volume, report);
+  const withHistory = new Set<string>();
   for (const { name } of settings.buckets)
     for await (const object of volume.objects(name, report)) {
       job.stop.throwIfAborted();
-      addToDigest([name, object.key, object.versions.map(contentOf)]);
+      digest.add(object);
+      if (object.versions.some(({ id, isMarker }) => isMarker || id !== undefined)) withHistory.add(name);
       for (const problem of checkObject(object, job.config.limits)) report(problem);
       for (const version of object.versions) {
         const isReadable = version.unreadable === undefined;
@@ -49,7 +47,11 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
         if (isReadable) readableBytes += version.sizeBytes;
       }
     }
-  return { volume, settings, totals, readableBytes, digest: digest.toString(16) };
+  // A bucket's folder may have been copied without its settings. MinIO then serves its versions, and adds none.
+  const buckets = settings.buckets.map((bucket) =>
+    withHistory.has(bucket.name) ? { ...bucket, s3Versions: bucket.s3Versions ?? "suspended" } : bucket,
+  );
+  return { volume, settings: { ...settings, buckets }, totals, readableBytes, digest: String(digest) };
 }
 
 async function reportUploads(volume: Volume, report: ReportProblem): Promise<void> {
@@ -60,10 +62,6 @@ async function reportUploads(volume: Volume, report: ReportProblem): Promise<voi
     if (systemClock.wallMs() - beganAtMs < uploadLifetimeMs)
       report({ kind: "uploads", subject: `${systemBucket}/${key}`, reason });
   }
-}
-
-function contentOf({ id, isMarker, modifiedAtMs, sizeBytes, headers }: StoredVersion): unknown {
-  return [id, isMarker, modifiedAtMs, sizeBytes, Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1))];
 }
 
 async function readAll(object: StoredObject, version: StoredVersion, report: ReportProblem): Promise<void> {

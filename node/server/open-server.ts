@@ -50,8 +50,6 @@ export async function openServer(
   adjust: AdjustDirectory = async (planned) => planned,
 ): Promise<OpenServer> {
   const { layout, stored } = inspection;
-  if (inspection.minio === "unimported")
-    throw refusal(`${layout.root} holds MinIO's data that has not been imported: restart the server`);
   const network = await probeNetwork();
   const planned =
     stored === undefined
@@ -60,6 +58,9 @@ export async function openServer(
   // Validated before an invitation is spent.
   const start = { ...serverConfig(settings, planned, network), settings, planned, isBlank: stored === undefined };
   const directory = await adjust(await joinWithToken(start), network);
+  // A blank disk that joins its machine after the import has that record from another disk.
+  if (inspection.minio === "unimported" && directory.manifest.minioImport?.isFinished !== true)
+    throw refusal(`${layout.root} holds MinIO's data that has not been imported: restart the server`);
   if (settings.isExisting && stored === undefined && directory.manifest.needsRootKey)
     throw blankDirectoryRefusal(directory);
   const formerMember = formerMemberRefusal(directory, settings);

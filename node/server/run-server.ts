@@ -25,7 +25,7 @@ import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
-import type { RootKey } from "./settings/root-key.ts";
+import { type RootKey, replacementRootUser } from "./settings/root-key.ts";
 
 export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord"> {
   readonly logger: Logger;
@@ -147,7 +147,7 @@ class ServerStart {
     if (key.generatedSecret !== undefined) this.#generated = { id: key.id, secret: key.generatedSecret };
     if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
     // An earlier start stored this key, but ended before it could show it.
-    const replacement = { id: "root", secret: newSecret(this.#options.environment.random) };
+    const replacement = { id: replacementRootUser, secret: newSecret(this.#options.environment.random) };
     const replaced = await service.ensureRootKey(replacement, onChange);
     this.#generated = replacement;
     return replaced;

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdirSync, rmSync, utimesSync } from "node:fs";
 import { test } from "node:test";
+import { findServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { resetDirectory } from "../../node/server/directory/write-directory.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
 
@@ -33,6 +35,8 @@ test("Import: every disk of a set takes replicas, so the data outlives any one o
   await machine.settled(names);
   await machine.stop();
   machine.unmount("d1");
+  // As after a copy of the directories: the start compares, and must not take the missing disk for a write.
+  utimesSync(machine.path("d2/.minio.sys/tmp"), 0, 0);
   await machine.start(...names);
   for (let count = 0; count < 40; count++) assert.equal(await machine.s3("GET", `/photos/${count}`), photo(count));
 });
@@ -56,4 +60,18 @@ test("Import: no disk serves if one of the set is missing, or if MinIO has writt
   assert.match(machine.stderr, /--import-skip changes/);
   await machine.start(...names, "--import-skip", "changes");
   assert.equal(await machine.s3("GET", "/photos/7"), photo(7));
+});
+
+test("Import: a disk that was reset joins again, although it has MinIO's files", async (t) => {
+  const machine = await TestMachine.create(t);
+  fill(machine);
+  await machine.start(...names);
+  await machine.settled(names);
+  await machine.stop();
+  await resetDirectory(findServerDirectory(machine.path("d3"))!);
+
+  await machine.start(...names);
+
+  await machine.eventually("d3 is a member", () => machine.nodeId("d3") !== undefined);
+  assert.doesNotMatch(machine.stdout, /Importing/);
 });

@@ -2,7 +2,16 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
@@ -84,7 +93,7 @@ test("Import: a problem stops the start before any write, unless its kind is nam
   assert.match(output, /21 of the kind encrypted \(20 are listed\)\. This stops the start/);
   assert.ok(!existsSync(minio.path(".deposito")));
   await minio.import({ importSkip: "encrypted" });
-  assert.equal(minio.output().match(/21 of the kind encrypted/g)?.length, 1);
+  assert.match(minio.output(), /21 of the kind encrypted.* As --import-skip says, encrypted versions are left out/);
   await server.start();
   assert.deepEqual((await minio.read("/photos")).match(/(?<=<Key>)[^<]+/g), ["a"]);
 });
@@ -135,7 +144,7 @@ test("Import: damage is reported also in a version that has another, accepted pr
 
   await assert.rejects(minio.import({ importSkip: "setting" }), /--import-skip setting,damaged /);
 
-  assert.equal(minio.output().match(/^ {2}setting: /gm)?.length, 1);
+  assert.match(minio.output(), /^ {2}damaged: photos\/rotten: /m);
 });
 
 test("Import: an unfinished one is never served, and does not mix two states of MinIO's data", async (t) => {
@@ -162,6 +171,7 @@ test("Import: a later run of MinIO stops the start only if it has written", asyn
   const { server, volume, ...minio } = await onMinio(t);
   await minio.import();
   minio.runMinio();
+  mkdirSync(minio.path("asks-for-a-bucket"));
   assert.equal(await minio.state(), "touched");
   await minio.import();
   assert.equal(await minio.state(), undefined);
@@ -194,6 +204,38 @@ test("Import: what MinIO writes during the copy stops the start", async (t) => {
   await assert.rejects(importMinio(server.settings({}), silentLogger, control), /--import-skip changes/);
 
   assert.equal(await minio.state(), "touched");
+});
+
+test("Import: a key that is damaged or goes away after the check keeps it from finishing", async (t) => {
+  for (const [change, message] of [
+    [(folder: string) => truncateSync(globSync(join(folder, "*/part.1"))[0]!, 5), /--import-skip damaged/],
+    [(folder: string) => rmSync(folder, { recursive: true }), /changed during the import/],
+  ] as const) {
+    const { server, volume, ...minio } = await onMinio(t);
+    volume.put("photos", "b", [{ parts: [{ number: 1, body: Buffer.from("in a file") }] }]);
+    const print = ([line]: readonly string[]) => void (line?.startsWith("Space") && change(minio.path("photos/b")));
+    const control = { print, stop: new AbortController().signal, die: assert.ifError };
+
+    await assert.rejects(importMinio(server.settings({}), silentLogger, control), message);
+
+    assert.equal(await minio.state(), "unimported");
+  }
+});
+
+test("Import: the versions of a bucket without settings are kept, and a public ACL publishes nothing", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  const id = randomUUID();
+  volume.put("photos", "b", [
+    { id, body: "older" },
+    { id: randomUUID(), body: "newer" },
+  ]);
+  await minio.import();
+  await server.start();
+
+  const put = await server.s3("PUT", "/photos/b", { body: "newest", headers: { "x-amz-acl": "public-read" } });
+
+  assert.deepEqual([put.status, await server.statusOf(`${server.s3Url}/photos/b`)], [200, 403]);
+  assert.equal(await minio.read(`/photos/b?versionId=${id}`), "older");
 });
 
 test("Import: a MinIO process on the directory stops the start, and one on another does not", async (t) => {

@@ -23,6 +23,7 @@ export interface ImportContext {
   readonly report: ReportProblem;
   /** Told of bytes as they are read, and of the size of each version that an earlier attempt has stored. */
   readonly onBytes: (count: number) => void;
+  readonly onVersion?: () => void;
   readonly signal: AbortSignal;
 }
 
@@ -31,19 +32,17 @@ type Cause = Omit<Problem, "subject">;
 const unconditional = { ifMatch: undefined, ifNoneMatch: undefined } as const;
 
 /**
- * Reports every version or attribute that it leaves out, also on a later attempt, and stops at one whose kind is not in `skips`. The
- * key's bucket must exist, with its versioning state. Call it again after an error.
+ * Reports every version or attribute that it leaves out, also on a later attempt, and stops at one whose kind is
+ * not in `skips`. The key's bucket must exist, with its versioning state. Call it again after an error.
  */
 export async function importObject(context: ImportContext, object: StoredObject): Promise<void> {
-  const { service, grant, skips, limits, report } = context;
+  const { skips, limits, report } = context;
   const { bucket, key, versions } = object;
   const name = `${bucket}/${key}` as FileName;
   const plans = planObject(object, limits);
   const standIn = versions.length > 1 ? standInFor(name, versions.at(-1) as StoredVersion) : undefined;
   const stored = await Promise.all([...plans, standIn].map((plan) => isStored(context, plan)));
   const newestStored = stored.lastIndexOf(true);
-  const hasHistory = versions.length > 1 || versions.some(({ id, isMarker }) => isMarker || id !== undefined);
-  const lacksVersioning = hasHistory && service.versions.s3.versioning(grant, name) === undefined;
   const goesOnAfter = (problem: Problem): boolean => {
     report(problem);
     return skips.has(problem.kind);
@@ -55,9 +54,9 @@ export async function importObject(context: ImportContext, object: StoredObject)
     let cause: Cause | undefined;
     if ("kind" in plan) cause = plan;
     else if (stored[at] === true) context.onBytes(version.sizeBytes);
-    else if (lacksVersioning) cause = { kind: "unsupported", reason: "it has versions, but its bucket is unversioned" };
     else if (at < newestStored) cause = await whyAbsent(context, name, version);
     else cause = await store(context, plan, version);
+    context.onVersion?.();
     hasNewest = cause === undefined;
     hasAny ||= hasNewest;
     if (cause !== undefined && !goesOnAfter(problemOf(object, version, cause))) return;

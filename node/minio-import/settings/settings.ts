@@ -40,7 +40,9 @@ export async function readSettings(
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
 export async function createBuckets({ service, grant }: Context, { buckets }: Settings): Promise<void> {
   for (const { name, createdAt, tags, s3Versions, hasLocks } of buckets) {
-    await service.buckets.create(grant, prefixOf(name), { createdAt, ...(tags && { settings: { tags } }) });
+    // Many programs send `x-amz-acl: public-read` with every upload, and MinIO has ignored it.
+    const settings = { blocks: ["IgnorePublicAcls"] as const, ...(tags && { tags }) };
+    await service.buckets.create(grant, prefixOf(name), { createdAt, settings });
     if (s3Versions !== undefined)
       await service.rules.set(grant, prefixOf(name), { s3Versions, ...(hasLocks && { hasLocks }) });
   }

@@ -13,6 +13,9 @@ export interface RootKey {
   readonly secret: string;
 }
 
+/** The id of a generated key that replaces one which no start could show. */
+export const replacementRootUser = "root";
+
 /** The variables for id and secret. The first pair that is set wins. */
 const pairs = [
   ["DEPOSITO_ROOT_USER", "DEPOSITO_ROOT_PASSWORD"],

@@ -158,12 +158,9 @@ test("Object import: a version that a lifecycle rule has expired since is neithe
   assert.deepEqual([await run(stored), await idsOf(stored)], [[], [uuid(2)]]);
 });
 
-test("Object import: a bucket without versioning takes a null version, and no history", async () => {
+test("Object import: a bucket without versioning takes a null version", async () => {
   assert.deepEqual(await run(object("plain/folder/", version(1, "", { id: undefined }))), []);
   assert.equal((await requestOk("HEAD", "/plain/folder/")).headers.etag, `"${etag}"`);
-  const stored = object("plain/a", version(1, "old", { id: undefined }), version(2, "new"));
-  const problems = await run(stored, { skips: new Set(["unsupported"]) });
-  assert.deepEqual([problems.length, await idsOf(stored)], [2, []]);
 });
 
 test("Object import: an abort ends it in the middle of a version, which is then not stored", async () => {

@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { allRights } from "../../../node/catalog/model/rights.ts";
+import { Digest } from "../../../node/minio-import/digest.ts";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
 import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
 import { lacks, startRealMinio } from "../support/real-minio.ts";
 import { root } from "../support/s3-port.ts";
-import { documentOf, importSettings, read, secret } from "./system-volume.ts";
+import { documentOf, importSettings, secret } from "./system-volume.ts";
 
 const usualSetUp = (policyFile: string) => `
 mb minio/web minio/logs
@@ -47,7 +48,7 @@ for (const diskCount of [1, 4])
     const listing = (await minio.s3.call("GET", "/")).bytes.toString();
     await minio.stop();
 
-    const { service, grant, problems, settings, rightsOf } = await importSettings(t, await open());
+    const { service, grant, problems, rightsOf } = await importSettings(t, await open());
     const row = (name: string) => service.buckets.row(grant, `${name}/`);
     assert.deepEqual(problems, []);
     assert.equal(row("web")?.createdAt, Date.parse(/web<\/Name><CreationDate>([^<]+)/.exec(listing)?.[1] ?? ""));
@@ -58,6 +59,14 @@ for (const diskCount of [1, 4])
     for (const id of ["bob", "edited"]) assert.deepEqual(await rightsOf(id), [{ prefix: "docs/", actions: ["get"] }]);
     await assert.rejects(rightsOf("carl"), { code: "unauthenticated" });
 
-    await (await startRealMinio(t, disks)).stop("SIGKILL");
-    assert.deepEqual((await read(await open())).settings, settings, "a start of MinIO changes no setting");
+    const digest = async () => String(await Digest.ofSettings(await open()));
+    const imported = await digest();
+    const restarted = await startRealMinio(t, disks);
+    assert.equal(await digest(), imported, "a start of MinIO changes no setting");
+    for (const line of ["admin user enable minio carl", "anonymous set none minio/web"]) {
+      const before = await digest();
+      await restarted.mc(...line.split(" "));
+      assert.notEqual(await digest(), before, line);
+    }
+    await restarted.stop("SIGKILL");
   });
