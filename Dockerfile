@@ -31,7 +31,7 @@ RUN ln -sf bash /usr/bin/sh \
   && install --directory --mode=711 /root \
   && ln -s ../home/deposito/.minio /root/.minio
 # deposito prepares its folder as root, and then becomes this user. The group tells this start from `user: "0:0"`, which
-# stays root.
+# stays root. Kubernetes ignores the group, so there an empty DEPOSITO_RUN_AS asks for root.
 ENV DEPOSITO_RUN_AS=1000:1000
 USER 0:1000
 VOLUME /data

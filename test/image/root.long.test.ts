@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { suite, type TestContext, test } from "node:test";
 import { composeFile } from "../../cli/setup/machine-files.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { lacks, startRealMinio } from "../minio-import/support/real-minio.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { send } from "./support/application.ts";
 import { type Container, type Service, startContainer } from "./support/container.ts";
-import { buildImage, type Image, whyNoImage } from "./support/image.ts";
+import { buildImage, type Image, locate, whyNoImage } from "./support/image.ts";
 import type { Mount } from "./support/sandbox.ts";
 
 // The image starts as root. These tests show as whom the node then runs, and what root has done to the volume.
@@ -17,6 +19,12 @@ const theImage = () => (built ??= buildImage());
 
 const environment = { MINIO_ROOT_USER: "root-user", MINIO_ROOT_PASSWORD: "a-long-password" };
 const application = { key: ["root-user", "a-long-password"], bucket: "letters" } as const;
+const letter = "a long letter ".repeat(20_000);
+
+/** A pod without `runAsUser`: the kubelet passes on the image's uid, but not its group. */
+function pod(variables: Service["environment"] = environment): Service {
+  return { user: "0:0", environment: { ...variables, KUBERNETES_SERVICE_HOST: "127.0.0.1" } };
+}
 
 async function hostFolder(owner = 0, mode = 0o755): Promise<string> {
   const folder = fs.mkdtempSync(join((await theImage()).scratch, "host-"));
@@ -59,6 +67,35 @@ async function assertRuns(container: Container, ...argv: readonly string[]): Pro
   assert.equal(code, 0, `${argv.join(" ")}: ${output}`);
 }
 
+/** Returns the output of a container that runs one command. */
+async function runOn(t: TestContext, source: string, line: string, ...mounts: Mount[]): Promise<string> {
+  const { code, output } = await (await startOn(t, source, { command: line.split(" ") }, ...mounts)).exited();
+  assert.equal(code, 0, output);
+  return output;
+}
+
+/** Starts a server and stops it. Returns its `uid:gid`. */
+async function userOn(t: TestContext, source: string, service: Service = {}, ...mounts: Mount[]): Promise<string> {
+  const container = await startOn(t, source, service, ...mounts);
+  const user = await userOf(container);
+  await container.stop();
+  return user;
+}
+
+/** Root's volume, in which MinIO has stored `letters/one.txt`. */
+async function minioVolume(t: TestContext, umask = 0o022): Promise<string> {
+  const volume = await hostFolder();
+  // The shell sets the umask, because other tests run in this process.
+  const bin = await hostFolder();
+  const script = `#!/bin/sh\numask ${umask.toString(8)}\nexec ${shellQuote(locate("minio") ?? "")} "$@"\n`;
+  fs.writeFileSync(join(bin, "minio"), script, { mode: 0o755 });
+  const minio = await startRealMinio(t, [volume], { PATH: `${bin}:${process.env["PATH"]}` });
+  for (const path of ["/empty", "/letters"]) await minio.s3.call("PUT", path);
+  await minio.s3.call("PUT", "/letters/one.txt", { body: Buffer.from(letter) });
+  await minio.stop();
+  return volume;
+}
+
 /** The node of the compose file of `deposito init`. Earlier releases wrote the same file without `user`. */
 async function initNode(): Promise<{ readonly service: Service; readonly config: Mount; readonly user: string }> {
   const value = (key: string) => new RegExp(`^ {4}${key}: (.*)$`, "m").exec(composeFile("1.0.0"))?.[1] ?? "";
@@ -92,12 +129,7 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
   test("Root: a volume that MinIO has written as root is imported without root, and root can remove MinIO's files", {
     skip: lacks("minio"),
   }, async (t) => {
-    const volume = await hostFolder();
-    const minio = await startRealMinio(t, [volume]);
-    for (const path of ["/empty", "/letters"]) await minio.s3.call("PUT", path);
-    const body = "a long letter ".repeat(20_000);
-    await minio.s3.call("PUT", "/letters/one.txt", { body: Buffer.from(body) });
-    await minio.stop();
+    const volume = await minioVolume(t);
     const minioFiles = () =>
       entriesOf(volume)
         .filter((name) => !name.startsWith(".deposito"))
@@ -106,11 +138,12 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
           return { name, uid, mode, ctimeMs };
         });
     const before = minioFiles();
+    assert.match(await runOn(t, volume, "import /data --dry-run"), /would import this/);
 
     const first = await startOn(t, volume);
 
     assert.equal(await userOf(first), "1000:1000");
-    assert.equal(await send(first, application, { path: "one.txt" }), body);
+    assert.equal(await send(first, application, { path: "one.txt" }), letter);
     await first.stop();
     const second = await startOn(t, volume);
     await second.healthy();
@@ -119,6 +152,38 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     await assertRuns(second, "deposito", "import", "/data", "--remove-minio", "--force");
     assert.deepEqual([fs.readdirSync(volume), ownersIn(join(volume, ".deposito"))], [[".deposito"], [1000]]);
   });
+
+  test("Root: a volume that MinIO has written under umask 077 is imported as root, with a warning", {
+    skip: lacks("minio"),
+  }, async (t) => {
+    const volume = await minioVolume(t, 0o077);
+
+    const container = await startOn(t, volume);
+
+    assert.match(await userOf(container), /^0:/);
+    assert.match(container.output(), /runs as root.*cannot read \S+format\.json/);
+    assert.equal(await send(container, application, { path: "one.txt" }), letter);
+  });
+
+  for (const advice of ["chmod -R a+rX * .minio.sys", 'user: "0:0"'])
+    test(`Root: the start refuses a bucket that only root can read, and ${advice} helps`, {
+      skip: lacks("minio"),
+    }, async (t) => {
+      const volume = await minioVolume(t);
+      fs.chmodSync(join(volume, "letters"), 0o700);
+      const refused = await startOn(t, volume);
+      await assertRefused(refused, /EACCES/);
+      assert.ok(refused.output().includes(advice), refused.output());
+
+      const isChmod = advice.startsWith("chmod");
+      if (isChmod) execSync(advice, { cwd: volume });
+      else assert.equal(await userOn(t, volume, { user: "0:0" }), "0:0");
+      const container = await startOn(t, volume);
+
+      assert.match(await userOf(container), isChmod ? /^1000:/ : /^0:/);
+      assert.equal(await send(container, application, { path: "one.txt" }), letter);
+      assert.equal(fs.statSync(join(volume, ".deposito")).mode & 0o777, 0o700);
+    });
 
   test("Root: a folder that root has made becomes a bucket, which stays deleted", async (t) => {
     const volume = await hostFolder();
@@ -174,6 +239,71 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
       await assertRuns(second, "deposito", "status");
       assert.deepEqual(ownersIn(volume), [owner]);
     });
+
+  test("Root: a pod stays root with an empty DEPOSITO_RUN_AS", async (t) => {
+    assert.equal(await userOn(t, await hostFolder(), pod({ ...environment, DEPOSITO_RUN_AS: "" })), "0:0");
+  });
+
+  test("Root: a user's data keeps its owner, however root is started", async (t) => {
+    const volume = await hostFolder(1000);
+    await userOn(t, volume, { user: "1000:1000" });
+
+    for (const service of [pod(), { user: "0:0" }, pod({ ...environment, DEPOSITO_RUN_AS: "" })])
+      assert.equal(await userOn(t, volume, service), "1000:1000");
+
+    assert.deepEqual(ownersIn(volume), [1000]);
+  });
+
+  for (const owner of [0, 1001])
+    test(`Root: \`deposito serve\` keeps its user in an open data directory of user ${owner}`, async (t) => {
+      const { service, config, user } = await initNode();
+      const volume = await hostFolder();
+      fs.renameSync(await hostFolder(owner, 0o777), join(volume, "n1"));
+      await userOn(t, volume, { ...service, user }, config);
+
+      assert.equal(await userOn(t, volume, { ...service, dropsCapabilities: false }, config), user);
+    });
+
+  test("Root: root's data stays root's after an offline backup has given the lock to the folder's owner", async (t) => {
+    const { service, config } = await initNode();
+    const volume = await hostFolder();
+    fs.renameSync(await hostFolder(1000), join(volume, "n1"));
+    const root = { ...service, user: "0:0", dropsCapabilities: false };
+    await userOn(t, volume, root, config);
+    const command = `backup --config ${config.target} --node n1 --offline --out /dev/shm/one`.split(" ");
+    const { code, output } = await (await startOn(t, volume, { ...root, command }, config)).exited();
+    assert.equal(code, 0, output);
+
+    assert.equal(await userOn(t, volume, root, config), "0:0");
+  });
+
+  test("Root: an empty disk gets the user of the others, whoever owns its folder", async (t) => {
+    const volume = await hostFolder(1001);
+    for (const disk of ["d1", "d2", "d3"]) fs.renameSync(await hostFolder(1001), join(volume, disk));
+    const service = { command: ["server", "/data/d{1...3}"] };
+    const first = await startOn(t, volume, service);
+    await first.healthy();
+    for (const disk of ["d2", "d3"])
+      await assertRuns(first, "sh", "-c", `until grep -qs /${disk} /data/d1/.deposito/server.json; do sleep 0.2; done`);
+    await first.stop();
+    const marker = join(volume, "d1/.deposito");
+    await runOn(t, volume, "reset /data/d1 --force");
+    assert.deepEqual(ownersIn(marker), [1000]);
+    fs.chownSync(marker, 1001, 1001);
+
+    assert.equal(await userOn(t, volume, service), "1000:1000");
+
+    assert.deepEqual(ownersIn(marker), [1000]);
+  });
+
+  test("Root: backup and restore warn if they stay root", async (t) => {
+    const [volume, mount] = [await hostFolder(), { source: await hostFolder(), target: "/backups", isWritable: true }];
+    await userOn(t, volume, { user: "0:0" });
+
+    assert.match(await runOn(t, volume, "backup /data --offline --out /backups/one", mount), /runs as root/);
+    await runOn(t, volume, "reset /data --force");
+    assert.match(await runOn(t, volume, "restore /data --from /backups/one", mount), /runs as root.*cannot read/);
+  });
 
   test("Root: secret files that only root can read reach the server and its commands", async (t) => {
     const source = await hostFolder(0, 0o700);
@@ -238,15 +368,9 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
   test("Root: lend, reset, backup and restore work on root's folder", async (t) => {
     const [volume, backups] = [await hostFolder(), await hostFolder(1000)];
     const mount = { source: backups, target: "/backups", isWritable: true };
-    const run = async (line: string) => {
-      const { code, output } = await (await startOn(t, volume, { command: line.split(" ") }, mount)).exited();
-      assert.equal(code, 0, output);
-    };
-    const serve = async (line: string) => {
-      const container = await startOn(t, volume, { command: line.split(" ") });
-      assert.equal(await userOf(container), "1000:1000");
-      await container.stop();
-    };
+    const run = (line: string) => runOn(t, volume, line, mount);
+    const serve = async (line: string) =>
+      assert.equal(await userOn(t, volume, { command: line.split(" ") }), "1000:1000");
 
     await serve("lend /data --quota 1GiB");
     await run("reset /data --force");
@@ -288,11 +412,15 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     assert.deepEqual(entriesOf(volume), before);
   });
 
-  test("Helm: the charts' folder is refused with only one of the files, or if the user cannot look into it", async (t) => {
-    const service = { command: ["server", "/data", "-S", "/etc/minio/certs/"], user: "1000:1000" };
-    for (const mode of [0o755, 0o700]) {
+  test("Helm: the charts' folder is refused if it holds other files than the pair, or is closed to the user", async (t) => {
+    const service = { ...pod(), command: ["server", "/data", "-S", "/etc/minio/certs/"], user: "1000:1000" };
+    for (const [mode, names] of [
+      [0o755, ["public.crt"]],
+      [0o755, ["tls.crt", "tls.key"]],
+      [0o700, []],
+    ] as const) {
       const certs = { source: await hostFolder(0, mode), target: "/etc/minio/certs" };
-      fs.writeFileSync(join(certs.source, "public.crt"), "");
+      for (const name of names) fs.writeFileSync(join(certs.source, name), "");
       await assertRefused(await startOn(t, await hostFolder(1000), service, certs), /is missing or cannot be reached/);
     }
   });
@@ -309,9 +437,12 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
       const entrypoint = ["/bin/sh", "-ce", `/usr/bin/docker-entrypoint.sh minio ${flags}`];
       // The charts name a user only if they have a persistent volume.
       const user = chart === "minio/minio" ? { user: "1000:1000", hostFolderOwner: 1000 } : { hostFolderOwner: 0 };
-      const service = { entrypoint, environment: variables, volume: "/export", ...user };
+      const service = { ...pod(variables), entrypoint, volume: "/export", ...user };
+      // What a Secret with only trusted certificates leaves there.
+      const certs = { source: await hostFolder(), target: "/etc/minio/certs" };
+      for (const name of ["CAs", "..data"]) fs.mkdirSync(join(certs.source, name));
 
-      const container = await startContainer(t, await theImage(), service);
+      const container = await startContainer(t, await theImage(), service, { mounts: [certs] });
 
       assert.equal(await userOf(container), "1000:1000");
       assert.match(container.output(), /serves plain HTTP/);

@@ -110,8 +110,9 @@ function absentOrThrow(error: unknown, path: string): undefined {
   if (code === "EIO") throw new UnreadableError("damaged", `the disk cannot read ${path} (EIO)`);
   const next =
     code === "EACCES"
-      ? `Run deposito as the owner of MinIO's files (in a container, usually with user: "0:0"), or let every user read ` +
-        "them: run chmod -R a+rX on MinIO's directory."
+      ? "To let every user read MinIO's files, run chmod -R a+rX * .minio.sys in its directory. Or run deposito as the " +
+        "owner of MinIO's files, after giving .deposito to that user with chown -R. In a container that is usually " +
+        'root: set user: "0:0", or in Kubernetes runAsUser: 0 and an empty DEPOSITO_RUN_AS.'
       : "Remove the cause, and start again.";
   throw refusal(`MinIO's ${shellQuote(path)} cannot be read (${code ?? String(error)}). ${next}`, error);
 }

@@ -1,14 +1,13 @@
 /** Locks a directory of `deposito server`, and writes its small files atomically and durably. */
 
-import { access, constants, mkdir, rename, rm } from "node:fs/promises";
+import { access, constants, lchown, mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { silentLogger } from "../../base/telemetry/logger.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
 import type { DiskLock } from "../../storage/disk/storage-disk.ts";
 import { replaceFile, syncFolder } from "../../storage/system/atomic-file.ts";
-import { chownToDirectoryOwner, firstMissingAncestor } from "../../storage/system/directory-owner.ts";
+import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
@@ -103,9 +102,11 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   } finally {
     await lock.release();
   }
+  const { uid, gid } = await stat(discarded);
   await rm(discarded, { recursive: true });
   // This marks one of several disks as new. A store that was founded by mistake may lie on a bare mount point.
   if (manifest.disks.length === 0 || manifest.formerMember !== undefined) return;
   await mkdir(layout.state, { mode: 0o700 });
-  await chownToDirectoryOwner(layout.root, silentLogger, layout.state);
+  // The server's user need not own the directory. If this fails, the server says what to do.
+  if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
 }

@@ -46,7 +46,7 @@ export interface Restored {
 
 export async function backup(options: RecoveryTarget & BackupRequest): Promise<SavedBackup> {
   const { out, offline } = options;
-  await dropRoot({ folders: jobOf(options).folders, files: [options.secrets] });
+  await dropRootOrWarn({ folders: jobOf(options).folders, files: [options.secrets] });
   process.umask(privateUmask);
   const source =
     "directory" in options
@@ -54,6 +54,10 @@ export async function backup(options: RecoveryTarget & BackupRequest): Promise<S
       : configuredSource(options);
   const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
   return await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
+}
+
+async function dropRootOrWarn(job: Job): Promise<void> {
+  for (const warning of await dropRoot(job)) createLogger({}, "warn", process.stderr.fd).warn(warning);
 }
 
 function jobOf(target: RecoveryTarget, backupFile?: string): Job {
@@ -73,7 +77,7 @@ function configuredSource(options: NodeSelection & BackupRequest): BackupSource 
 }
 
 export async function restore(options: RecoveryTarget & RestoreRequest): Promise<Restored> {
-  await dropRoot(jobOf(options, typeof options.from === "string" ? options.from : undefined));
+  await dropRootOrWarn(jobOf(options, typeof options.from === "string" ? options.from : undefined));
   if ("directory" in options) return await restoreServerDirectory(options.directory, options);
   const { config, self } = loadNodeConfig(options);
   const { replace } = options;

@@ -1,6 +1,7 @@
 /**
  * Decides as whom a command that opens a node's folder runs, if the image has started it as root. A folder that is in
- * use keeps its owner, so that it never holds the files of two users.
+ * use keeps its owner, so that it never holds the files of two users. If the operator has asked for root, root stays
+ * without a warning, except in a folder that is a user's.
  *
  *   the folder        the user can do the job        the user cannot
  *   is new            becomes the image's user       stays root, with a warning
@@ -16,7 +17,7 @@ import { listenAddress } from "../../config/port-settings.ts";
 import { refusal } from "../refusal.ts";
 import { becomeUser, canBecome } from "./become-user.ts";
 import { findOwnership, giveFolder, nearestVisible } from "./node-folder.ts";
-import { imageUser, testAs, type User, userText } from "./users.ts";
+import { imageUser, isImageRoot, testAs, type User, userText } from "./users.ts";
 
 /** What a command needs. */
 export interface Job {
@@ -36,20 +37,22 @@ export interface Job {
  * @throws {DepositoError} `config-invalid`
  */
 export async function dropRoot(job: Job): Promise<readonly string[]> {
+  if (!isImageRoot()) return [];
   const image = imageUser();
-  if (image === undefined) return [];
-  const ownership = job.folders.map((folder) => findOwnership(folder, image)).find(Boolean);
-  const user = ownership?.user ?? image;
+  const ownership = findOwnership(job.folders, image);
   if (ownership?.user.uid === 0) {
+    if (image === undefined) return [];
     const fix = `stop it, and run chown -R ${userText(image)} ${shellQuote(ownership.path)}`;
-    return [`this node runs as root, because ${ownership.path} belongs to root. To change that, ${fix}`];
+    return [`this node runs as root, because the data in ${ownership.path} belongs to root. To change that, ${fix}`];
   }
+  const user = ownership?.user ?? image;
+  if (user === undefined) return [];
   const obstacle = findObstacle(user, [...job.files, ...((ownership ? undefined : job.firstFiles) ?? [])], job.ports);
   if (obstacle !== undefined && ownership === undefined)
     return [`this node runs as root, and its data will belong to root, because ${obstacle.cause}`];
   if (obstacle !== undefined)
     throw refusal(
-      `${ownership?.path} belongs to user ${userText(user)}, and ${obstacle.cause}. Nothing was changed. ${obstacle.fix}`,
+      `the data in ${ownership?.path} belongs to user ${userText(user)}, and ${obstacle.cause}. Nothing was changed. ${obstacle.fix}`,
     );
   await job.prepare?.(user);
   becomeUser(user);

@@ -1,25 +1,45 @@
 /** Finds out whose a node's folder is, and makes a new one for a user. That is `DIR/.deposito`, or a `dataDir`. */
 
 import * as fs from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { testAs, type User } from "./users.ts";
 
 export interface Ownership {
   readonly user: User;
   /** The folder that shows it. */
   readonly path: string;
+  /** False if the folder is only reserved for the user. */
+  readonly isUsed: boolean;
 }
 
-/** Returns undefined if nobody has used or reserved the folder. */
-export function findOwnership(folder: string, image: User): Ownership | undefined {
+/**
+ * What a node writes, the best witness first. LevelDB writes `CURRENT` anew at each start, and an offline command of
+ * root's gives the lock, but not this index, to the folder's owner (`chownToDirectoryOwner`).
+ */
+const nodeFiles = ["segment-index/CURRENT", "data/segment-index/CURRENT", "lock", "hard-state", "server.json"];
+
+/**
+ * Returns the owner of the folders, or undefined if nobody has used or reserved one. Data counts before an empty folder,
+ * and a user's data before root's. Without `image`, root was asked for, and only data counts.
+ */
+export function findOwnership(folders: readonly string[], image: User | undefined): Ownership | undefined {
+  const all = folders.flatMap((folder) => ownershipOf(folder, image) ?? []);
+  const used = all.filter(({ isUsed }) => isUsed);
+  return used.find(({ user }) => user.uid !== 0) ?? used[0] ?? (image && all[0]);
+}
+
+function ownershipOf(folder: string, image: User | undefined): Ownership | undefined {
   const path = nearestVisible(folder);
-  // A link counts for the user who made it, so that no user can make the next start keep root.
-  const stats = fs.lstatSync(path);
-  const user = stats.uid === image.uid ? image : { uid: stats.uid, gid: stats.gid };
+  // Root's files behind a link count for the user who made the link, so that no user can make the next start keep root.
+  const written = nodeFiles
+    .map((name) => join(folder, name))
+    .find((file) => nearestVisible(file) === file && (fs.lstatSync(file).uid !== 0 || hasNoLinks(file)));
+  const stats = fs.lstatSync(written ?? path);
+  const user = stats.uid === image?.uid ? image : { uid: stats.uid, gid: stats.gid };
   const isUsed = path === folder && !(stats.isDirectory() && isEmpty(folder));
-  if (isUsed || (path === folder && user.uid !== 0 && user !== image)) return { user, path };
   // Root without capabilities cannot look into another user's volume.
-  return user.uid !== 0 && isClosed(path) ? { user, path } : undefined;
+  const isReserved = user.uid !== 0 && ((path === folder && user !== image) || isClosed(path));
+  return isUsed || isReserved ? { user, path, isUsed } : undefined;
 }
 
 /** The path, or else the closest of its ancestors that this process can find. */
@@ -57,7 +77,7 @@ export function hasNoLinks(path: string): boolean {
 }
 
 /**
- * Creates the folder for the user, or hands over an empty one of root's. Does nothing if the user needs no help. No other
+ * Creates the folder for the user, or hands over an empty one. Does nothing if the user needs no help. No other
  * owner changes. A failure is left to the node, which then cannot write and says what to do.
  */
 export function giveFolder(folder: string, user: User): void {
@@ -70,8 +90,7 @@ export function giveFolder(folder: string, user: User): void {
     descriptor = fs.openSync(folder, fs.constants.O_DIRECTORY | fs.constants.O_NOFOLLOW);
     // Checked on the open folder, because another container may change the path at any time.
     const opened = `/proc/self/fd/${descriptor}`;
-    if (fs.readlinkSync(opened) === folder && fs.fstatSync(descriptor).uid === 0 && isEmpty(opened))
-      fs.fchownSync(descriptor, user.uid, user.gid);
+    if (fs.readlinkSync(opened) === folder && isEmpty(opened)) fs.fchownSync(descriptor, user.uid, user.gid);
   } catch (error) {
     if (!(error instanceof Error && "syscall" in error)) throw error;
   } finally {

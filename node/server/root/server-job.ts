@@ -8,7 +8,7 @@ import { serverLayout } from "../directory/server-directory.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
-import { asUser, imageUser, testAs, type User } from "./users.ts";
+import { asUser, isImageRoot, testAs, type User } from "./users.ts";
 
 interface Start extends Partial<Pick<ServerSettings, "tls" | "node">> {
   readonly command?: "server" | "lend" | "restore";
@@ -22,7 +22,7 @@ export async function dropRootForServer(
   directories: readonly string[],
   { command = "server", needsData = settings.isExisting && settings.join === undefined }: Start = {},
 ): Promise<ServerSettings> {
-  if (imageUser() === undefined) return settings;
+  if (!isImageRoot()) return settings;
   const { tls, node, s3, api, peer } = settings;
   // The certificate may be in root's home, where the user would not look.
   if (tls !== undefined) process.env["MINIO_CERTS_DIR"] ||= dirname(tls.certificate);

@@ -8,17 +8,24 @@ export interface User {
   readonly gid: number;
 }
 
+/** Whether the image has started this process as root. */
+export function isImageRoot(): boolean {
+  return process.env["DEPOSITO_RUN_AS"] !== undefined && process.getuid?.() === 0;
+}
+
 /**
- * Returns the user in `DEPOSITO_RUN_AS`, if this process is to drop root. The image starts as root with that user's
- * group. Root with another group was asked for, as with `user: "0:0"`, and stays.
+ * Returns the user in `DEPOSITO_RUN_AS`, unless the operator has asked for root: by emptying that variable, or with
+ * another group than the image's, as in `user: "0:0"`. In Kubernetes the group shows nothing, because the kubelet
+ * passes on only the image's uid.
  * @throws {DepositoError} `config-invalid`
  */
 export function imageUser(): User | undefined {
   const text = process.env["DEPOSITO_RUN_AS"];
-  if (!text || process.getuid?.() !== 0) return undefined;
+  if (!text || !isImageRoot()) return undefined;
   const [, uid, gid] = /^([1-9]\d{0,8}):(\d{1,9})$/.exec(text) ?? [];
   if (uid === undefined) throw refusal(`DEPOSITO_RUN_AS is ${text}: unset it, and choose the container's user instead`);
-  return process.getgid?.() === Number(gid) ? { uid: Number(uid), gid: Number(gid) } : undefined;
+  const isDefault = process.getgid?.() === Number(gid) || Boolean(process.env["KUBERNETES_SERVICE_HOST"]);
+  return isDefault ? { uid: Number(uid), gid: Number(gid) } : undefined;
 }
 
 /** As `chown` and a compose file write it. */

@@ -1,6 +1,6 @@
 /** Finds the certificate of `deposito server`, in the places where MinIO looks for it. */
 
-import { existsSync, lstatSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type CertificateFiles, readCertificate } from "../../config/certificate.ts";
 import type { ServerFlags } from "../flags.ts";
@@ -31,7 +31,7 @@ export function readTls(
   const files = { certificate: resolve(unquote(folder), "public.crt"), key: resolve(unquote(folder), "private.key") };
   const missing = [files.certificate, files.key].filter((path) => !existsSync(path));
   if (required === undefined && missing.length === 2) return { files: undefined, warnings: [] };
-  if (!isHttps && chartFolder.test(unquote(folder)) && [files.certificate, files.key].every(isAbsent)) {
+  if (!isHttps && chartFolder.test(unquote(folder)) && isUnused(resolve(unquote(folder)))) {
     const warning =
       `${folder} has no certificate, so this server serves plain HTTP, and passwords and files travel unencrypted. ` +
       "For TLS, put public.crt and private.key there";
@@ -45,12 +45,15 @@ export function readTls(
   return { files, warnings: [] };
 }
 
-/** A broken link, or a folder that is closed to this user, shows that somebody meant to turn TLS on. */
-function isAbsent(path: string): boolean {
+/**
+ * Any entry but the trusted authorities, a broken link, or a folder that is closed to this user shows that somebody meant
+ * to turn TLS on. Kubernetes keeps a volume's files in folders that begin with `..`, and links to each from the top.
+ */
+function isUnused(folder: string): boolean {
   try {
-    lstatSync(path);
+    if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return true;
+    return readdirSync(folder).every((name) => name === "CAs" || name.startsWith(".."));
+  } catch {
     return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ENOENT";
   }
 }
