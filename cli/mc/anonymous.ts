@@ -1,6 +1,5 @@
 /** `mc anonymous`, which edits a bucket's policy for one prefix and keeps the rest of it. */
 
-import { PatternSet } from "../../node/base/pattern-set.ts";
 import { s3Codecs } from "../../node/server/server.ts";
 import { bucketOf, type Target } from "./aliases.ts";
 import { type Call, ignoring, type McCommands, McError } from "./command.ts";
@@ -73,19 +72,22 @@ async function setAccess(call: Call): Promise<void> {
 }
 
 /**
- * Fails if another rule keeps the whole target public. A public part of it gets only a warning, because jobs close a
+ * Fails if another rule applies to the whole target. A rule for a part of it gets only a warning, because jobs close a
  * bucket and then open one folder, on every run.
  */
 function checkClosed(call: Call, operand: string, { bucket, key }: Target, { reads, lists }: Permissions): void {
   const folder = key.replace(/[^/]$/, "$&/");
-  const rules = [...new Set([...reads, ...lists.map((prefix) => `${prefix}*`)])]
-    .map((pattern) => ({ pattern, set: new PatternSet([pattern]) }))
-    .filter(({ set }) => set.coverage(key) !== "none");
+  // Only the text before a rule's first wildcard is compared, which errs on the side of failing.
+  const reachesAll = (rule: string) =>
+    /[*?]/.test(rule) ? folder.startsWith(rule.replace(/[*?].*/s, "")) : rule === key;
+  const rules = [...new Set([...reads, ...lists.map((prefix) => `${prefix}*`)])].filter(
+    (rule) => reachesAll(rule) || rule.startsWith(key),
+  );
   if (rules.length === 0) return;
   const [alias] = operand.split("/");
-  const names = rules.map(({ pattern }) => `\`${alias}/${bucket}/${pattern}\``).join(", ");
-  const problem = `\`${operand}\` is still public through ${names}: run mc anonymous set none for each, without the final *`;
-  if (rules.some(({ set }) => set.matches(key) || set.coverage(folder) === "all")) throw new McError(problem);
+  const names = rules.map((rule) => `\`${alias}/${bucket}/${rule}\``).join(", ");
+  const problem = `\`${operand}\` is still public through ${names}: run mc anonymous set none on the text before a final *, or use deposito unpublish`;
+  if (rules.some(reachesAll)) throw new McError(problem);
   call.warn(`a part of ${problem}`);
 }
 

@@ -88,11 +88,11 @@ test("mc: `mb` fails for a bucket that exists, so that `mb X && ...` does not ch
 });
 
 for (const [Action, resource] of [
-  ["s3:*", "photos"],
+  [["s3:*"], "photos"],
   [["s3:CreateBucket", "s3:PutObject"], "photos"],
   [["s3:CreateBucket", "s3:PutObject"], "*"],
-])
-  test(`mc: a user with only ${Action} on ${resource} makes a bucket once`, async (t) => {
+] as const)
+  test(`mc: a user with only ${Action.join(" and ")} on ${resource} makes a bucket once`, async (t) => {
     const { folder, mc, succeed } = await started(t);
     const Statement = [
       { Effect: "Allow", Action, Resource: [`arn:aws:s3:::${resource}`, `arn:aws:s3:::${resource}/*`] },
