@@ -31,7 +31,10 @@ async function report({ output }: Session, operands: readonly string[], flags: I
       `deposito server ${operands.map(shellQuote).join(" ") || "DIR"} imports MinIO's data at its first start`,
       "add --dry-run to see what it would import, or --remove-minio to delete MinIO's files afterwards",
     );
-  return await node.dryRunImport(await readSettings(operands, flags), {
+  const settings = await readSettings(operands, flags);
+  // Root could read files that the start cannot.
+  for (const warning of await node.readAsServer(settings)) output.warning({ warning }, warning);
+  return await node.dryRunImport(settings, {
     verify: flags.verify === true,
     print: (lines) => output.result(undefined, lines),
   });

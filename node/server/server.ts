@@ -32,6 +32,7 @@ export const minioOptions = onDemand(async () => (await import("./settings/serve
 export const readServerSettings = onDemand(
   async () => (await import("./settings/server-settings.ts")).readServerSettings,
 );
+export const readAsServer = onDemand(async () => (await import("./root/server-job.ts")).readAsServer);
 export const dryRunImport = onDemand(async () => (await import("../minio-import/dry-run.ts")).dryRun);
 export const removeMinio = onDemand(async () => (await import("../minio-import/remove/remove.ts")).removeMinio);
 

@@ -157,6 +157,7 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     skip: lacks("minio"),
   }, async (t) => {
     const volume = await minioVolume(t, 0o077);
+    assert.match(await runOn(t, volume, "import /data --dry-run"), /runs as root[^]*would import this/);
 
     const container = await startOn(t, volume);
 
@@ -166,11 +167,14 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
   });
 
   for (const advice of ["chmod -R a+rX * .minio.sys", 'user: "0:0"'])
-    test(`Root: the start refuses a bucket that only root can read, and ${advice} helps`, {
+    test(`Root: the dry run and the start refuse a bucket that only root can read, and ${advice} helps`, {
       skip: lacks("minio"),
     }, async (t) => {
       const volume = await minioVolume(t);
       fs.chmodSync(join(volume, "letters"), 0o700);
+      const before = entriesOf(volume);
+      await assertRefused(await startOn(t, volume, { command: ["import", "/data", "--dry-run"] }), /EACCES/);
+      assert.deepEqual(entriesOf(volume), before);
       const refused = await startOn(t, volume);
       await assertRefused(refused, /EACCES/);
       assert.ok(refused.output().includes(advice), refused.output());

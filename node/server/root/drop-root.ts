@@ -17,7 +17,7 @@ import { listenAddress } from "../../config/port-settings.ts";
 import { refusal } from "../refusal.ts";
 import { becomeUser, canBecome } from "./become-user.ts";
 import { findOwnership, giveFolder, nearestVisible } from "./node-folder.ts";
-import { imageUser, isImageRoot, testAs, type User, userText } from "./users.ts";
+import { imageUser, isImageRoot, readAs, testAs, type User, userText } from "./users.ts";
 
 /** What a command needs. */
 export interface Job {
@@ -30,6 +30,8 @@ export interface Job {
   readonly ports?: readonly (number | undefined)[];
   /** Root's last work, once the user is chosen. */
   readonly prepare?: (user: User) => void | Promise<void>;
+  /** Prepares nothing, and only reads as the user. */
+  readonly isDryRun?: boolean;
 }
 
 /**
@@ -54,6 +56,10 @@ export async function dropRoot(job: Job): Promise<readonly string[]> {
     throw refusal(
       `the data in ${ownership?.path} belongs to user ${userText(user)}, and ${obstacle.cause}. Nothing was changed. ${obstacle.fix}`,
     );
+  if (job.isDryRun === true) {
+    readAs(user);
+    return [];
+  }
   await job.prepare?.(user);
   becomeUser(user);
   // Until a new program starts, the kernel hides this process's files from the health check (`PR_SET_DUMPABLE`).

@@ -5,12 +5,13 @@ import { dirname, join } from "node:path";
 import { moveBucketFolders } from "../directory/bucket-folders.ts";
 import { type Inspection, inspectDirectory } from "../directory/inspect-directory.ts";
 import { serverLayout } from "../directory/server-directory.ts";
+import { expandDirectories } from "../disks/ellipsis.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
 import { asUser, isImageRoot, testAs, type User } from "./users.ts";
 
-interface Start extends Partial<Pick<ServerSettings, "tls" | "node">> {
+interface Start extends Partial<Pick<ServerSettings, "tls" | "node">>, Pick<Job, "isDryRun"> {
   readonly command?: "server" | "lend" | "restore";
   /** Set if the command is going to refuse directories that are all blank. */
   readonly needsData?: boolean;
@@ -20,15 +21,21 @@ interface Start extends Partial<Pick<ServerSettings, "tls" | "node">> {
 export async function dropRootForServer(
   settings: ServerSettings,
   directories: readonly string[],
-  { command = "server", needsData = settings.isExisting && settings.join === undefined }: Start = {},
+  { command = "server", needsData = settings.isExisting && settings.join === undefined, isDryRun = false }: Start = {},
 ): Promise<ServerSettings> {
   if (!isImageRoot()) return settings;
   const { tls, node, s3, api, peer } = settings;
   // The certificate may be in root's home, where the user would not look.
   if (tls !== undefined) process.env["MINIO_CERTS_DIR"] ||= dirname(tls.certificate);
   const job = directoryJob(directories, [tls?.certificate, tls?.key, node.file], { tls, node, command, needsData });
-  const warnings = await dropRoot({ ...job, ports: [s3.port, api.port, peer?.port] });
+  const warnings = await dropRoot({ ...job, isDryRun, ports: [s3.port, api.port, peer?.port] });
   return { ...settings, warnings: [...settings.warnings, ...warnings] };
+}
+
+/** Reads as the user that `deposito server` would become. Returns the warnings about that choice. */
+export async function readAsServer(settings: ServerSettings): Promise<readonly string[]> {
+  const directories = expandDirectories(settings.directories);
+  return (await dropRootForServer({ ...settings, warnings: [] }, directories, { isDryRun: true })).warnings;
 }
 
 export function directoryJob(directories: readonly string[], files: Job["files"], start: Start): Job {

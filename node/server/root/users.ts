@@ -49,6 +49,16 @@ export function testAs(user: User, ...expression: readonly string[]): boolean {
   return spawnSync("/usr/bin/setpriv", args, { env: {}, stdio: "ignore" }).status === 0;
 }
 
+/**
+ * From now on, opens files with only the rights of the user. `access` still answers for root, so a folder that root
+ * would prepare for the user counts as writable.
+ */
+export function readAs(user: User): void {
+  process.setgroups?.([...groupsOf(user)]);
+  process.setegid?.(user.gid);
+  process.seteuid?.(user.uid);
+}
+
 /** Lets root do synchronous work with only the rights of the user. */
 export function asUser<T>({ uid, gid }: User, work: () => T): T {
   const ownGid = process.getegid?.() ?? 0;
