@@ -3,9 +3,9 @@
 import type { StoredObject } from "./format/types.ts";
 
 /** Many small objects share one sync and one log entry. A large one takes several slots, because it holds buffers. */
-const slots = 256;
-const maxSlotsPerObject = 64;
-const bytesPerSlot = 64 * 1024;
+const slots = 64;
+const maxSlotsPerObject = 16;
+const bytesPerSlot = 256 * 1024;
 
 /** After a failure, waits for the tasks in flight and throws the first error. */
 export async function forEachObject(

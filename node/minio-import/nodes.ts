@@ -19,16 +19,25 @@ import { refusal } from "../server/refusal.ts";
 import { runServer } from "../server/run-server.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
 import type { Service } from "../service/service.ts";
-import { systemEnvironment } from "../startup/environment.ts";
+import { type Environment, systemEnvironment } from "../startup/environment.ts";
 import { createNetwork } from "../startup/network.ts";
 import { isTemporary } from "../startup/prepare-service.ts";
 import type { Job } from "./job.ts";
 
 const pollMs = 50;
 const warnAtAttempt = 400;
-const environment = {
+const smallBytes = 4 << 20;
+const environment: Environment = {
   ...systemEnvironment,
   newMetrics: createMetrics,
+  // The import reads nothing twice, so caches would only make its memory grow with the number of objects and disks.
+  storage: {
+    logWriteBufferBytes: smallBytes,
+    logCacheBytes: smallBytes,
+    catalogWriteBufferBytes: smallBytes,
+    catalogCacheBytes: smallBytes,
+  },
+  blobCacheBytes: 0,
   network: createNetwork(async () => async () => undefined),
 };
 
