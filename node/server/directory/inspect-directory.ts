@@ -55,7 +55,7 @@ export async function inspectDirectory(
     (error: unknown) => Promise.reject(explainAccessError(layout, error)),
   );
   if (minio === "unimported" && command !== "server")
-    throw refusal(`${root} holds MinIO's data: import it with deposito server, or ${command} another directory`);
+    throw refusal(`${root} holds MinIO's data, which deposito server would import: ${command} another directory`);
   if (minio === "unimported") return { layout, stored, bucketFolders: [], warnings: [], minio, hasMinioFiles };
   const ownFiles = [tls?.certificate, tls?.key, node?.file];
   const bucketFolders: string[] = [];

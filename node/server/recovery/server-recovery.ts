@@ -65,7 +65,10 @@ export async function restoreServer(
 ): Promise<{ readonly header: BackupHeader; readonly advice: readonly string[] }> {
   const { directory, logger } = options;
   const layout = serverLayout(directory);
-  const stored = findServerDirectory(directory) ?? (await inspectDirectory(directory, {}, "restore")).stored;
+  // An unfinished import would go on in the restored store, and bring back what was deleted or made private.
+  const found = findServerDirectory(directory);
+  const isUsable = found !== undefined && found.manifest.minioImport?.isFinished !== false;
+  const stored = isUsable ? found : (await inspectDirectory(directory, {}, "restore")).stored;
   const isWithAll = options.others.join() === "all";
   const named = isWithAll ? [] : options.others.map(parseOther);
   if (stored === undefined && options.others.length > 0)
