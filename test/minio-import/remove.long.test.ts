@@ -147,7 +147,7 @@ test("deposito import --remove-minio: it asks, checks again, and keeps the certi
   const answer = async (reply: string, meanwhile?: () => Promise<void>) => {
     const environment = { ...rootVariables, DEPOSITO_PROFILES: "none", LC_ALL: "C" };
     const terminal = Terminal.open(t, ["import", "data", "--remove-minio"], { environment, folder: machine.folder });
-    await terminal.waitFor(/Differences: 0.*Delete MinIO's files/s);
+    await terminal.waitFor(/Compare and delete MinIO's files/);
     await meanwhile?.();
     terminal.enter(reply);
     return [await terminal.exited, readdirSync(machine.path("data")).includes("plain")];

@@ -9,10 +9,12 @@ import { forEachObject } from "../for-each-object.ts";
 import type { StoredObject, StoredVersion } from "../format/types.ts";
 import type { Job } from "../job.ts";
 import { problemOf } from "../objects/check-object.ts";
-import { type ReportProblem, UnreadableError } from "../problems.ts";
+import { type ProblemKind, type ReportProblem, UnreadableError } from "../problems.ts";
 import { type Totals, totalsText } from "../progress.ts";
 import { scanMinio } from "../scan.ts";
 import { uncomparedFiles } from "./minio-files.ts";
+
+const foundByReading: readonly ProblemKind[] = ["encrypted", "tiered", "damaged"];
 
 export interface RunningServer {
   readonly s3Url: string;
@@ -36,8 +38,10 @@ export async function compareMinio(
     job.print([`  ${line}`]);
   };
   const report: ReportProblem = ({ subject, reason }) => list(`${subject}: ${reason}`);
-  // The scan covers what no download shows, such as users, rules and uploads. It may list a version that is listed again.
-  const { digest, totals, volume } = await scanMinio(job, report);
+  // The scan covers what no download shows, such as users, rules and uploads.
+  const { digest, totals, volume } = await scanMinio(job, (problem) => {
+    if (!foundByReading.includes(problem.kind)) report(problem);
+  });
   if (job.stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest))
     list("objects or settings that MinIO has changed since the import");
   const buckets = await volume.buckets();

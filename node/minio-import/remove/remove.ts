@@ -48,14 +48,16 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
 
   const interrupted = interruptedRemoval(disks);
   if (interrupted !== undefined) print(["An earlier removal was interrupted after its comparison."]);
+  const what = `MinIO's files in ${disks.join(", ")}`;
+  // Asked first, because the comparison would go stale while the question waits.
+  const question = `${interrupted === undefined ? "Compare and delete" : "Delete"} ${what}? MinIO cannot start on them again.`;
+  if (!options.isDryRun && !(await options.confirm(question))) return false;
   const buckets = interrupted ?? (await compare(settings, server, options));
-  const what = `MinIO's files in ${disks.join(", ")}: ${[".minio.sys", ...buckets].join(", ")}`;
-  if (!options.isDryRun && !(await options.confirm(`Delete ${what}? MinIO cannot start on them again.`))) return false;
-  // The comparison and the question may have taken hours.
+  // The comparison may have taken hours.
   await findServer(directories);
   await requireSafe();
   if (options.isDryRun) {
-    print([`Without --dry-run, this deletes ${what}`]);
+    print([`Without --dry-run, this deletes ${what}: ${[".minio.sys", ...buckets].join(", ")}`]);
     return true;
   }
   if (interrupted === undefined) await beginRemoval(disks, buckets);
