@@ -22,7 +22,7 @@ export const englishJoining = {
   resetRisk: "Files that have no replica elsewhere will be lost.",
   confirmReset: "Delete it all for good?",
   resetNeedsForce: "there is no terminal to confirm on: add --force",
-  wasReset: (directory: string) => `${directory} is empty.`,
+  wasReset: (directory: string) => `${directory} has no data of deposito any more.`,
   menu: {
     cluster: "Cluster",
     startLocal: "start a new cluster, for this machine only",
@@ -63,7 +63,7 @@ export const portugueseJoining: typeof englishJoining = {
   resetRisk: "Arquivos sem réplica em outro lugar serão perdidos.",
   confirmReset: "Apagar tudo definitivamente?",
   resetNeedsForce: "não há terminal para confirmar: acrescente --force",
-  wasReset: (directory) => `${directory} está vazio.`,
+  wasReset: (directory) => `${directory} não tem mais dados do deposito.`,
   menu: {
     cluster: "Cluster",
     startLocal: "iniciar um novo cluster, só para esta máquina",

@@ -43,22 +43,17 @@ export async function checkMinio(job: Job, { maxListed = Infinity, verify = fals
         `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
       );
     // No advice to import again: these may be new, empty files of MinIO, and deposito may have the only copy.
-    const reason = "MinIO has written since the import. See docs/from-minio.md";
+    const reason = "MinIO has written since the import";
     report.add({ kind: "changes", subject: directories.join(", "), reason });
   }
   if (!isFinished) print([summaryOf(scan)]);
-  const flag = report.conclude();
+  const advice = report.conclude();
   // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
   if (stored.length === 0) await checkSpace(job, scan);
-  if (flag !== undefined) throw stoppedBy(flag, `deposito import ${paths} --dry-run lists everything`);
+  const isPartial = !isFinished && maxListed !== Infinity;
+  const more = isPartial ? `deposito import ${paths} --dry-run lists every problem` : "See docs/from-minio.md";
+  if (advice !== undefined) throw refusal(`${advice}. ${more}`);
   return { ...scan, stamps };
-}
-
-export function stoppedBy(flag: string, more: string): Error {
-  return refusal(
-    `deposito cannot take over all of MinIO's data, and has not changed MinIO's files. Correct what is listed above, ` +
-      `or accept it with ${flag} (or DEPOSITO_IMPORT_SKIP). ${more}`,
-  );
 }
 
 function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, totals }: Scan): string {

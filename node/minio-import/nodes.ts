@@ -74,10 +74,9 @@ export class Nodes implements AsyncDisposable {
         ...planned,
         manifest: { ...planned.manifest, minioImport },
       })));
-    const service = await this.until(
-      async () =>
-        services.get(founderId) ?? Promise.reject(new DepositoError("no-quorum", "the first disk is starting")),
-    );
+    const serviceOf = (id: string): Promise<Service> =>
+      this.until(async () => services.get(id) ?? Promise.reject(new DepositoError("no-quorum", `${id} is starting`)));
+    const service = await serviceOf(founderId);
     for (const path of directories.filter((each) => !this.#known.some((disk) => disk.path === each))) {
       const reserved = this.#known.map(({ peerPort }) => peerPort);
       const peerPort = await choosePeerPort(settings, network, reserved);
@@ -86,6 +85,8 @@ export class Nodes implements AsyncDisposable {
         ...planned,
         ...initial,
       }));
+      // One at a time, because the founder serves only a few snapshots at once.
+      await serviceOf(initial.manifest.nodeId);
     }
     for (const path of directories) await updateManifest(path, (manifest) => withDisks(manifest, this.#known));
     return await this.until(async () => {

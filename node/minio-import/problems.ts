@@ -8,7 +8,7 @@ export const problemKinds = {
   unsupported: "versions and buckets that deposito cannot store are left out",
   "missing-disk": "versions with bytes on a missing disk are left out",
   running: "the import starts although MinIO seems to run",
-  changes: "what MinIO has written since the import is not served",
+  changes: "deposito serves its own data, and what MinIO has written stays only in MinIO's files",
   uploads: "unfinished multipart uploads are left out",
   policy: "these policies are left out, and whoever had one gets no access through it",
   rule: "these lifecycle rules are left out, so their objects do not expire",

@@ -32,14 +32,25 @@ export class Report {
     if (count <= this.#maxListed) this.#print([`  ${kind}: ${subject}: ${reason}`]);
   };
 
-  /** Prints the totals. Returns the flag that would let the start go on, or undefined if nothing stops it. */
+  /** Prints the totals. Returns why the start stops and how to go on, or undefined if nothing stops it. */
   conclude(): string | undefined {
     for (const [kind, count] of this.#counts) {
-      const unlisted = count > this.#maxListed ? ` (${this.#maxListed} are listed)` : "";
-      const outcome = this.#skips.has(kind) ? "As --import-skip says," : "This stops the start. If you skip them,";
-      this.#print([`${count} of the kind ${kind}${unlisted}. ${outcome} ${problemKinds[kind]}.`]);
+      const unlisted = count > this.#maxListed ? `, of which ${this.#maxListed} are listed` : "";
+      const verb = this.#skips.has(kind) ? "Skipped" : "If skipped";
+      this.#print([
+        `${kind}: ${count} ${count === 1 ? "problem" : "problems"}${unlisted}. ${verb}, ${problemKinds[kind]}.`,
+      ]);
     }
-    const kinds = new Set([...this.#skips, ...this.#counts.keys()]);
-    return kinds.size === this.#skips.size ? undefined : `--import-skip ${[...kinds].join(",")}`;
+    const open = [...this.#counts.keys()].filter((kind) => !this.#skips.has(kind));
+    if (open.length === 0) return undefined;
+    // People paste the flag, and a running MinIO is no reason to.
+    const kinds = [...this.#skips, ...open.filter((kind) => kind !== "running")];
+    const steps = [
+      ...(open.includes("running") ? ["Stop MinIO first"] : []),
+      ...(kinds.length > this.#skips.size
+        ? [`To go on without what is listed, add --import-skip ${kinds.join(",")} or set DEPOSITO_IMPORT_SKIP`]
+        : []),
+    ];
+    return ["the problems above stop the start, and MinIO's files are unchanged", ...steps].join(". ");
   }
 }

@@ -16,13 +16,13 @@ import { updateManifest } from "../server/directory/write-directory.ts";
 import { refusal } from "../server/refusal.ts";
 import type { ProcessControl } from "../server/run-process.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
-import { type Checked, checkMinio, stoppedBy } from "./check.ts";
+import { type Checked, checkMinio } from "./check.ts";
 import { Digest } from "./digest.ts";
 import { forEachObject, sizeOf } from "./for-each-object.ts";
 import type { StoredObject } from "./format/types.ts";
 import { type Job, openJob } from "./job.ts";
 import { Nodes } from "./nodes.ts";
-import { importObject } from "./objects/import-object.ts";
+import { type ImportContext, importObject } from "./objects/import-object.ts";
 import { listedAtStart, Report } from "./report.ts";
 import { applySettings, createBuckets } from "./settings/settings.ts";
 import { openWaitingPorts } from "./waiting-ports.ts";
@@ -49,23 +49,43 @@ export async function importMinio(settings: ServerSettings, logger: Logger, cont
       break;
     }
   } catch (error) {
-    if (control.stop.aborted) return;
+    if (control.stop.aborted) return print(["Stopped. The next start goes on from here"]);
     if (!hasCode(error, "not-enough-space")) throw error;
     throw refusal(`the import has run out of space (${error.message}). Free some and start again: it resumes`, error);
   }
 }
 
 async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessControl["die"]): Promise<void> {
-  const { volume, settings, totals } = checked;
-  const done = job.progress.begin("Importing", totals);
-  job.print([job.progress.text]);
+  const { settings, digest } = checked;
+  job.progress.begin("Importing", checked.totals);
+  job.print([
+    job.stored.length === 0 ? "Importing MinIO's data" : "Importing MinIO's data: resuming the earlier attempt",
+  ]);
   await using nodes = new Nodes(job, logger, die);
-  const service = await nodes.start(checked.digest);
+  const service = await nodes.start(digest);
   const { grant } = await nodes.until(() => service.ensureRootKey(job.settings.rootKey));
   await nodes.until(() => createBuckets({ service, grant }, settings));
+  // Stored, because versions begin to expire in the next step, and would then look as if they were left out.
+  if (!job.stored.some(({ manifest }) => manifest.minioImport?.hasObjects)) {
+    await copyObjects(job, checked, nodes, { service, grant });
+    const minioImport = { isFinished: false, hasObjects: true, digest };
+    await updateManifest(job.directories[0] as string, (manifest) => ({ ...manifest, minioImport }));
+  }
+  job.print(["Importing the users and the buckets' rules"]);
+  // Hashing the secrets of many users takes a minute, which a stop must not wait for.
+  await nodes.until(() => unlessAborted(nodes.signal, applySettings({ service, grant }, settings)));
+  job.print(["Finished the import. MinIO's files are unchanged"]);
+}
+
+async function copyObjects(
+  job: Job,
+  { volume, settings, digest: checkedDigest }: Checked,
+  nodes: Nodes,
+  store: Pick<ImportContext, "service" | "grant">,
+): Promise<void> {
   const report = new Report(job.skips, job.print, listedAtStart);
-  const { limits } = job.config;
-  const context = { service, grant, skips: job.skips, limits, report: report.add, signal: nodes.signal };
+  const [{ limits }, { done }] = [job.config, job.progress];
+  const context = { ...store, skips: job.skips, limits, report: report.add, signal: nodes.signal };
   const digest = await Digest.ofSettings(volume);
   const copyObject = async (object: StoredObject): Promise<void> => {
     digest.add(object);
@@ -82,14 +102,10 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
     count(object.versions.length - counted.versions, sizeOf(object) - counted.bytes);
   };
   for (const { name } of settings.buckets) await forEachObject(volume.objects(name, report.add), copyObject);
-  const flag = report.conclude();
-  if (flag !== undefined) throw stoppedBy(flag, "The next start resumes the import");
-  if (String(digest) !== checked.digest)
+  const advice = report.conclude();
+  if (advice !== undefined) throw refusal(`${advice}. The next start resumes the import`);
+  if (String(digest) !== checkedDigest)
     throw refusal("MinIO's files have changed during the import, which is unfinished. Stop MinIO, and start again");
-  job.print(["Importing the users and the buckets' rules"]);
-  // Hashing the secrets of many users takes a minute, which a stop must not wait for.
-  await nodes.until(() => unlessAborted(nodes.signal, applySettings({ service, grant }, settings)));
-  job.print(["Finished the import. MinIO's files are unchanged"]);
 }
 
 /** Accepted changes get a new stamp, but not a new digest: the removal of MinIO's files must still find them. */

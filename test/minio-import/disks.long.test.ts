@@ -44,6 +44,9 @@ test("Import: every disk of a set takes replicas, so the data outlives any one o
 test("Import: no disk serves if one of the set is missing, or if MinIO has written since", async (t) => {
   const machine = await TestMachine.create(t);
   fill(machine);
+  machine.launch(["d1", "--import-skip", "missing-disk"]);
+  assert.equal(await machine.exited, 1);
+  assert.match(machine.stderr, /has 4 disks, and only 1 of them are here/);
   machine.launch(names.slice(0, 3));
   assert.equal(await machine.exited, 1);
   assert.match(machine.stderr, /--import-skip missing-disk/);

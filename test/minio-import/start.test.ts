@@ -21,7 +21,9 @@ import { Progress } from "../../node/minio-import/progress.ts";
 import { importMinio } from "../../node/minio-import/run.ts";
 import { openWaitingPorts } from "../../node/minio-import/waiting-ports.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
+import { updateManifest } from "../../node/server/directory/write-directory.ts";
 import type { ServerFlags } from "../../node/server/flags.ts";
+import { restoreServer, type ServerRestoreOptions } from "../../node/server/recovery/server-recovery.ts";
 import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
 
@@ -86,14 +88,14 @@ test("Import: a problem stops the start before any write, unless its kind is nam
   for (let count = 0; count < 21; count++) volume.put("photos", `secret${count}`, [encrypted]);
 
   await assert.rejects(minio.import({ importSkip: "encrypt" }), /the kinds are encrypted, /);
-  await assert.rejects(minio.import({ importSkip: "tiered" }), /accept it with --import-skip tiered,encrypted /);
+  await assert.rejects(minio.import({ importSkip: "tiered" }), /add --import-skip tiered,encrypted /);
 
   const output = minio.output();
   assert.equal(output.match(/^ {2}encrypted: photos\/secret/gm)?.length, 20);
-  assert.match(output, /21 of the kind encrypted \(20 are listed\)\. This stops the start/);
+  assert.match(output, /encrypted: 21 problems, of which 20 are listed\. If skipped, /);
   assert.ok(!existsSync(minio.path(".deposito")));
   await minio.import({ importSkip: "encrypted" });
-  assert.match(minio.output(), /21 of the kind encrypted.* As --import-skip says, encrypted versions are left out/);
+  assert.match(minio.output(), /encrypted: 21 problems.* Skipped, encrypted versions are left out/);
   await server.start();
   assert.deepEqual((await minio.read("/photos")).match(/(?<=<Key>)[^<]+/g), ["a"]);
 });
@@ -155,8 +157,27 @@ test("Import: an unfinished one is never served, and does not mix two states of 
 
   await assert.rejects(minio.import({ importSkip: "damaged,changes" }), /changed since the import began.*reset/);
 
+  const restore = { directory: minio.path(), logger: silentLogger } as ServerRestoreOptions;
+  await assert.rejects(restoreServer(restore), /would import: restore another directory/);
   rmSync(minio.path(".minio.sys"), { recursive: true });
   assert.equal(await minio.state(), "unimported");
+});
+
+test("Import: once the versions are in, a resumed import neither misses nor stores again what has expired", async (t) => {
+  const { server, ...minio } = await onMinio(t);
+  await minio.import();
+  await server.start();
+  await server.s3("DELETE", "/photos/a");
+  await server.stop();
+  await updateManifest(server.directory, (manifest) => ({
+    ...manifest,
+    minioImport: { ...manifest.minioImport!, isFinished: false },
+  }));
+
+  await minio.import();
+
+  await server.start();
+  assert.equal((await server.s3("HEAD", "/photos/a")).status, 404);
 });
 
 test("Import: a stop leaves it unfinished, without an error", async (t) => {
@@ -245,7 +266,7 @@ test("Import: a MinIO process on the directory stops the start, and one on anoth
   t.after(() => child.kill());
   await once(child, "spawn");
 
-  await assert.rejects(minio.import(), /--import-skip running/);
+  await assert.rejects(minio.import(), /unchanged\. Stop MinIO first\. deposito import/);
 
   assert.match(minio.output(), new RegExp(`running: process ${child.pid}: `));
   await other.import();

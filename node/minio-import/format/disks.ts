@@ -52,6 +52,9 @@ export async function findSets(directories: readonly string[], report: ReportPro
     );
   const { sets } = first.format.xl;
   const ids = sets.flat();
+  // MinIO itself can read nothing with fewer, so there is nothing that a flag could accept.
+  if (sets.some((set) => 2 * set.filter((id) => found.has(id)).length < set.length))
+    throw refusal(`This MinIO has ${ids.length} disks, and only ${found.size} of them are here. Name all directories.`);
   for (const [index, id] of ids.entries())
     if (!found.has(id))
       report({

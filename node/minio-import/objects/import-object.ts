@@ -54,7 +54,7 @@ export async function importObject(context: ImportContext, object: StoredObject)
     let cause: Cause | undefined;
     if ("kind" in plan) cause = plan;
     else if (stored[at] === true) context.onBytes(version.sizeBytes);
-    else if (at < newestStored) cause = await whyAbsent(context, name, version);
+    else if (at < newestStored) cause = { kind: "damaged", reason: "an earlier attempt could not read it" };
     else cause = await store(context, plan, version);
     context.onVersion?.();
     hasNewest = cause === undefined;
@@ -78,17 +78,6 @@ async function isStored(context: ImportContext, plan: PlannedVersion | Problem |
   const { id } = plan.imported;
   const versionId: VersionId = id === "null" ? { type: "null" } : { type: "version", blobId: id };
   return (await context.service.versions.s3.find(context.grant, plan.name, versionId)) !== undefined;
-}
-
-/** An earlier attempt has passed this version. If that attempt got as far as the lifecycle rules, it may have expired. */
-async function whyAbsent(context: ImportContext, name: FileName, version: StoredVersion): Promise<Cause | undefined> {
-  try {
-    if (!version.isMarker) for await (const _ of bodyOf(context, version));
-  } catch (error) {
-    return causeOf(error);
-  }
-  const { lifecycle } = context.service.rules.of({ clientId: context.grant.clientId, name });
-  return lifecycle === undefined ? { kind: "damaged", reason: "an earlier attempt could not read it" } : undefined;
 }
 
 function causeOf(error: unknown): Cause {

@@ -73,7 +73,14 @@ const manifestSchema = z.looseObject({
   /** Set if the directory belongs to `deposito lend`. `url` is the bucket's, as of the latest start. */
   lent: z.object({ quotaBytes: z.int().min(1), url: z.string() }).optional(),
   /** Set from the first write of an import. `digest` is of MinIO's content, and `stamp` this disk's `minioStamp`. */
-  minioImport: z.object({ isFinished: z.boolean(), digest: z.string(), stamp: z.string().optional() }).optional(),
+  minioImport: z
+    .object({
+      isFinished: z.boolean(),
+      hasObjects: z.boolean().optional(),
+      digest: z.string(),
+      stamp: z.string().optional(),
+    })
+    .optional(),
   /** The machine's other disks. */
   disks: z.array(z.object({ nodeId: z.string(), path: z.string(), peerPort: z.int() })).default([]),
 });

@@ -3,14 +3,13 @@ import { test } from "node:test";
 import type { StoredObject, StoredVersion } from "../../../node/minio-import/format/types.ts";
 import { type ImportContext, importObject } from "../../../node/minio-import/objects/import-object.ts";
 import { type Problem, UnreadableError } from "../../../node/minio-import/problems.ts";
-import { lifecycle, openBuckets, versioning } from "../../api/s3/support/buckets.ts";
+import { openBuckets, versioning } from "../../api/s3/support/buckets.ts";
 import { elements } from "../../api/s3/support/responses.ts";
 import { etag, marker, object, uuid, version } from "./stored-objects.ts";
 
 const { cluster, service, s3, requestOk, status } = await openBuckets();
-for (const bucket of ["plain", "kept", "aging"]) await requestOk("PUT", `/${bucket}`);
-for (const bucket of ["kept", "aging"])
-  await requestOk("PUT", `/${bucket}?versioning`, { body: versioning("Enabled") });
+for (const bucket of ["plain", "kept"]) await requestOk("PUT", `/${bucket}`);
+await requestOk("PUT", "/kept?versioning", { body: versioning("Enabled") });
 await requestOk("PUT", "/locked", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
 
 async function run(stored: StoredObject, overrides: Partial<ImportContext> = {}): Promise<readonly string[]> {
@@ -126,10 +125,10 @@ test("Object import: damage stops a key until its kind is skipped, and every lat
   for (const sizeBytes of [2, 4 << 20]) {
     const key = `damaged-${sizeBytes}`;
     const stored = object(`kept/${key}`, version(1, "one"), failing(2, flipped, sizeBytes), version(3, "three"));
-    const problems = [`damaged kept/${key} (version ${uuid(2)}): a hash differs`];
-    assert.deepEqual([await run(stored), await idsOf(stored)], [problems, [uuid(1)]]);
-    for (const _ of [1, 2])
-      assert.deepEqual([await run(stored, skipsDamaged), await idsOf(stored)], [problems, [3, 1].map(uuid)]);
+    const problems = (reason: string) => [`damaged kept/${key} (version ${uuid(2)}): ${reason}`];
+    assert.deepEqual([await run(stored), await idsOf(stored)], [problems("a hash differs"), [uuid(1)]]);
+    for (const reason of ["a hash differs", "an earlier attempt could not read it"])
+      assert.deepEqual([await run(stored, skipsDamaged), await idsOf(stored)], [problems(reason), [3, 1].map(uuid)]);
   }
 });
 
@@ -147,15 +146,6 @@ test("Object import: if the newest version is left out, one marker keeps the old
   assert.deepEqual([await status("GET", "/kept/newest"), (await idsOf(stored)).slice(1)], [404, [uuid(1)]]);
   const lost = object("kept/lost", failing(1, flipped), failing(2, flipped));
   assert.deepEqual([(await run(lost, skipsDamaged)).length, await idsOf(lost)], [2, []]);
-});
-
-test("Object import: a version that a lifecycle rule has expired since is neither missed nor stored again", async () => {
-  const stored = object("aging/logs/a", version(1, "one"), version(2, "two"));
-  await run(stored);
-  const expiry = "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>";
-  await requestOk("PUT", "/aging?lifecycle", { body: lifecycle(expiry) });
-  await requestOk("DELETE", `/aging/logs/a?versionId=${uuid(1)}`);
-  assert.deepEqual([await run(stored), await idsOf(stored)], [[], [uuid(2)]]);
 });
 
 test("Object import: a bucket without versioning takes a null version", async () => {
