@@ -140,8 +140,8 @@ async function withServer(directory: string, use: (s3: S3Port) => Promise<void>)
   killServer = () => void child.kill("SIGKILL");
   let [output, peakAnonymousBytes] = ["", 0];
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  const ready = () => s3.send("GET", "/minio/health/ready", { as: "anonymous" }).catch(() => undefined);
-  while ((await ready())?.status !== 200) {
+  // Not by asking the server: forty connections a second would take processor time from the import.
+  while (!output.includes(" is ready")) {
     if (child.exitCode !== null || child.signalCode !== null) throw new Error(`deposito has exited:\n${output}`);
     const kib = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${child.pid}/status`, "utf8"))?.[1];
     peakAnonymousBytes = Math.max(peakAnonymousBytes, 1024 * Number(kib ?? 0));
