@@ -4,7 +4,7 @@ import type { StoredObject } from "./format/types.ts";
 
 /** Many small objects share one sync and one log entry. A large one takes several slots, because it holds buffers. */
 const slots = 64;
-const maxSlotsPerObject = 16;
+const maxSlotsPerObject = 32;
 const bytesPerSlot = 256 * 1024;
 
 /** After a failure, waits for the tasks in flight and throws the first error. */
