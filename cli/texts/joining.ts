@@ -22,6 +22,8 @@ export const englishJoining = {
   resetRisk: "Files that have no replica elsewhere will be lost.",
   confirmReset: "Delete it all for good?",
   resetNeedsForce: "there is no terminal to confirm on: add --force",
+  hasMinioFiles:
+    "MinIO's files stay. A new store there imports their old objects, users and public policies again. To join a cluster, move them away.",
   wasReset: (directory: string) => `${directory} has no data of deposito any more.`,
   menu: {
     cluster: "Cluster",
@@ -63,6 +65,8 @@ export const portugueseJoining: typeof englishJoining = {
   resetRisk: "Arquivos sem réplica em outro lugar serão perdidos.",
   confirmReset: "Apagar tudo definitivamente?",
   resetNeedsForce: "não há terminal para confirmar: acrescente --force",
+  hasMinioFiles:
+    "Os arquivos do MinIO ficam. Um novo armazenamento ali importa de novo os objetos, usuários e políticas públicas antigos. Para entrar em um cluster, mova-os para outro lugar.",
   wasReset: (directory) => `${directory} não tem mais dados do deposito.`,
   menu: {
     cluster: "Cluster",

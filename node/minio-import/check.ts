@@ -5,6 +5,7 @@ import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
+import { hasCode } from "../base/errors.ts";
 import { minioStamp } from "../server/directory/minio-state.ts";
 import { refusal } from "../server/refusal.ts";
 import type { Job } from "./job.ts";
@@ -15,45 +16,69 @@ import { type Scan, scanMinio } from "./scan.ts";
 
 /** A replica's row and header, and the log that carries them. */
 const overheadBytes = 1024;
+const manual = "See docs/from-minio.md";
+
+/** By directory, from before a scan, so that whatever MinIO writes after it is noticed. */
+export type Stamps = ReadonlyMap<string, string | undefined>;
 
 export interface Checked extends Scan {
-  /** By directory, from before the scan, so that whatever MinIO writes after it is noticed. */
-  readonly stamps: ReadonlyMap<string, string | undefined>;
+  readonly stamps: Stamps;
 }
 
-/**
- * Prints the report. After a finished import, only compares MinIO's content with what was imported.
- * @throws {DepositoError} `config-invalid` if the start must stop.
- */
+/** Prints the report. @throws {DepositoError} `config-invalid` if the start must stop. */
 export async function checkMinio(job: Job, { maxListed = Infinity, verify = false }): Promise<Checked> {
-  const { directories, stored, isFinished, print } = job;
-  const report = new Report(job.skips, print, maxListed);
+  const report = new Report(job.skips, job.print, maxListed);
+  const [scan, stamps] = await whileWatching(job, report, () => scanMinio(job, report.add, verify));
+  const paths = job.directories.map(shellQuote).join(" ");
+  if (hasChanged(job, scan))
+    throw refusal(
+      `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
+    );
+  job.print([summaryOf(scan)]);
+  const advice = report.conclude();
+  // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
+  if (job.stored.length === 0) await checkSpace(job, scan);
+  const more = maxListed === Infinity ? manual : `deposito import ${paths} --dry-run lists every problem`;
+  if (advice !== undefined) throw refusal(`${advice}. ${more}`);
+  return { ...scan, stamps };
+}
+
+/** Compares MinIO's content with what was imported. @throws {DepositoError} `config-invalid` if the start must stop. */
+export async function checkChanges(job: Job): Promise<Stamps> {
+  const report = new Report(job.skips, job.print, Infinity);
+  const [reason, stamps] = await whileWatching(job, report, () =>
+    scanMinio(job, () => undefined).then(
+      (scan) => (hasChanged(job, scan) ? "MinIO has written since the import" : undefined),
+      // The store no longer needs MinIO's files, so their state must not lock it for good.
+      (error: unknown) =>
+        hasCode(error, "config-invalid")
+          ? `MinIO may have written since the import, and its files cannot be compared: ${error.message}`
+          : Promise.reject(error),
+    ),
+  );
+  if (reason !== undefined) report.add({ kind: "changes", subject: job.directories.join(", "), reason });
+  const advice = report.conclude();
+  // No advice to import again: these may be new, empty files of MinIO, and deposito may have the only copy.
+  if (advice !== undefined) throw refusal(`${advice}. ${manual}`);
+  return stamps;
+}
+
+function hasChanged({ stored }: Job, { digest }: Scan): boolean {
+  return stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest);
+}
+
+/** Reports a MinIO that runs during the scan. */
+async function whileWatching<T>(job: Job, report: Report, scan: () => Promise<T>): Promise<readonly [T, Stamps]> {
+  const { directories } = job;
   const stamps = await stampsOf(directories);
-  print([`Checking MinIO's data in ${directories.join(", ")}`]);
-  const scan = await scanMinio(job, isFinished ? () => undefined : report.add, verify);
+  job.print([`Checking MinIO's data in ${directories.join(", ")}`]);
+  const result = await scan();
   const running = findRunningMinio(directories);
   const [written] = [...(await stampsOf(directories))].find(([path, stamp]) => stamps.get(path) !== stamp) ?? [];
   if (running !== undefined) report.add(running);
   else if (written !== undefined)
     report.add({ kind: "running", subject: written, reason: "MinIO has written here just now: stop it" });
-  const paths = directories.map(shellQuote).join(" ");
-  if (stored.some(({ manifest }) => (manifest.minioImport?.digest ?? scan.digest) !== scan.digest)) {
-    if (!isFinished)
-      throw refusal(
-        `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
-      );
-    // No advice to import again: these may be new, empty files of MinIO, and deposito may have the only copy.
-    const reason = "MinIO has written since the import";
-    report.add({ kind: "changes", subject: directories.join(", "), reason });
-  }
-  if (!isFinished) print([summaryOf(scan)]);
-  const advice = report.conclude();
-  // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
-  if (stored.length === 0) await checkSpace(job, scan);
-  const isPartial = !isFinished && maxListed !== Infinity;
-  const more = isPartial ? `deposito import ${paths} --dry-run lists every problem` : "See docs/from-minio.md";
-  if (advice !== undefined) throw refusal(`${advice}. ${more}`);
-  return { ...scan, stamps };
+  return [result, stamps];
 }
 
 function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, totals }: Scan): string {
@@ -62,7 +87,7 @@ function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, to
   return `Found ${totalsText(totals)}; ${texts.join(", ")}`;
 }
 
-async function stampsOf(directories: readonly string[]): Promise<Checked["stamps"]> {
+export async function stampsOf(directories: readonly string[]): Promise<Stamps> {
   return new Map(await Promise.all(directories.map(async (path) => [path, await minioStamp(path)] as const)));
 }
 

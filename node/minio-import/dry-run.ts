@@ -2,7 +2,7 @@
 
 import { DepositoError } from "../base/errors.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
-import { checkMinio } from "./check.ts";
+import { checkChanges, checkMinio } from "./check.ts";
 import { type Job, openJob } from "./job.ts";
 
 /** Writes nothing. Returns whether the start would go on. */
@@ -12,7 +12,7 @@ export async function dryRun(
 ): Promise<boolean> {
   try {
     using job = await openJob(settings, { print, stop: new AbortController().signal });
-    await checkMinio(job, { verify });
+    await (job.isFinished ? checkChanges(job) : checkMinio(job, { verify }));
     const unverified = verify ? "" : " It verifies the bytes while it copies them; --verify does that now.";
     print([job.isFinished ? "The import has finished." : `deposito server would import this.${unverified}`]);
     return true;

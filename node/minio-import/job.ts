@@ -44,6 +44,11 @@ export async function openJob(settings: ServerSettings, control: Pick<Job, "prin
   const stored = disks.flatMap(({ state }) => (state.type === "member" ? [state.directory] : []));
   // The last step marks one disk after the other.
   const isFinished = stored.some(({ manifest }) => manifest.minioImport?.isFinished);
+  const early = stored.find(({ manifest: { minioImport } }) => minioImport && minioImport.copiedWithout === undefined);
+  if (isFinished && early !== undefined)
+    throw refusal(
+      `${early.layout.root} is a copy from before the import had finished: put the newest directory back, or leave it out`,
+    );
   for (const disk of isFinished ? [] : disks) {
     if ("reason" in disk.state) throw refusal(disk.state.reason);
     const manifest = manifestOf(disk);
@@ -53,9 +58,15 @@ export async function openJob(settings: ServerSettings, control: Pick<Job, "prin
           "changed. Move MinIO's files to another directory, or delete that store with deposito reset",
       );
   }
-  if (!isFinished && (settings.join !== undefined || (settings.isExisting && stored.length === 0)))
+  // A former member may still have the files that its cluster imported long ago, so the flag must not simply be dropped.
+  if (!isFinished && settings.join !== undefined)
     throw refusal(
-      "MinIO's data is imported only into a new store: start without --join and --existing, or use an empty directory",
+      "a machine with MinIO's files cannot join a cluster: give it an empty directory, or move those files away",
+    );
+  if (!isFinished && settings.isExisting && stored.length === 0)
+    throw refusal(
+      "there are only MinIO's files here, and --existing forbids a new store. If deposito has run here before, they " +
+        "may be out of date: put its data back. Leave the flag out only for the very first start",
     );
   const network = await probeNetwork();
   const planned =

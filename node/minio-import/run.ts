@@ -7,22 +7,24 @@
  * Every step is idempotent, so after a crash all of them simply run again. MinIO's files are only read.
  */
 
+import { existsSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
-import { minioStamp } from "../server/directory/minio-state.ts";
-import { findServerDirectory } from "../server/directory/server-directory.ts";
+import { findServerDirectory, type ServerDirectory } from "../server/directory/server-directory.ts";
 import { updateManifest } from "../server/directory/write-directory.ts";
 import { refusal } from "../server/refusal.ts";
 import type { ProcessControl } from "../server/run-process.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
-import { type Checked, checkMinio } from "./check.ts";
+import { type Checked, checkChanges, checkMinio, type Stamps, stampsOf } from "./check.ts";
 import { Digest } from "./digest.ts";
 import { forEachObject, sizeOf } from "./for-each-object.ts";
 import type { StoredObject } from "./format/types.ts";
 import { type Job, openJob } from "./job.ts";
 import { Nodes } from "./nodes.ts";
 import { type ImportContext, importObject } from "./objects/import-object.ts";
+import type { ProblemKind } from "./problems.ts";
 import { listedAtStart, Report } from "./report.ts";
 import { applySettings, createBuckets } from "./settings/settings.ts";
 import { openWaitingPorts } from "./waiting-ports.ts";
@@ -38,16 +40,13 @@ export async function importMinio(settings: ServerSettings, logger: Logger, cont
   try {
     using job = await openJob(settings, { print, stop: control.stop });
     await using _ports = await openWaitingPorts(job, logger, control.die);
+    if (job.isFinished) return await markFinished(job, await checkChanges(job));
     const checked = await checkMinio(job, { maxListed: listedAtStart });
-    if (!job.isFinished) await copy(job, checked, logger, control.die);
-    await markFinished(job, checked);
-    for (const [path, stamp] of job.isFinished ? [] : checked.stamps) {
-      if ((await minioStamp(path)) === stamp) continue;
-      // MinIO has run during the copy, which the check could not see.
-      const stored = job.directories.flatMap((each) => findServerDirectory(each) ?? []);
-      await checkMinio({ ...job, stored, isFinished: true }, { maxListed: listedAtStart });
-      break;
-    }
+    await copy(job, checked, logger, control.die);
+    const imported = { ...job, stored: job.directories.flatMap((path) => findServerDirectory(path) ?? []) };
+    await markFinished(imported, checked.stamps);
+    // MinIO may have run during the copy, which the check could not see.
+    if (!isDeepStrictEqual(await stampsOf(job.directories), checked.stamps)) await checkChanges(imported);
   } catch (error) {
     if (control.stop.aborted) return print(["Stopped. The next start goes on from here"]);
     if (!hasCode(error, "not-enough-space")) throw error;
@@ -61,20 +60,28 @@ async function copy(job: Job, checked: Checked, logger: Logger, die: ProcessCont
   job.print([
     job.stored.length === 0 ? "Importing MinIO's data" : "Importing MinIO's data: resuming the earlier attempt",
   ]);
+  const hasObjects = isCopied(job);
   await using nodes = new Nodes(job, logger, die);
   const service = await nodes.start(digest);
   const { grant } = await nodes.until(() => service.ensureRootKey(job.settings.rootKey));
   await nodes.until(() => createBuckets({ service, grant }, settings));
-  // Stored, because versions begin to expire in the next step, and would then look as if they were left out.
-  if (!job.stored.some(({ manifest }) => manifest.minioImport?.hasObjects)) {
+  if (!hasObjects) {
     await copyObjects(job, checked, nodes, { service, grant });
-    const minioImport = { isFinished: false, hasObjects: true, digest };
-    await updateManifest(job.directories[0] as string, (manifest) => ({ ...manifest, minioImport }));
+    // Stored, because versions begin to expire in the next step, and would then look as if they were left out.
+    const minioImport = { isFinished: false, digest, copiedWithout: [...job.skips] };
+    for (const path of job.directories) await updateManifest(path, (manifest) => ({ ...manifest, minioImport }));
   }
   job.print(["Importing the users and the buckets' rules"]);
   // Hashing the secrets of many users takes a minute, which a stop must not wait for.
   await nodes.until(() => unlessAborted(nodes.signal, applySettings({ service, grant }, settings)));
   job.print(["Finished the import. MinIO's files are unchanged"]);
+}
+
+/** Whether an earlier attempt has stored all versions, and left out no kind that this one is asked to keep. */
+function isCopied({ directories, stored, skips }: Job): boolean {
+  const isComplete = ({ layout, manifest }: ServerDirectory) =>
+    existsSync(layout.data) && manifest.minioImport?.copiedWithout?.every((kind) => skips.has(kind as ProblemKind));
+  return stored.filter(isComplete).length === directories.length;
 }
 
 async function copyObjects(
@@ -109,11 +116,10 @@ async function copyObjects(
 }
 
 /** Accepted changes get a new stamp, but not a new digest: the removal of MinIO's files must still find them. */
-async function markFinished({ directories, stored, isFinished }: Job, { digest, stamps }: Checked): Promise<void> {
-  // A server that has its data starts also while one of its disks cannot be read.
-  for (const path of isFinished ? stored.map(({ layout }) => layout.root) : directories)
-    await updateManifest(path, (manifest) => ({
+async function markFinished({ stored }: Job, stamps: Stamps): Promise<void> {
+  for (const { root } of stored.map(({ layout }) => layout))
+    await updateManifest(root, ({ minioImport, ...manifest }) => ({
       ...manifest,
-      minioImport: { digest, ...manifest.minioImport, isFinished: true, stamp: stamps.get(path) },
+      minioImport: minioImport && { ...minioImport, isFinished: true, stamp: stamps.get(root) },
     }));
 }

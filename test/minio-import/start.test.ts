@@ -21,7 +21,8 @@ import { Progress } from "../../node/minio-import/progress.ts";
 import { importMinio } from "../../node/minio-import/run.ts";
 import { openWaitingPorts } from "../../node/minio-import/waiting-ports.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
-import { updateManifest } from "../../node/server/directory/write-directory.ts";
+import { findServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
+import { updateManifest, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
 import type { ServerFlags } from "../../node/server/flags.ts";
 import { restoreServer, type ServerRestoreOptions } from "../../node/server/recovery/server-recovery.ts";
 import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
@@ -49,6 +50,12 @@ async function onMinio(t: TestContext) {
     state: async () => (await inspectDirectory(server.directory)).minio,
     /** Leaves the trace of a start of MinIO. */
     runMinio: () => utimesSync(path(".minio.sys/tmp"), 0, ++minioRuns),
+    /** As after a crash just before the last step. */
+    unfinish: () =>
+      updateManifest(server.directory, (manifest) => ({
+        ...manifest,
+        minioImport: { ...manifest.minioImport!, isFinished: false },
+      })),
     read: async (url: string) => (await server.s3("GET", url)).text(),
     import: async (flags: ServerFlags = {}, stop = new AbortController().signal) => {
       await server.stop();
@@ -169,15 +176,53 @@ test("Import: once the versions are in, a resumed import neither misses nor stor
   await server.start();
   await server.s3("DELETE", "/photos/a");
   await server.stop();
-  await updateManifest(server.directory, (manifest) => ({
-    ...manifest,
-    minioImport: { ...manifest.minioImport!, isFinished: false },
-  }));
+  await minio.unfinish();
 
   await minio.import();
 
   await server.start();
   assert.equal((await server.s3("HEAD", "/photos/a")).status, 404);
+});
+
+test("Import: a resumed one copies again if a kind is no longer skipped, or if its data is gone", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  const repair = damage(volume, "rotten");
+  await minio.import({ importSkip: "damaged" });
+  repair();
+  for (const lose of [() => undefined, () => rmSync(minio.path(".deposito/data"), { recursive: true })]) {
+    await minio.unfinish();
+    lose();
+
+    await minio.import();
+
+    await server.start();
+    assert.equal(await minio.read("/photos/rotten"), "in a file");
+    await server.stop();
+  }
+});
+
+test("Import: a finished disk does not vouch for a copy of another from the middle of the import", async (t) => {
+  const [{ server, print, ...minio }, other] = [await onMinio(t), await InProcessServer.create(t)];
+  await minio.import();
+  const { manifest, secrets } = findServerDirectory(server.directory)!;
+  const early = { ...manifest, nodeId: "d2", minioImport: { isFinished: false, digest: "" } };
+  mkdirSync(serverLayout(other.directory).state);
+  await writeServerDirectory({ layout: serverLayout(other.directory), manifest: early, secrets });
+  const settings = server.settings({}, {}, [server.directory, other.directory]);
+
+  await assert.rejects(openJob(settings, { print, stop: t.signal }), /a copy from before the import had finished/);
+});
+
+test("Import: after it, MinIO's files that can no longer be read do not lock the store", async (t) => {
+  const minio = await onMinio(t);
+  await minio.import();
+  writeFileSync(minio.path(".minio.sys/format.json"), "{}");
+  minio.runMinio();
+
+  await assert.rejects(minio.import(), /--import-skip changes/);
+  await minio.import({ importSkip: "changes" });
+
+  assert.equal(await minio.state(), undefined);
 });
 
 test("Import: a stop leaves it unfinished, without an error", async (t) => {
@@ -284,8 +329,8 @@ test("Import: too little space is refused before any write", async (t) => {
 
 test("Import: MinIO's data goes only into a new store, and no other command takes its directory", async (t) => {
   const { server, ...minio } = await onMinio(t);
-  for (const flags of [{ existing: true }, { join: "token" }])
-    await assert.rejects(minio.import(flags), /only into a new store: start without --join and --existing/);
+  await assert.rejects(minio.import({ join: "token" }), /cannot join a cluster: give it an empty directory/);
+  await assert.rejects(minio.import({ existing: true }), /they may be out of date/);
   for (const command of ["lend", "restore"] as const)
     await assert.rejects(inspectDirectory(server.directory, {}, command), /holds MinIO's data/);
   await assert.rejects(server.start(), /holds MinIO's data/);

@@ -1,6 +1,7 @@
 /** `deposito reset`: empties the directories of a stopped server. `rm -r DIR/*` would leave its hidden folder. */
 
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -64,5 +65,6 @@ async function reset(
   for (const server of servers) {
     await resetDirectory(server);
     output.note(texts.wasReset(server.layout.root));
+    if (existsSync(join(server.layout.root, ".minio.sys"))) output.note(texts.hasMinioFiles);
   }
 }

@@ -72,12 +72,15 @@ const manifestSchema = z.looseObject({
   inherited: z.record(z.string(), z.unknown()).optional(),
   /** Set if the directory belongs to `deposito lend`. `url` is the bucket's, as of the latest start. */
   lent: z.object({ quotaBytes: z.int().min(1), url: z.string() }).optional(),
-  /** Set from the first write of an import. `digest` is of MinIO's content, and `stamp` this disk's `minioStamp`. */
+  /** Set from the first write of an import. */
   minioImport: z
     .object({
-      isFinished: z.boolean(),
-      hasObjects: z.boolean().optional(),
+      /** Of MinIO's content. */
       digest: z.string(),
+      /** Set once all versions are stored: the kinds of problems that were skipped. */
+      copiedWithout: z.array(z.string()).optional(),
+      isFinished: z.boolean(),
+      /** This disk's `minioStamp` at the last comparison. */
       stamp: z.string().optional(),
     })
     .optional(),
