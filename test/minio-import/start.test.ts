@@ -306,10 +306,11 @@ test("Import: the versions of a bucket without settings are kept, and a public A
 
 test("Import: a MinIO process on the directory stops the start, and one on another does not", async (t) => {
   const [{ server, ...minio }, other] = [await onMinio(t), await onMinio(t)];
-  const args = ["--eval", "process.stdin.resume()", "server", "data"];
+  const args = ["--eval", "console.log(); process.stdin.resume()", "server", "data"];
   const child = spawn(process.execPath, args, { argv0: "/usr/bin/minio", cwd: server.folder });
   t.after(() => child.kill());
-  await once(child, "spawn");
+  // At the `spawn` event, /proc may not show the arguments yet.
+  await once(child.stdout, "data");
 
   await assert.rejects(minio.import(), /unchanged\. Stop MinIO first\. deposito import/);
 

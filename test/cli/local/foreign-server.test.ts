@@ -31,13 +31,14 @@ async function startForeignServer(t: TestContext) {
   for (const path of [layout.root, layout.state, layout.manifest, layout.lastStart, layout.secrets])
     chmodSync(path, 0o755);
   const lock = openSync(join(layout.lock, "LOCK"), "w");
-  const child = spawn("sh", ["-c", "read line", "deposito", "server"], {
+  const child = spawn("sh", ["-c", "echo >&2; read line", "deposito", "server"], {
     uid: nobody,
-    stdio: ["pipe", lock, "ignore"],
+    stdio: ["pipe", lock, "pipe"],
   });
   t.after(() => child.kill());
   closeSync(lock);
-  await once(child, "spawn");
+  // At the `spawn` event, /proc may not show the arguments yet.
+  await once(child.stderr!, "data");
   const environment = {
     DEPOSITO_SERVER_DIR: layout.root,
     XDG_CONFIG_HOME: join(layout.root, "config"),
