@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { parseJson } from "../../base/json.ts";
+import { minioFolder } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
 import type { ReportProblem } from "../problems.ts";
 import { asUnreadable, readBytes, statOf } from "./files.ts";
@@ -11,7 +12,8 @@ import { asUnreadable, readBytes, statOf } from "./files.ts";
 /** The directories of the disks that share their keys, in MinIO's order. A missing disk is undefined. */
 export type ErasureSet = readonly (string | undefined)[];
 
-export const systemBucket = ".minio.sys";
+/** MinIO keeps its settings as the objects of this bucket. */
+export const systemBucket = minioFolder;
 /** MinIO ignores other folders, such as `lost+found` and `.deposito`. */
 export const bucketName = /^(?!minio$)[a-z\d][\w.:-]{1,61}[a-z\d]$/i;
 

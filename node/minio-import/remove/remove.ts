@@ -2,7 +2,7 @@
 
 import { realpathSync } from "node:fs";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { minioStamp } from "../../server/directory/minio-state.ts";
+import { minioFolder, minioStamp } from "../../server/directory/minio-state.ts";
 import { type LocalServer, readServerDirectory } from "../../server/directory/server-directory.ts";
 import { expandDirectories } from "../../server/disks/ellipsis.ts";
 import { healthcheck } from "../../server/healthcheck.ts";
@@ -57,7 +57,7 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
   await findServer(directories);
   await requireSafe();
   if (options.isDryRun) {
-    print([`Without --dry-run, this deletes ${what}: ${[".minio.sys", ...buckets].join(", ")}`]);
+    print([`Without --dry-run, this deletes ${what}: ${[minioFolder, ...buckets].join(", ")}`]);
     return true;
   }
   if (interrupted === undefined) await beginRemoval(disks, buckets);

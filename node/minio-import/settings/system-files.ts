@@ -6,10 +6,10 @@ import type { z } from "zod";
 import { AdminError } from "../../api/s3/admin/errors.ts";
 import { S3Error } from "../../api/s3/errors.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { systemBucket } from "../format/disks.ts";
 import type { StoredObject, Volume } from "../format/types.ts";
 import { type ProblemKind, type ReportProblem, UnreadableError } from "../problems.ts";
 
-const systemBucket = ".minio.sys";
 /** Far above MinIO's limits for settings. A group of 100,000 members fits. */
 const maxFileBytes = 16 * 1024 * 1024;
 
