@@ -4,8 +4,8 @@
  *
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
- *   2 to 4  later releases                        plus those that `featureLevels` lists for the level
- *   5       this build, not released              plus those that `featureLevels` lists for the level
+ *   2 to 5  later releases                        plus those that `featureLevels` lists for the level
+ *   6       this build, not released              plus those that `featureLevels` lists for the level
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
@@ -18,7 +18,7 @@ export const firstLevel = 1;
  * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
  * leader raises older clusters to it.
  */
-export const currentLevel = 5;
+export const currentLevel = 6;
 
 /** The level at which each rule or feature takes effect. */
 const featureLevels = {
@@ -110,6 +110,12 @@ const featureLevels = {
   replacedRootKeys: 5,
   /** Users, their policies and service accounts, and sessions that can be ended. */
   users: 5,
+  /** The trash and S3's noncurrent versions each have their own period, and a rename passes the gate for periods. */
+  separatePeriods: 6,
+  /** A replica that its holder has failed to read does not count until it has been read or renewed. */
+  unreadableReplicas: 6,
+  /** A remote's `owner` has a form that earlier releases refuse, and deleting in bulk needs proof of sole ownership. */
+  provenOwner: 6,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;
