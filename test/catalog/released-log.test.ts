@@ -68,6 +68,7 @@ test("Level: a log of the second release, with attributes, hidden files, quotas 
 for (const [level, contents] of [
   [3, "rules, versions, locks, public files and batches"],
   [4, "periods, buckets, ACLs, reverts and quotas"],
+  [5, "kept periods, lifecycle configurations, users, members and remotes"],
 ] as const)
   test(`Level: a log of level ${level}, with ${contents}, produces an identical catalog`, () => {
     const logs = logsOf(level);
