@@ -111,7 +111,7 @@ const placedReplica = z.object({
   remote: z.boolean().optional().meta({ description: "True if the holder is a remote. `node` is then its name" }),
   state: z.enum(["present", "missing", "damaged", "away"]).meta({
     description:
-      "`present`: stored durably on the node; `missing`: still to be created; `damaged`: found corrupt or absent, and to be re-created; `away`: stored on a node that is unreachable",
+      "`present`: stored durably on the node; `missing`: still to be created; `damaged`: found corrupt, absent or unreadable, and to be re-created; `away`: stored on a node that is unreachable",
   }),
   verifiedAt: time.optional().meta({
     description:
@@ -122,7 +122,7 @@ const placedReplica = z.object({
 const unsafeStates = ["short", "at-risk", "unreachable", "lost"] as const;
 const fileState = z.enum(["safe", ...unsafeStates]).meta({
   description:
-    "The file's health. `safe`: the requested number of replicas is readable, on as many machines as possible; `short`: more than one is readable, but too few or on too few machines; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica",
+    "The file's health. `safe`: the requested number of replicas is readable, on as many machines as possible; `short`: more than one is readable, but too few or on too few machines; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica that it can read",
 });
 const colocated = z.boolean().optional().meta({
   description: "True if the file is `short` only because replicas share a machine while another machine has none",
@@ -671,7 +671,7 @@ export const clusterStatus = z
       }),
       missing: nonNegativeInt.meta({ description: "Replicas that are assigned to a node but not yet created" }),
       damaged: nonNegativeInt.meta({
-        description: "The subset of `missing` that was found corrupt or absent on its node",
+        description: "The subset of `missing` that was found corrupt, absent or unreadable on its node",
       }),
       away: nonNegativeInt.meta({ description: "Replicas that are stored on unreachable nodes or remotes" }),
       unplaced: nonNegativeInt.meta({
@@ -690,7 +690,7 @@ export const clusterStatus = z
       atRisk: nonNegativeInt.meta({ description: "Files with a replica count above 1 and only one readable replica" }),
       unreadable: nonNegativeInt.meta({ description: "Files with no readable replica" }),
       lost: nonNegativeInt.meta({
-        description: "The subset of `unreadable` that has no replica on any node",
+        description: "The subset of `unreadable` that has no replica that any node can read",
       }),
       isExact: z.boolean().meta({
         description:

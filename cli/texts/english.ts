@@ -71,7 +71,8 @@ export const english = {
     "return-node":
       "start the nodes that are down; deposito status shows them. If all have new addresses, run deposito invite DIR --moved",
     "return-remote": "a remote that holds a replica cannot be read; deposito status shows its last error",
-    deposit: "no node has the data any more: upload the file again with deposito put",
+    deposit:
+      "no node can read the data: upload the file again with deposito put. If deposito status --jobs shows that a disk cannot be read, fix that first, and the file returns",
   },
   confirmReplacing: (paths: readonly string[]) =>
     `${paths.length === 1 ? "This local file has different content" : `These ${paths.length} local files have different content`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. Replace ${paths.length === 1 ? "it" : "them"}?`,

@@ -69,7 +69,8 @@ export const portuguese: Texts = {
     "return-node":
       "inicie os nós parados; deposito status mostra quais são. Se todos têm endereços novos, execute deposito invite DIR --moved",
     "return-remote": "um remoto que guarda uma réplica não pode ser lido; deposito status mostra seu último erro",
-    deposit: "nenhum nó tem mais os dados: envie o arquivo novamente com deposito put",
+    deposit:
+      "nenhum nó consegue ler os dados: envie o arquivo novamente com deposito put. Se deposito status --jobs mostrar que um disco não pode ser lido, corrija isso antes, e o arquivo volta",
   },
   confirmReplacing: (paths) =>
     `${paths.length === 1 ? "Este arquivo local tem conteúdo diferente" : `Estes ${paths.length} arquivos locais têm conteúdo diferente`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "Substituí-lo" : "Substituí-los"}?`,

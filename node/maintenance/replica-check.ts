@@ -8,7 +8,7 @@ import { hasCode } from "../base/errors.ts";
 import type { BlobId } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { ReadBufferPool } from "../storage/blobs/read-buffer-pool.ts";
-import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
+import { type LocalHolder, type LostReplica, lossOf } from "../storage/local-holder.ts";
 
 /** The result of a check. `sound` means intact; `stopped` means that the check was cut short. */
 export type ReplicaCondition = "sound" | LostReplica["how"] | "stopped";
@@ -16,7 +16,7 @@ export type ReplicaCondition = "sound" | LostReplica["how"] | "stopped";
 /**
  * Reads a whole local replica. Verifies each block against its checksum, and the whole content against the catalog's
  * SHA-256. `takeBytes` is awaited after each chunk, and stops the check by resolving to false.
- * @throws {DepositoError} if the result is inconclusive, such as `storage-unreadable` when the disk cannot be read now.
+ * @throws {DepositoError} if the error says nothing about the replica, as when the node is stopping.
  */
 export async function checkReplica(
   holder: Pick<LocalHolder, "read">,
@@ -31,10 +31,10 @@ export async function checkReplica(
     }
     return digest.digest("hex") === sha256 ? "sound" : "damaged";
   } catch (error) {
-    if (hasCode(error, "blob-not-found")) return "gone";
     // A replica whose size differs from the catalog's is damaged too, whatever the cause.
-    if (hasCode(error, "blob-damaged") || hasCode(error, "range-not-satisfiable")) return "damaged";
-    throw error;
+    const how = hasCode(error, "range-not-satisfiable") ? "damaged" : lossOf(error);
+    if (how === undefined) throw error;
+    return how;
   }
 }
 
@@ -44,8 +44,8 @@ export async function existsOnDisk(holder: Pick<LocalHolder, "read">, blobId: Bl
     for await (const _ of await holder.read(blobId, { start: 0, end: 0 })) break;
     return true;
   } catch (error) {
-    if (hasCode(error, "blob-not-found")) return false;
-    if (hasCode(error, "blob-damaged") || hasCode(error, "storage-unreadable")) return true;
-    throw error;
+    const how = lossOf(error);
+    if (how === undefined) throw error;
+    return how !== "gone";
   }
 }

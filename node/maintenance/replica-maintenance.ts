@@ -11,7 +11,7 @@ import { GarbageCollector } from "./holder/garbage-collector.ts";
 import { LocalProver } from "./holder/local-prover.ts";
 import { Reconciler } from "./holder/reconciler.ts";
 import { ReplicaProofs } from "./holder/replica-proofs.ts";
-import { replaceUnreadableReplica, Scrub } from "./holder/scrub.ts";
+import { Scrub } from "./holder/scrub.ts";
 import { createUnreachableNodeRemoval } from "./holder/unreachable-node-removal.ts";
 import type { MaintenanceOptions } from "./options.ts";
 import { RemoteJobs } from "./remote/remote-jobs.ts";
@@ -26,7 +26,7 @@ export interface ReplicaMaintenanceOptions extends MaintenanceOptions, Partial<P
 export interface ReplicaMaintenance {
   start(): void;
   close(): Promise<void>;
-  /** Reports a replica that a reader found damaged or gone. */
+  /** Reports a replica that a reader failed to read. */
   readonly reportLost: (lost: LostReplica) => void;
   /**
    * Reads each replica in full from disk. Returns, in order, whether it is intact, or null if it is unreadable for now.
@@ -55,8 +55,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     throttle,
     record,
     onCompared,
-    reportLost: (lost) => reconciler.reportLost(lost),
-    replaceUnreadable: (blobId, signal) => replaceUnreadableReplica(options, blobId, signal),
+    reportFailed: (blobIds) => reconciler.reportFailed(blobIds),
   });
   const remoteJobs = new RemoteJobs({
     ...options,

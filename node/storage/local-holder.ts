@@ -6,6 +6,7 @@
  * The sink for a peer is in `peers/calls/remote-sink.ts`.
  */
 
+import { hasCode } from "../base/errors.ts";
 import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { type CallerChecksum } from "./blobs/blob-format.ts";
@@ -46,10 +47,17 @@ export interface LinkedParts extends Omit<BlobSink, "write"> {
   readonly sha256: Sha256 | undefined;
 }
 
-/** A replica on this node's disk that a reader found damaged or missing. */
+/** A replica on this node's disk that a reader failed to read. */
 export interface LostReplica {
   readonly blobId: BlobId;
-  readonly how: "damaged" | "gone";
+  readonly how: "damaged" | "gone" | "unreadable";
+}
+
+/** What the error of a read says about the replica; undefined if the read failed for another reason. */
+export function lossOf(error: unknown): LostReplica["how"] | undefined {
+  if (hasCode(error, "blob-damaged")) return "damaged";
+  if (hasCode(error, "blob-not-found")) return "gone";
+  return hasCode(error, "storage-unreadable") ? "unreadable" : undefined;
 }
 
 /** Access to this node's blobs, for requests that it coordinates and for requests from peers. */
@@ -78,7 +86,7 @@ export interface LocalHolder {
   storeSmall(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]>;
   /**
    * Streams a byte range of a blob. With `buffers`, a chunk is valid only until the iterator is advanced.
-   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, either immediately or mid-stream.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`, either immediately or mid-stream.
    */
   read(
     blobId: BlobId,

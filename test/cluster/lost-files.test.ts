@@ -88,7 +88,7 @@ describe("A lost file", () => {
     assert.match(check.stdout, /^lost {2}/);
     assert.match(check.stderr, /2 identical but not safe\nhint: .*upload the file again/);
     const stat = await run(["stat", "large.bin"]);
-    assert.match(stat.stdout, /state +lost: no node has the data any more/);
+    assert.match(stat.stdout, /state +lost: no node can read the data/);
     assert.doesNotMatch(stat.stdout, /being created/);
     assert.match((await run(["ls"])).stdout, / lost {2}large\.bin\n/);
     const get = await run(["get", "large.bin", "--output", "back"]);

@@ -8,7 +8,7 @@
  *   fewer, but at least two            short       │  whether enough nodes and machines can take
  *   fewer, and only one                at-risk     ┘  a replica
  *   none; an unreachable node has one  unreachable    return-node
- *   none known on any node             lost           deposit
+ *   none that a node can read          lost           deposit
  *
  * A file needs as many machines as it has replicas, or all machines that store replicas if those are fewer. A count
  * that was capped for lack of nodes is judged as raised from the moment that nodes join (`dueReplicaCount`).

@@ -4,7 +4,6 @@
  * active.
  */
 
-import { hasCode } from "../../base/errors.ts";
 import { throttlePages } from "../../base/flow/background-throttle.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -13,8 +12,7 @@ import type { LocalHolder, LostReplica } from "../../storage/local-holder.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { checkReplica } from "../replica-check.ts";
 
-export interface LocalProverOptions
-  extends Pick<MaintenanceOptions, "holder" | "clients" | "clock" | "repair" | "logger"> {
+export interface LocalProverOptions extends Pick<MaintenanceOptions, "holder" | "clients" | "clock" | "repair"> {
   readonly reportLost: (lost: LostReplica) => void;
 }
 
@@ -39,7 +37,7 @@ export class LocalProver {
 
   /**
    * Returns a verdict for each of `blobs`, in order: true if intact, false if damaged or gone, null if unreadable for
-   * now. Damaged and vanished replicas are also passed to `reportLost`.
+   * now. Every replica that fails is also passed to `reportLost`.
    * @throws the signal's reason.
    */
   async prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
@@ -75,15 +73,9 @@ export class LocalProver {
     blob: BlobInfo,
     takeBytes: (bytes: number) => Promise<boolean>,
   ): Promise<boolean | null> {
-    const { logger, reportLost } = this.#options;
-    try {
-      const condition = await checkReplica(from, blob, takeBytes);
-      if (condition === "damaged" || condition === "gone") reportLost({ blobId: blob.blobId, how: condition });
-      return condition === "stopped" ? null : condition === "sound";
-    } catch (error) {
-      if (!hasCode(error, "storage-unreadable")) throw error;
-      logger.info({ blob: blob.blobId, err: error }, "cannot verify a replica: it is unreadable for now");
-      return null;
-    }
+    const condition = await checkReplica(from, blob, takeBytes);
+    if (condition !== "sound" && condition !== "stopped")
+      this.#options.reportLost({ blobId: blob.blobId, how: condition });
+    return condition === "stopped" || condition === "unreadable" ? null : condition === "sound";
   }
 }

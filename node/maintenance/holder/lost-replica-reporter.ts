@@ -1,6 +1,9 @@
 /**
- * Reports this node's damaged or vanished replicas to the cluster, so that they stop counting and are repaired.
- * Readers, the scrub and the garbage collector supply the suspects.
+ * Reports the replicas that this node fails to read, so that they stop counting and are repaired. Readers, the scrub
+ * and the garbage collector supply the suspects.
+ *
+ * An unreadable replica may be intact, and is reported all the same. That destroys nothing: the repair reads the local
+ * copy first, and replaces it only with a verified one.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -10,14 +13,14 @@ import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { checkReplica, existsOnDisk } from "../replica-check.ts";
+import { checkReplica, existsOnDisk, type ReplicaCondition } from "../replica-check.ts";
 import type { LossMetrics } from "./metrics.ts";
 import { maxPullWeight, PullScheduler } from "./pull-scheduler.ts";
 import type { ReplicaReporter } from "./replica-reporter.ts";
 
 const maxWaiting = 65_536;
 const checkConcurrency = 8;
-/** Retry delay when a replica is temporarily unreadable. */
+/** Retry delay after a check that was inconclusive. */
 const recheckMs = 4000;
 
 /**
@@ -42,7 +45,7 @@ export class LostReplicaReporter {
       maxWeight: () => maxPullWeight,
       hasClientTraffic: () => false,
       rates: { waitMs: () => 0, charge: () => undefined },
-      work: (blobId) => this.#verifyAndReport(blobId),
+      work: (blobId) => this.#checkQueued(blobId),
       onEvicted: () => undefined,
       onFatal,
     });
@@ -64,15 +67,17 @@ export class LostReplicaReporter {
     }
   }
 
-  /** Immediately reports those blobs that the catalog lists as present here but the disk lacks. */
-  async addGone(blobIds: readonly BlobId[]): Promise<void> {
-    const copies = blobIds.map((blobId) => this.#localCopyOf(blobId)?.writeSequence);
-    const exist = await inParallel(blobIds, checkConcurrency, (blobId) => existsOnDisk(this.#options.holder, blobId));
-    const gone = blobIds.filter((blobId, index) => exist[index] === false && this.#isSameCopy(blobId, copies[index]));
-    if (gone.length === 0) return;
-    this.#options.logger.warn({ replicas: gone.length }, "replicas are missing from this disk; repairing them");
-    await Promise.all(gone.map((blobId) => this.#reports.add({ type: "lost", blobId })));
-    this.#metrics.lost("gone", gone.length);
+  /** Reads these replicas again, and reports those that fail. Resolves once the catalog no longer counts them. */
+  addNow(blobIds: readonly BlobId[]): Promise<void> {
+    return this.#reportFailing(blobIds, (blob) => checkReplica(this.#options.holder, blob, async () => true));
+  }
+
+  /** Like `addNow`, but only looks whether the blobs exist. */
+  addGone(blobIds: readonly BlobId[]): Promise<void> {
+    const { holder } = this.#options;
+    return this.#reportFailing(blobIds, async ({ blobId }) =>
+      (await existsOnDisk(holder, blobId)) ? "sound" : "gone",
+    );
   }
 
   close(): Promise<void> {
@@ -80,27 +85,42 @@ export class LostReplicaReporter {
   }
 
   /** Returns a retry delay if the check was inconclusive. */
-  async #verifyAndReport(blobId: BlobId): Promise<number | undefined> {
-    const { holder, logger } = this.#options;
+  async #checkQueued(blobId: BlobId): Promise<number | undefined> {
     try {
-      const copy = this.#localCopyOf(blobId);
-      const how = copy && (await checkReplica(holder, copy.blob, async () => true));
-      if ((how !== "damaged" && how !== "gone") || !this.#isSameCopy(blobId, copy?.writeSequence)) return undefined;
-      // Report even the last replica. If it stayed present, a new deposit of the same bytes would return "unchanged".
-      await this.#reports.add({ type: "lost", blobId });
-      this.#metrics.lost(how);
-      logger.warn({ blob: blobId, how }, "a replica was lost; repairing it from a peer");
+      await this.addNow([blobId]);
       return undefined;
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
-      logger.info({ blob: blobId, err: error }, "could not determine whether a replica is lost; retrying");
+      this.#options.logger.info(
+        { blob: blobId, err: error },
+        "could not determine whether a replica is lost; retrying",
+      );
       return recheckMs;
     }
   }
 
+  async #reportFailing(
+    blobIds: readonly BlobId[],
+    check: (blob: BlobInfo) => Promise<ReplicaCondition>,
+  ): Promise<void> {
+    const copies = blobIds.flatMap((blobId) => this.#localCopyOf(blobId) ?? []);
+    const conditions = await inParallel(copies, checkConcurrency, ({ blob }) => check(blob));
+    const lost = copies.flatMap(({ blob: { blobId }, writeSequence }, index): LostReplica[] => {
+      const how = conditions[index] ?? "stopped";
+      return how === "sound" || how === "stopped" || !this.#isSameCopy(blobId, writeSequence) ? [] : [{ blobId, how }];
+    });
+    // Report even the last replica. If it stayed present, a new deposit of the same bytes would return "unchanged".
+    await Promise.all(lost.map(({ blobId }) => this.#reports.add({ type: "lost", blobId })));
+    for (const [how, replicas] of Map.groupBy(lost, (replica) => replica.how)) {
+      this.#metrics.lost(how, replicas.length);
+      const fields = { how, replicas: replicas.length, blob: replicas[0]?.blobId };
+      this.#options.logger.warn(fields, "replicas on this disk cannot be read; repairing them");
+    }
+  }
+
   /** The replica may have been replaced during the check. The staged number tells the copies apart. */
-  #isSameCopy(blobId: BlobId, writeSequence: WriteSequence | undefined): boolean {
-    return writeSequence !== undefined && this.#localCopyOf(blobId)?.writeSequence === writeSequence;
+  #isSameCopy(blobId: BlobId, writeSequence: WriteSequence): boolean {
+    return this.#localCopyOf(blobId)?.writeSequence === writeSequence;
   }
 
   /** This node's replica, if the catalog lists it as present. */

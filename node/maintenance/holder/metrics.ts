@@ -35,12 +35,12 @@ export function createLossMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
   const lost = counter(
     "deposito_replicas_lost_total",
-    "Replicas of this node that were found damaged or gone, by readers, the scrub or garbage collection",
+    "Replicas of this node that were found damaged, gone or unreadable, by readers, the scrub or garbage collection",
     ["how"],
   );
   const replaced = counter("deposito_replicas_replaced_total", "Lost replicas of this node that were repaired");
   return {
-    lost: (how: LostReplica["how"], count = 1) => lost.inc({ how }, count),
+    lost: (how: LostReplica["how"], count: number) => lost.inc({ how }, count),
     replaced: () => replaced.inc(),
   };
 }
@@ -91,7 +91,7 @@ export function createScrubMetrics(
     () => (clock.wallMs() - oldestVerifiedAt(progress())) / 1000,
   );
   return {
-    checked(condition: "sound" | "unreadable" | LostReplica["how"], sizeBytes: number): void {
+    checked(condition: "sound" | LostReplica["how"], sizeBytes: number): void {
       replicas.inc({ condition });
       if (condition === "sound") bytes.inc(sizeBytes);
     },

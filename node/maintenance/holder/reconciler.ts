@@ -149,6 +149,11 @@ export class Reconciler {
     return this.#lost.add(lost);
   }
 
+  /** See `LostReplicaReporter.addNow`. */
+  reportFailed(blobIds: readonly BlobId[]): Promise<void> {
+    return this.#lost.addNow(blobIds);
+  }
+
   /** See `LostReplicaReporter.addGone`. */
   reportGone(blobIds: readonly BlobId[]): Promise<void> {
     return this.#lost.addGone(blobIds);

@@ -226,7 +226,7 @@ export class RemotePulls {
  * Streams one replica from a remote to this node's disk. Resolves once it has its SHA-256 and is synced.
  * @throws {DepositoError} like `readRemoteReplica`; `not-enough-space`, `digest-mismatch`
  */
-export async function pullFromRemote(
+async function pullFromRemote(
   options: RemoteReplicaOptions & Pick<MaintenanceOptions, "holder">,
   replica: RemoteBlob,
   signal: AbortSignal,

@@ -10,7 +10,7 @@
  * again within the interval, wherever it falls in each round.
  */
 
-import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { steadyBackoff } from "../../base/flow/backoff.ts";
@@ -21,16 +21,12 @@ import type { BlobInfo, CatalogReader } from "../../catalog/model/types.ts";
 import { type Digest, DigestAccumulator, digestHex } from "../../catalog/tables/digest.ts";
 import { allRowsRange, blobRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { blobOfRow, type Row, readBlob, readFileByBlob } from "../../catalog/tables/read-rows.ts";
-import type { LostReplica } from "../../storage/local-holder.ts";
+import { blobOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
 import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { sourcesOf } from "../read-sources.ts";
-import { remoteBlobOf } from "../remote-replicas.ts";
-import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
+import { checkReplica } from "../replica-check.ts";
 import { checkOverheadBytes, idFraction, roundMsOf, roundRatio } from "../scrub-progress.ts";
 import { createScrubMetrics } from "./metrics.ts";
-import { pullFromRemote } from "./remote-pulls.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
 /** Replicas are checked in this many groups, because waking up costs more than checking a small one. */
@@ -49,10 +45,8 @@ export interface ScrubOptions
   /** Returns a snapshot of the applied catalog, which the caller must close. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   readonly record: ScrubProgressStore;
-  /** Returns false if the queue of lost replicas is full; the caller must then retry. */
-  readonly reportLost: (lost: LostReplica) => boolean;
-  /** Replaces an unreadable replica with another holder's copy. Returns whether that succeeded. */
-  readonly replaceUnreadable: (blobId: BlobId, signal: AbortSignal) => Promise<boolean>;
+  /** Resolves once each of these replicas has been read after all, or no longer counts. */
+  readonly reportFailed: (blobIds: readonly BlobId[]) => Promise<void>;
   /**
    * Set if the catalog was restored from a backup and may not match the disk. The scrub then verifies everything at
    * once, at the repair rate limit, and calls this function afterwards.
@@ -127,35 +121,33 @@ export class Scrub {
       return present.includes(self) ? blob : undefined;
     };
     for await (const blobs of throttledScan({ replication, throttle }, { signal, range: blobRange(after), read }))
-      for (const blob of blobs) {
-        await this.#sleepUntil(this.#dueMs(blob.blobId), signal);
+      for (const [dueMs, due] of Map.groupBy(blobs, ({ blobId }) => this.#dueMs(blobId))) {
+        await this.#sleepUntil(dueMs, signal);
         if (signal.aborted) return;
-        // The page may be old by now. Skip replicas that have since been given up or reported lost.
-        if (readBlob(replication.catalog, blob.blobId)?.present.includes(self) === true) {
-          const condition = await this.#check(blob);
-          if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
-          this.#metrics.checked(condition, blob.sizeBytes);
-          if (condition === "unreadable") await this.#replaceUnreadable(blob, signal);
-          else if (condition !== "sound") await this.#report({ blobId: blob.blobId, how: condition }, signal);
-        }
-        await this.#advanceCursor(blob.blobId);
+        await this.#verify(due, signal);
       }
   }
 
-  async #check(blob: BlobInfo): Promise<ReplicaCondition | "unreadable"> {
-    try {
-      return await checkReplica(this.#options.holder, blob, (bytes) => this.#rate.acquire(bytes));
-    } catch (error) {
-      if (!hasCode(error, "storage-unreadable")) throw error;
-      return "unreadable";
+  /**
+   * `verifiedAt` is derived from the cursor, so the cursor passes a replica only once it has been read or no longer
+   * counts.
+   */
+  async #verify(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<void> {
+    const { replication, self, holder, reportFailed } = this.#options;
+    const failed: BlobId[] = [];
+    for (const blob of blobs) {
+      if (signal.aborted) return;
+      // The page may be old by now. Skip replicas that have since been given up or reported lost.
+      if (readBlob(replication.catalog, blob.blobId)?.present.includes(self) === true) {
+        const condition = await checkReplica(holder, blob, (bytes) => this.#rate.acquire(bytes));
+        if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
+        this.#metrics.checked(condition, blob.sizeBytes);
+        if (condition !== "sound") failed.push(blob.blobId);
+      }
+      // Failures are reported together, because each report waits for the log.
+      if (failed.length > 0 && blob === blobs.at(-1)) await reportFailed(failed.splice(0));
+      if (failed.length === 0) await this.#advanceCursor(blob.blobId);
     }
-  }
-
-  /** If the replacement fails, the next round tries again. */
-  async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo, signal: AbortSignal): Promise<void> {
-    if (!(await this.#rate.acquire(sizeBytes))) return;
-    const isRenewed = await this.#options.replaceUnreadable(blobId, signal);
-    this.#options.logger.warn({ blob: blobId, isRenewed }, "the scrub could not read a replica from the disk");
   }
 
   get #hasCheckedCatalog(): boolean {
@@ -172,12 +164,6 @@ export class Scrub {
     } finally {
       await view.close();
     }
-  }
-
-  async #report(lost: LostReplica, signal: AbortSignal): Promise<void> {
-    const { clock, logger, reportLost } = this.#options;
-    logger.warn({ blob: lost.blobId, how: lost.how }, "the scrub found a replica that needs repair");
-    while (!reportLost(lost) && !signal.aborted) await sleep(clock, retryMs, signal);
   }
 
   async #advanceCursor(cursor: BlobId): Promise<void> {
@@ -222,45 +208,6 @@ export class Scrub {
 
 function firstRound(roundStartedAt: number): ScrubProgress {
   return { roundStartedAt, cursor: undefined, previousRoundStartedAt: undefined };
-}
-
-/**
- * Replaces a replica that the disk cannot read with another holder's copy, and returns whether that succeeded. The old
- * bytes may be intact, so no loss is reported, and they stay until the new copy is verified and synced.
- */
-export async function replaceUnreadableReplica(
-  options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "remotes" | "clock" | "logger">,
-  blobId: BlobId,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const { self, replication, holder, logger } = options;
-  const record = readFileByBlob(replication.catalog, blobId);
-  if (record === undefined) return false;
-  for (const node of sourcesOf(options, record).filter((source) => source !== self)) {
-    try {
-      await holder.pull(node, record.blob);
-      return true;
-    } catch (error) {
-      if (!(error instanceof DepositoError)) throw error;
-      logger.info(
-        { blob: blobId, holder: node, err: error },
-        "could not replace an unreadable replica from this holder",
-      );
-    }
-  }
-  const replica = remoteBlobOf(record);
-  if (replica === undefined) return false;
-  try {
-    await pullFromRemote(options, replica, signal);
-    return true;
-  } catch (error) {
-    if (!signal.aborted)
-      logger.info(
-        { blob: blobId, err: asExpectedError(error) },
-        "could not replace an unreadable replica from its remote",
-      );
-    return false;
-  }
 }
 
 const catalogPageRows = 256;

@@ -4,14 +4,14 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError, hasCode, isFatalError } from "../../base/errors.ts";
+import { DepositoError, isFatalError } from "../../base/errors.ts";
 import type { JobStatus } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
-import type { LocalHolder, LostReplica } from "../../storage/local-holder.ts";
+import { type LocalHolder, type LostReplica, lossOf } from "../../storage/local-holder.ts";
 import type { UploadHolder } from "../../storage/uploads/upload-holder.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import type { PeerConnection } from "../transport/connection.ts";
@@ -34,7 +34,7 @@ export interface PeerServices {
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
   readonly jobs: () => readonly JobStatus[];
-  /** Called when a read for a peer finds a replica damaged or missing. */
+  /** Called when a read for a peer fails on a replica. */
   readonly reportLost: (lost: LostReplica) => void;
 }
 
@@ -131,10 +131,10 @@ export function serveCalls(
   });
 }
 
-/** Reports a local replica as lost if `error` shows that it is damaged or missing. */
+/** Reports a local replica as lost if `error` shows that it is damaged, missing or unreadable. */
 export function reportLoss({ reportLost }: Pick<PeerServices, "reportLost">, blobId: BlobId, error: unknown): void {
-  if (hasCode(error, "blob-damaged")) reportLost({ blobId, how: "damaged" });
-  if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
+  const how = lossOf(error);
+  if (how !== undefined) reportLost({ blobId, how });
 }
 
 export function malformedCall(what: string): DepositoError {

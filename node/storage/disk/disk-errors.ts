@@ -1,6 +1,6 @@
 /**
  * Classifies errors from the disk and LevelDB as corruption, a possibly transient read failure, or a failed write, and
- * converts them to `DepositoError`s. All stores use it, so that unreadable data is never treated as lost.
+ * converts them to `DepositoError`s. All stores use it, so that unreadable data is never discarded as damaged.
  */
 
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
@@ -9,8 +9,8 @@ import { LevelDbClosedError, LevelDbDamagedError, systemErrorCode } from "./stor
 /**
  * The kinds of disk error. Only this file decides which kind an error is.
  *
- *   corrupt        the bytes differ from those written   another copy replaces them; only this kind counts as a loss
- *   unreadable     the bytes may be intact               they are kept, read from another node, and retried later
+ *   corrupt        the bytes differ from those written   another copy replaces them
+ *   unreadable     the bytes may be intact               they are kept and retried; a replica does not count meanwhile
  *   write-failed   acknowledged bytes may be lost        the process exits (`fail-stop.ts`)
  */
 export type DiskErrorKind = "corrupt" | "unreadable" | "write-failed";

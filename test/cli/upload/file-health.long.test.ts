@@ -38,7 +38,7 @@ describe("Command line: an original that check or put reports as safe can be del
     await cluster.loseReplicas(await cluster.record(0, "file"));
     const { code, stdout } = await runOnOldNode("check", "file");
     assert.deepEqual([code, stdout], [8, "lost  file\n"]);
-    assert.match((await runOnOldNode("stat", "file")).stdout, /lost: no node has the data/);
+    assert.match((await runOnOldNode("stat", "file")).stdout, /lost: no node can read the data/);
     await runOnOldNode("put", "file");
     assert.ok(requests.includes("POST /v1/archive"), "the bytes are sent again");
   });

@@ -66,14 +66,7 @@ function scrubbing(positions: readonly number[], disk: Disk, changes: Partial<Sc
         saved.push(progress);
       },
     },
-    reportLost: ({ blobId, how }) => {
-      reported.push(`${blobId} ${how}`);
-      return true;
-    },
-    replaceUnreadable: async (blobId) => {
-      reported.push(`${blobId} renewed`);
-      return true;
-    },
+    reportFailed: async (blobIds) => void reported.push(...blobIds),
     onCompared: undefined,
     jobs: new Jobs({ clock: changes.clock ?? clock, logger: silentLogger, onFatal: (error) => fatal.push(error) }),
     ...changes,
@@ -93,6 +86,7 @@ async function pass(clock: ManualClock, ms: number, steps = 64): Promise<void> {
 }
 
 const notFound = new DepositoError("blob-not-found", "no such blob");
+const unreadable = new DepositoError("storage-unreadable", "EIO");
 
 describe("Scrub", () => {
   test("reads every replica once per round, on schedule, and keeps starting new rounds", async () => {
@@ -107,53 +101,43 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("reports replicas that are damaged, missing or truncated, and continues", async () => {
+  test("reports replicas that are damaged, missing, truncated or unreadable, and continues", async () => {
     const damaged = new DepositoError("blob-damaged", "a wrong checksum");
     const shorter = new DepositoError("range-not-satisfiable", "it is shorter");
     const failures = new Map([
       [blob(1), damaged],
       [blob(2), notFound],
       [blob(3), shorter],
+      [blob(4), unreadable],
     ]);
-    const { scrub, clock, reported, metrics } = scrubbing([1, 2, 3, 4], (blobId) => {
+    const { scrub, clock, reported, metrics } = scrubbing([1, 2, 3, 4, 5], (blobId) => {
       const failure = failures.get(blobId);
       if (failure !== undefined) throw failure;
     });
     await pass(clock, hourMs / 2);
-    assert.deepEqual(reported, [`${blob(1)} damaged`, `${blob(2)} gone`, `${blob(3)} damaged`]);
+    assert.deepEqual(reported, [1, 2, 3, 4].map(blob));
     const shown = await metrics.metrics();
     for (const [condition, times] of [
       ["sound", 1],
       ["damaged", 2],
       ["gone", 1],
+      ["unreadable", 1],
     ])
       assert.match(shown, new RegExp(`deposito_scrub_replicas_total\\{condition="${condition}"\\} ${times}`));
     await scrub.close();
   });
 
-  test("replaces an unreadable replica from another holder without reporting it lost, and continues", async () => {
-    const unreadable = new DepositoError("storage-unreadable", "EACCES");
-    const { scrub, clock, read, reported } = scrubbing([1, 2], (blobId) => {
-      if (blobId === blob(1)) throw unreadable;
-    });
-    await pass(clock, hourMs);
-    assert.deepEqual(read.slice(0, 2), [blob(1), blob(2)]);
-    assert.deepEqual(reported.slice(0, 1), [`${blob(1)} renewed`]);
-    assert.ok(reported.every((each) => each.endsWith("renewed")));
-    await scrub.close();
-  });
-
-  test("retries a loss report that is refused because the repair queue is full", async () => {
-    let refusals = 3;
-    const { scrub, clock, read } = scrubbing(
-      [1, 2],
-      () => {
-        throw notFound;
-      },
-      { reportLost: () => refusals-- <= 0 },
-    );
+  test("calls a replica that it failed to read verified only once the catalog no longer counts it", async () => {
+    const applied = Promise.withResolvers<void>();
+    const disk = (blobId: BlobId) => {
+      if (blobId === blob(2)) throw unreadable;
+    };
+    const { scrub, clock } = scrubbing([1, 2, 3], disk, { reportFailed: () => applied.promise });
     await pass(clock, hourMs / 2);
-    assert.deepEqual([refusals < 0, read.length], [true, 2]);
+    assert.equal(verifiedAt(scrub.progress, blob(2)), undefined);
+    applied.resolve();
+    await pass(clock, 1000);
+    assert.equal(scrub.progress.cursor, blob(3));
     await scrub.close();
   });
 
@@ -319,7 +303,7 @@ describe("Scrub of a restored disk", () => {
     );
     await pass(clock, 1000);
     assert.deepEqual(read, [1, 2, 200, 255].map(blob));
-    assert.deepEqual([done.length, reported], [1, [`${blob(200)} gone`]]);
+    assert.deepEqual([done.length, reported], [1, [blob(200)]]);
     await pass(clock, 3 * hourMs);
     assert.equal(done.length, 1);
     await scrub.close();

@@ -16,7 +16,7 @@ test("status: prints a hint for unsafe files, and fails for them only with --che
   };
   assert.deepEqual(await outcomes({}), [0, 0, ""]);
   for (const [files, code, hint] of [
-    [{ short: 1, unreadable: 1, lost: 1 }, 8, /^hint: no node has the data.*\nhint: deposito status --files/],
+    [{ short: 1, unreadable: 1, lost: 1 }, 8, /^hint: no node can read the data.*\nhint: deposito status --files/],
     [{ short: 1, unreadable: 1 }, 6, /^hint: start the nodes.*\nhint: deposito status --files/],
     [{ short: 1 }, 6, /^hint: deposito status --files/],
   ] as const) {
