@@ -78,6 +78,8 @@ const remoteReport = z.object({
   id: nonNegativeInt,
   /** Why the remote does not work at the moment. */
   failure: z.string().optional(),
+  /** When this node last found nothing to add to the newest backup there, or 0. Older nodes omit it. */
+  backupCurrentAt: nonNegativeInt.optional(),
   lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
 });
 
