@@ -3,6 +3,7 @@
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
+import { reportLoss } from "../../peers/rpc/serve-calls.ts";
 import { presentSources } from "../read-sources.ts";
 import type { LeaderContext } from "./context.ts";
 
@@ -36,8 +37,7 @@ export async function* readFromNodes(
       signal.throwIfAborted();
       cause = asExpectedError(error);
       // A peer reports its own losses.
-      if (node === self && (cause.code === "blob-damaged" || cause.code === "blob-not-found"))
-        reportLost({ blobId, how: cause.code === "blob-damaged" ? "damaged" : "gone" });
+      if (node === self) reportLoss({ reportLost }, blobId, cause);
     }
   }
   throw new DepositoError("blob-not-found", `no node can read blob ${blobId}`, { cause });
