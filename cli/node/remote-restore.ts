@@ -77,9 +77,10 @@ export function describeRemoteBackup(
   return [
     `this is backup ${id}. Changes after ${header.madeAt} are lost. ${newer.length === 0 ? "If you expected a later time, the remote may be hiding newer backups" : `These newer backups stay on the remote: ${newer.join(", ")}`}`,
     ...(lost.count === 0 ? ["every file and version in it was on a remote when it was made"] : lostLines),
-    ...otherRemotes.map(
-      (name) =>
-        `the remote ${name} keeps the address and credentials that it had in the backup. It was not checked, and may have lost files or been removed since: run deposito remote verify ${name}`,
+    ...otherRemotes.map(({ name, isSealed }) =>
+      isSealed
+        ? `the remote ${name} cannot be read, and neither can the files that only it has: its keys are sealed under an earlier cluster secret. Start the server with that secret as DEPOSITO_OTHER_SECRET, or run deposito remote remove ${name} --accept-data-loss`
+        : `the remote ${name} keeps the address and credentials that it had in the backup. It was not checked, and may have lost files or been removed since: run deposito remote verify ${name}`,
     ),
     flags.readOnly
       ? "the new cluster reads from its remotes, and does not write or delete there"

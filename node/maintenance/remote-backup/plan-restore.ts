@@ -25,7 +25,7 @@ import {
   readTwice,
   type StoredBackup,
 } from "./backup-object.ts";
-import { type RowChanges, restoredRows } from "./restored-rows.ts";
+import { openSecrets, type RowChanges, restoredRows } from "./restored-rows.ts";
 
 export interface RestoreRequest extends Pick<RowChanges, "address" | "credentials" | "sealingKeys"> {
   readonly store: RemoteStore;
@@ -53,7 +53,8 @@ export interface RestorePlan {
   readonly header: BackupHeader;
   readonly read: (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
   readonly lost: LostFiles;
-  readonly otherRemotes: readonly string[];
+  /** `isSealed`: the new cluster's secret does not open its keys and credentials, so its files cannot be read. */
+  readonly otherRemotes: readonly { readonly name: string; readonly isSealed: boolean }[];
   /** The ids and times of the newer backups on the remote. */
   readonly newer: readonly string[];
 }
@@ -144,14 +145,14 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   const newer = survey.candidates.slice(0, survey.candidates.indexOf(chosen));
   const removed = new Set(newer.flatMap((each) => each.cover.drainedRemotes ?? []));
   const lost: LostFiles = { count: 0, bytes: 0, examples: [] };
-  let otherRemotes: readonly string[] = [];
+  let otherRemotes: RestorePlan["otherRemotes"] = [];
   const header = await read(async (rows) => {
     for (const row of rows) {
       if (isFileKey(row.key)) countIfLost(lost, row, removed);
       if (isRemotesKey(row.key))
-        otherRemotes = readRemotes({ get: () => row.value }).flatMap(({ id, name }) =>
-          id === cover.remoteId ? [] : name,
-        );
+        otherRemotes = readRemotes({ get: () => row.value })
+          .filter((remote) => remote.id !== cover.remoteId)
+          .map((remote) => ({ name: remote.name, isSealed: !openSecrets(remote, request.sealingKeys.remotes) }));
     }
   });
   return { id, header, read, lost, otherRemotes, newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`) };

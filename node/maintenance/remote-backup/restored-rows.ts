@@ -7,6 +7,7 @@
 
 import { createHmac } from "node:crypto";
 import type { ReviseRow } from "../../backup/revise.ts";
+import { asExpectedError } from "../../base/errors.ts";
 import { type ClusterId, logIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { seal, unseal } from "../../base/sealing.ts";
@@ -66,20 +67,12 @@ export function restoredRows(cover: BackupCover, changes: RowChanges): ReviseRow
 }
 
 function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowChanges): RemoteRecord {
-  const { sealingKeys, takeOver } = changes;
-  const [newKey = Buffer.alloc(0)] = sealingKeys.remotes;
-  const sealer = (text: string) => new RemoteSecrets([newKey], nonceFor(newKey, text));
-  const old = new RemoteSecrets(cover.sealingKeys.remotes.map(decodeKey), nonceFor(newKey, ""));
+  const { takeOver } = changes;
   const isSource = remote.id === cover.remoteId;
-  const credentials = isSource ? changes.credentials : old.openCredentials(remote.sealedCredentials);
-  const backedUp = old.openKeys(remote.sealedKeys);
-  const keys = isSource && changes.keys.length > backedUp.length ? changes.keys : backedUp;
   return {
     ...remote,
     ...(isSource && { addressing: undefined, caCertificate: undefined, ...changes.address }),
-    sealedCredentials: sealer(JSON.stringify(credentials)).sealCredentials(credentials),
-    sealedKeys: sealer(encodeKeyring(keys)).sealKeys(keys),
-    keyCheck: keyCheckOf(keys),
+    ...resealedSecrets(remote, cover, changes),
     // The other remotes are presumed to have this one's owner: they were taken over together.
     takeOverFrom: takeOver && (takeOver.owner ?? cover.clusterId),
     isReadOnly: takeOver === undefined || undefined,
@@ -92,6 +85,38 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
       fingerprint: undefined,
     })),
   };
+}
+
+/** Secrets that the old cluster could not open either stay as they are, so that the secret they need still opens them. */
+function resealedSecrets(remote: RemoteRecord, cover: BackupCover, changes: RowChanges): Partial<RemoteRecord> {
+  const old = openSecrets(remote, cover.sealingKeys.remotes.map(decodeKey));
+  if (old === undefined) return {};
+  const [newKey = Buffer.alloc(0)] = changes.sealingKeys.remotes;
+  const sealer = (text: string) => new RemoteSecrets([newKey], nonceFor(newKey, text));
+  const isSource = remote.id === cover.remoteId;
+  const { credentials } = isSource ? changes : old;
+  const { keys } = isSource && changes.keys.length > old.keys.length ? changes : old;
+  return {
+    sealedCredentials: sealer(JSON.stringify(credentials)).sealCredentials(credentials),
+    sealedKeys: sealer(encodeKeyring(keys)).sealKeys(keys),
+    keyCheck: keyCheckOf(keys),
+  };
+}
+
+/** Undefined if they are sealed under none of `sealingKeys`. */
+export function openSecrets(
+  remote: RemoteRecord,
+  sealingKeys: readonly Uint8Array[],
+): Pick<RowChanges, "credentials" | "keys"> | undefined {
+  const secrets = new RemoteSecrets(sealingKeys, nonceFor(Buffer.alloc(0), ""));
+  try {
+    return {
+      credentials: secrets.openCredentials(remote.sealedCredentials),
+      keys: secrets.openKeys(remote.sealedKeys),
+    };
+  } catch (error) {
+    return void asExpectedError(error);
+  }
 }
 
 function decodeKey(text: string): Buffer {

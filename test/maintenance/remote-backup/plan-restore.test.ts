@@ -46,7 +46,7 @@ test("Restore plan: the newest backup, with the given address and credentials, t
   const chosen = await plan();
 
   const { source, other = assert.fail() } = await remotesIn(chosen);
-  assert.deepEqual([chosen.id, chosen.otherRemotes], [newest.id, ["second"]]);
+  assert.deepEqual([chosen.id, chosen.otherRemotes], [newest.id, [{ name: "second", isSealed: false }]]);
   assert.deepEqual(chosen.lost.examples, [{ clientId: cluster.client, name: "only here", isCurrent: true }]);
   assert.deepEqual([source.bucket, source.takeOverFrom, other.bucket], ["moved", clusterId, "bucket"]);
   assert.equal(newSecrets.openCredentials(source.sealedCredentials).accessKeyId, "new");
@@ -58,6 +58,21 @@ test("Restore plan: the newest backup, with the given address and credentials, t
   );
   assert.deepEqual((await plan()).header, chosen.header);
   assert.deepEqual(new Set(store.calls.map(({ method }) => method)), new Set(["get", "list"]));
+});
+
+test("Restore plan: another remote whose secrets cannot be opened is named, and keeps them", async (t) => {
+  const { options, add, backUp, plan } = await clusterWithRemote(t);
+  await add("second");
+  const { replication } = options;
+  const sealedKeys = new RemoteSecrets([Buffer.alloc(32, 3)], systemRandom).sealKeys(newKeyring(systemRandom));
+  const remoteId = readRemotes(replication.catalog)[1]?.id ?? assert.fail();
+  await replication.propose({ type: "set-remote", remoteId, sealedKeys });
+  await backUp();
+
+  const chosen = await plan();
+
+  assert.deepEqual(chosen.otherRemotes, [{ name: "second", isSealed: true }]);
+  assert.deepEqual((await remotesIn(chosen)).other?.sealedKeys, Buffer.from(sealedKeys));
 });
 
 test("Restore plan: a damaged backup is passed over aloud, and fails if it was asked for or is the last", async (t) => {
