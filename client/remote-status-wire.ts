@@ -17,7 +17,7 @@ export const remoteStatus = z.object({
     description:
       "The result of the leader's latest request. `unknown`: there is none yet; `unreachable`: down, too slow or throttling; " +
       "`refused`: the key or the bucket is wrong; `full`: readable, but it takes no more objects; " +
-      "`foreign`: readable, but another cluster or a copy of this one owns it, or this one was restored read-only",
+      "`foreign`: readable, but another cluster or a copy of this one owns it, this one was restored read-only, or its `owner` object is damaged",
   }),
   draining: z.boolean().meta({ description: "Whether the remote is being emptied for its removal" }),
   files: count.meta({ description: "Files and noncurrent versions that have a replica there" }),
@@ -25,6 +25,13 @@ export const remoteStatus = z.object({
   backlog: z.object({ files: count, bytes }).meta({ description: "Replicas that are still to be uploaded" }),
   damaged: count.meta({ description: "Replicas that were found damaged or gone, and are not replaced yet" }),
   lastBackupAt: time.nullable().meta({ description: "The time of the newest complete metadata backup there" }),
+  backupOverdue: z.boolean().optional().meta({
+    description: "True if there is no backup, or the newest has lacked changes for two intervals. Omitted otherwise",
+  }),
+  contested: z.boolean().optional().meta({
+    description:
+      "True if a copy or the original of this cluster has used the remote too, so that older objects and backups stay until a take-over. Omitted otherwise",
+  }),
   unknown: unknownContent.optional(),
   lastError: z
     .object({

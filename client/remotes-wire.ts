@@ -34,6 +34,11 @@ const credentials = z
       "A permanent key that may write, read, list and delete objects and multipart uploads. It is never returned",
   });
 
+const leavesObjects = z.boolean().optional().meta({
+  description:
+    "Whether a removal leaves objects there, because another cluster owns them, they are unknown, or an unknown backup may need them",
+});
+
 const settings = z.object({
   maxBytesPerSecond: count.meta({ description: "Each node's rate limit for transfers; 0 means none" }),
   scrubRequestsPerDay: count.meta({ description: "How many requests the scrub may send in a day; 0 turns it off" }),
@@ -81,6 +86,11 @@ export const remoteEntry = z
     ...settings.shape,
     stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
     pending: filesAndBytes.meta({ description: "Those that are still to be uploaded" }),
+    leavesObjects,
+    contested: onlyTrue.optional().meta({
+      description:
+        "A copy or the original of this cluster has used it too. A removal or a prune needs `takeOver` first",
+    }),
   })
   .meta({ id: "Remote" });
 export type RemoteJson = z.infer<typeof remoteEntry>;
@@ -166,10 +176,7 @@ export const remoteRemoval = z
     onlyThere: filesAndBytes.meta({ description: "Those of them that no node holds" }),
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
-    leavesObjects: z
-      .boolean()
-      .optional()
-      .meta({ description: "Whether objects stay there, because they are unknown or an unknown backup may need them" }),
+    leavesObjects,
     ruleCount: count.meta({ description: "How many folder rules name the remote" }),
     rules: z.array(z.object({ clientId: z.string(), folder: z.string() })).meta({ description: "The first of them" }),
   })

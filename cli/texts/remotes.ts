@@ -44,8 +44,17 @@ export const englishRemotes = {
   readOnly: "read-only",
   keptBackups: (name: string, backups: number) =>
     `The remote has ${counted(backups, "backup", "backups")} that this cluster does not know, perhaps with files that it lacks. Nothing of that is deleted: deposito remote prune ${name} --dry-run lists it.`,
-  unknownStays:
-    "unknown objects and backups stay there, and so does what they may need: to delete them, run deposito remote prune on each remote first",
+  objectsStay:
+    "objects stay there: all if another cluster owns the remote, or else the unknown ones and what they may need, which deposito remote prune on each remote deletes",
+  deletesObjects: (name: string) =>
+    `its objects and backups are then deleted. If this is a copy of a cluster that is stopped or runs an older release, keep them: deposito remote remove ${name} --accept-data-loss`,
+  finishingRemoval: "making sure that no copy uses it, and deleting",
+  objectsLeft: (name: string) => `${name} is removed, but objects stay there that another cluster owns or may need`,
+  objectsLeftHint: "if no cluster needs them, delete the prefix with the store's own tools",
+  contested: (name: string) =>
+    `the files are back on the nodes, but ${name} is not emptied: a copy or the original of this cluster uses it too`,
+  contestedHint: (name: string) =>
+    `to forget it and leave its objects, run deposito remote remove ${name} --accept-data-loss; if the other cluster is gone for good, run deposito remote set ${name} --take-over`,
   wouldPrune: (backups: number, objects: number, size: string) =>
     `would delete ${counted(objects, "object", "objects")}, ${size}, and ${counted(backups, "backup", "backups")}`,
   pruned: (backups: number, objects: number, size: string) =>
@@ -130,8 +139,17 @@ export const portugueseRemotes: typeof englishRemotes = {
   readOnly: "somente leitura",
   keptBackups: (name, backups) =>
     `O remoto tem ${counted(backups, "backup", "backups")} que este cluster não conhece, talvez com arquivos que lhe faltam. Nada disso é apagado: deposito remote prune ${name} --dry-run mostra a lista.`,
-  unknownStays:
-    "objetos e backups desconhecidos ficam lá, assim como aquilo de que possam precisar: para apagá-los, execute antes deposito remote prune em cada remoto",
+  objectsStay:
+    "ficam objetos lá: todos, se outro cluster possui o remoto, ou então os desconhecidos e aquilo de que possam precisar, que deposito remote prune em cada remoto apaga",
+  deletesObjects: (name) =>
+    `depois, seus objetos e backups são apagados. Se este é uma cópia de um cluster parado ou com uma versão anterior, mantenha-os: deposito remote remove ${name} --accept-data-loss`,
+  finishingRemoval: "confirmando que nenhuma cópia o usa, e apagando",
+  objectsLeft: (name) => `${name} foi removido, mas ficam lá objetos que outro cluster possui ou pode precisar`,
+  objectsLeftHint: "se nenhum cluster precisa deles, apague o prefixo com as ferramentas do próprio serviço",
+  contested: (name) =>
+    `os arquivos voltaram aos nós, mas ${name} não foi esvaziado: uma cópia ou o original deste cluster também o usa`,
+  contestedHint: (name) =>
+    `para esquecê-lo e deixar seus objetos, execute deposito remote remove ${name} --accept-data-loss; se o outro cluster não existe mais, execute deposito remote set ${name} --take-over`,
   wouldPrune: (backups, objects, size) =>
     `apagaria ${counted(objects, "objeto", "objetos")}, ${size}, e ${counted(backups, "backup", "backups")}`,
   pruned: (backups, objects, size) =>

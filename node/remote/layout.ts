@@ -2,7 +2,7 @@
  * The names of the objects under a remote's prefix. None of them says anything about a file.
  *
  *   owner             which cluster may write and delete here, and the master keys (`owner.ts`)
- *   marks/<mark>      which of a cluster and its copies that is (`marks.ts`)
+ *   marks/<mark>      which of a cluster and its copies that is, and whether another objects (`marks.ts`)
  *   reserve/<random>  random bytes that keep room for a backup
  *   data/<objectId>   sealed blobs, back to back (`format/sealed-blob.ts`)
  *   backups/<id>      a sealed backup of the catalog (`format/sealed-stream.ts`)

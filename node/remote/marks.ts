@@ -9,6 +9,10 @@
  *
  * No mark is ever overwritten, so a request that arrives late does no harm, and the store needs no conditional writes.
  * Two copies that advance at the same moment both see the greater name afterwards.
+ *
+ * The one that advances first need not be the original. So the other leaves an objection, the empty object
+ * `marks/objection-<era>`, which the owner sees in the same listing. An era is the leading digits of a sequence. Each
+ * take-over starts a new one, because the operator has then said which cluster counts, and earlier objections are void.
  */
 
 import { DepositoError } from "../base/errors.ts";
@@ -34,6 +38,12 @@ export interface MarkLog {
   isReadOnly(): boolean;
   wasForeign(): boolean;
   noteForeign(isForeign: boolean): Promise<void>;
+  /** Records that a copy objects in the era of `own`. */
+  noteObjection(own: Mark | undefined): Promise<void>;
+  /** Records that no other cluster needs what is on the remote. */
+  noteProof(): Promise<void>;
+  /** False below feature level 6. */
+  excludesOldReleases(): boolean;
   /** False below feature level 5. */
   hasMarks(): boolean;
   current(): Mark | undefined;
@@ -57,18 +67,29 @@ export interface Marks {
   readonly own: Mark | undefined;
   /** In ascending order, without those before `own.previous`. */
   readonly listed: readonly string[];
+  /** Whether there is an objection in the era of `own`. */
+  readonly hasObjection: boolean;
 }
 
 const sequenceDigits = 15;
 const markPattern = /^\d{15}-[0-9a-f-]{36}$/;
-/** Far enough that the previous owner cannot pass the new mark before it has seen it. */
-const takeOverStep = 1000;
+/** One mark a second takes 31 years to reach the next era. */
+const marksPerEra = 1e9;
 const maxAttempts = 5;
 const maxListedPages = 10;
 const noBytes = new Uint8Array(0);
 
 export function sequenceOf(name: string | undefined): number {
   return Number(name?.slice(0, sequenceDigits) ?? 0);
+}
+
+export function eraOf(name: string | undefined): number {
+  return Math.floor(sequenceOf(name) / marksPerEra);
+}
+
+/** Sorts after every mark. */
+function objectionKey(own: Mark | undefined): string {
+  return `${marksPrefix}objection-${eraOf(own?.name)}`;
 }
 
 /** @throws {DepositoError} `node-busy` if other nodes keep advancing the mark; the errors of `RemoteStore` */
@@ -78,21 +99,35 @@ export async function readMarks({ store, log, signal }: MarkContext): Promise<Ma
     // A bucket with versions lists slowly across the many marks that were deleted.
     const after = own && marksPrefix + (own.previous ?? own.name).slice(0, sequenceDigits);
     const pages = await Array.fromAsync(listObjects(store, marksPrefix, signal, maxListedPages, after));
-    const listed = pages
-      .flat()
-      .map(({ key }) => key.slice(marksPrefix.length))
-      .filter((name) => markPattern.test(name));
+    const keys = pages.flat().map(({ key }) => key);
+    const listed = keys.map((key) => key.slice(marksPrefix.length)).filter((name) => markPattern.test(name));
     // This node's catalog may be behind.
     if (listed.at(-1) !== own?.name) await log.barrier();
-    if (log.current()?.name === own?.name) return { own, listed };
+    if (log.current()?.name === own?.name) return { own, listed, hasObjection: keys.includes(objectionKey(own)) };
   }
   throw new DepositoError("node-busy", "other nodes are writing the remote's mark: try again");
 }
 
-/** @throws {DepositoError} `remote-foreign` if the newest mark is not this cluster's */
-export function requireOwnMark({ clusterId, log }: MarkContext, { own, listed }: Marks): void {
+/** Whether the remote has marks, and the newest is this cluster's. */
+export function hasOwnMark({ clusterId }: MarkContext, { own, listed }: Marks): boolean {
   const newest = listed.at(-1);
-  if (newest === undefined || (own?.clusterId === clusterId && [own.name, own.previous].includes(newest))) return;
+  return newest !== undefined && own?.clusterId === clusterId && [own.name, own.previous].includes(newest);
+}
+
+/** Leaves an objection if a copy has the newest mark, and no operator has said so. @throws the errors of `RemoteStore` */
+export async function objectToCopy(context: MarkContext, marks: Marks): Promise<void> {
+  const { store, clusterId, signal } = context;
+  const { own, listed, hasObjection } = marks;
+  const isRestored = own !== undefined && own.clusterId !== clusterId;
+  if (listed.length === 0 || hasOwnMark(context, marks) || hasObjection || isRestored) return;
+  if (eraOf(listed.at(-1)) === eraOf(own?.name))
+    await usingReserve(store, signal, () => store.put(objectionKey(own), noBytes, signal));
+}
+
+/** @throws {DepositoError} `remote-foreign` if the newest mark is not this cluster's */
+export function requireOwnMark(context: MarkContext, marks: Marks): void {
+  const { log } = context;
+  if (marks.listed.length === 0 || hasOwnMark(context, marks)) return;
   const first = log.hasMarks() ? "" : "deposito node raise-level, and then ";
   throw new DepositoError(
     "remote-foreign",
@@ -123,13 +158,14 @@ export async function advanceMark(
   return await writeMark(context);
 }
 
-/** Writes a mark that is newer than any other cluster's. @throws {DepositoError} like `advanceMark` */
+/** Writes the first mark of a new era. @throws {DepositoError} like `advanceMark` */
 export async function takeOverMark(context: MarkContext, cause: MarkCause = "take-over"): Promise<void> {
   const { own, listed } = await readMarks(context);
   const previous = listed.at(-1);
-  const name = nameOf(context, Math.max(sequenceOf(previous), sequenceOf(own?.name)) + takeOverStep);
+  const name = nameOf(context, (Math.max(eraOf(previous), eraOf(own?.name)) + 1) * marksPerEra);
   await context.log.record({ name, previous, clusterId: context.clusterId }, own, cause);
   await writeMark(context);
+  await context.log.noteProof();
 }
 
 async function writeMark(context: MarkContext): Promise<string> {

@@ -17,14 +17,24 @@ import {
 } from "./format/sealed-blob.ts";
 import {
   advanceMark,
+  hasOwnMark,
   type MarkCause,
   type MarkContext,
   type MarkLog,
+  objectToCopy,
   readMarks,
   requireOwnMark,
   takeOverMark,
 } from "./marks.ts";
-import { type Claimant, claimOwner, findOwner, noPreviousOwner, type Owner, releaseOwner } from "./owner.ts";
+import {
+  type Claimant,
+  claimOwner,
+  findOwner,
+  noPreviousOwner,
+  type Owner,
+  releaseOwner,
+  unlessForeign,
+} from "./owner.ts";
 import type { RemoteError, RemoteTraffic } from "./traffic.ts";
 import type { ByteSpan, RemoteStore } from "./types.ts";
 
@@ -44,6 +54,8 @@ export class OpenRemote {
   readonly keys: Keyring;
   readonly #options: OpenRemoteOptions;
   #ownedAtMs = Number.NEGATIVE_INFINITY;
+  /** Whether `owner` did so at that check. */
+  #excludesOldReleases = false;
   /** The last mark that this node has seen on the remote. */
   #seenMark: string | undefined;
   /** Whether the last check found no `owner`, and this cluster could not write it again. */
@@ -95,71 +107,104 @@ export class OpenRemote {
     return this.#options.traffic.lastError;
   }
 
+  /** Notes that the newest backup there lacks nothing at this moment. */
+  noteBackupCurrent(): void {
+    this.#options.traffic.backupCurrentAt = this.#options.clock.wallMs();
+  }
+
   /**
-   * Call this before writing or deleting. A check that began less than `maxAgeMs` ago is not repeated.
+   * Call this before writing or deleting. A check that began less than `maxAgeMs` ago is not repeated, unless the level
+   * has risen since: `owner` must exclude older releases before anything is written that they could destroy.
    * @throws {DepositoError} `remote-foreign`, and the errors of `RemoteStore` and of `log`.
    */
   async requireOwner(log: MarkLog, signal: AbortSignal, maxAgeMs = 0): Promise<void> {
-    if (this.#options.clock.monotonicMs() - this.#ownedAtMs < maxAgeMs) return;
-    await this.#check(log, signal, async (context, found) => {
+    const isRecent = this.#options.clock.monotonicMs() - this.#ownedAtMs < maxAgeMs;
+    if (isRecent && (this.#excludesOldReleases || !log.excludesOldReleases())) return;
+    await this.#check(log, signal, async (context) => {
+      const found = await this.#findRepairableOwner(context);
+      const owner = found === "damaged" ? undefined : found;
       const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
       // The mark comes first. Once `owner` names this cluster, a foreign mark is that of a copy.
-      if (takeOverFrom !== noPreviousOwner && found?.clusterId !== clusterId && log.hasMarks())
+      if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId && log.hasMarks())
         await takeOverMark(context);
-      else {
-        const seenMark = this.#seenMark;
-        const marks = await readMarks(context);
-        if (log.wasForeign() && (found === undefined || marks.listed.length === 0))
-          throw new DepositoError(
-            "remote-foreign",
-            "another cluster owned the remote last, and may have removed it: to use it again, run deposito remote set NAME --take-over",
-          );
-        // A bucket that was rolled back by one mark looks like one whose mark is not written yet.
-        const isRolledBack = marks.own !== undefined && marks.own.name === seenMark && !marks.listed.includes(seenMark);
-        this.#seenMark = await advanceMark(context, marks, found === undefined || isRolledBack);
-      }
-      await claimOwner(this.store, { self: this.#claimant, found }, context.random, signal);
+      else await this.#advanceMark(context, found);
+      // This node may not have applied the entry that raised the level yet.
+      await this.#claim(context, found, owner?.excludesOldReleases === true && owner.clusterId === clusterId);
     });
   }
 
   /** Like `requireOwner`, but also replaces a copy of this cluster as the owner. */
   takeOver(log: MarkLog, signal: AbortSignal, cause?: MarkCause): Promise<void> {
-    return this.#check(log, signal, async (context, found) => {
+    return this.#check(log, signal, async (context) => {
+      const found = await this.findOwner(signal);
       if (!log.hasMarks()) requireOwnMark(context, await readMarks(context));
-      await claimOwner(this.store, { self: this.#claimant, found }, context.random, signal);
+      await this.#claim(context, found, false);
       if (log.hasMarks()) await takeOverMark(context, cause);
     });
   }
 
-  async #check(
-    log: MarkLog,
-    signal: AbortSignal,
-    claim: (context: MarkContext, found: Owner | undefined) => Promise<void>,
-  ): Promise<void> {
+  /** Only reads. @throws {DepositoError} like `findOwner` in `owner.ts` */
+  async findOwner(signal: AbortSignal): Promise<Owner | undefined> {
+    const found = await findOwner(this.store, this.#claimant, signal);
+    this.isOwnerless = found === undefined;
+    return found;
+  }
+
+  /** A damaged `owner` may be another cluster's, unless the newest mark says otherwise. */
+  async #findRepairableOwner(context: MarkContext): Promise<Owner | "damaged" | undefined> {
+    try {
+      return await this.findOwner(context.signal);
+    } catch (error) {
+      if (hasCode(error, "remote-damaged") && hasOwnMark(context, await readMarks(context))) return "damaged";
+      throw error;
+    }
+  }
+
+  async #advanceMark(context: MarkContext, found: Owner | "damaged" | undefined): Promise<void> {
+    const { log } = context;
+    const seenMark = this.#seenMark;
+    const marks = await readMarks(context);
+    if (log.wasForeign() && (found === undefined || marks.listed.length === 0))
+      throw new DepositoError(
+        "remote-foreign",
+        "another cluster owned the remote last, and may have removed it: to use it again, run deposito remote set NAME --take-over",
+      );
+    await objectToCopy(context, marks);
+    requireOwnMark(context, marks);
+    if (marks.hasObjection) await log.noteObjection(marks.own);
+    // A bucket that was rolled back by one mark looks like one whose mark is not written yet.
+    const isRolledBack = marks.own !== undefined && marks.own.name === seenMark && !marks.listed.includes(seenMark);
+    this.#seenMark = await advanceMark(context, marks, typeof found !== "object" || isRolledBack);
+  }
+
+  async #claim(context: MarkContext, found: Owner | "damaged" | undefined, keepsExclusion: boolean): Promise<void> {
+    const excludesOldReleases = keepsExclusion || context.log.excludesOldReleases();
+    const self = { ...this.#claimant, excludesOldReleases: excludesOldReleases || undefined };
+    await claimOwner(this.store, { self, found }, context.random, context.signal);
+    this.#excludesOldReleases = excludesOldReleases;
+    this.isOwnerless = false;
+  }
+
+  async #check(log: MarkLog, signal: AbortSignal, claim: (context: MarkContext) => Promise<void>): Promise<void> {
     const { clock, random, traffic, clusterId } = this.#options;
     const nowMs = clock.monotonicMs();
-    let lacksOwner = false;
     try {
-      // Also in a read-only cluster, whose status shows whether the remote answers.
-      const found = await findOwner(this.store, this.#claimant, signal).catch((error: unknown) => {
-        if (!log.isReadOnly() || !hasCode(error, "remote-foreign")) throw error;
-        return null;
-      });
-      lacksOwner = found === undefined;
-      if (log.isReadOnly())
+      if (log.isReadOnly()) {
+        // Its status shows whether the remote answers.
+        await unlessForeign(this.findOwner(signal));
         throw new DepositoError(
           "remote-foreign",
           "this cluster was restored with --read-only, and does not write or delete there: deposito remote set NAME --take-over ends that",
         );
-      await claim({ store: this.store, log, clusterId, random, signal }, found ?? undefined);
+      }
+      await claim({ store: this.store, log, clusterId, random, signal });
       await log.noteForeign(false);
       this.#ownedAtMs = nowMs;
-      this.isOwnerless = false;
       traffic.noteSuccess("own");
     } catch (error) {
       this.#ownedAtMs = Number.NEGATIVE_INFINITY;
-      this.isOwnerless = lacksOwner;
-      if (hasCode(error, "remote-foreign") || hasCode(error, "remote-damaged")) traffic.noteError("own", error);
+      // The call has noted an outage, which says nothing about the owner.
+      if (!hasCode(error, "remote-unreachable")) traffic.noteError("own", error);
       // The next check tries again, and the caller needs the first error.
       if (hasCode(error, "remote-foreign")) await log.noteForeign(true).catch(asExpectedError);
       throw error;

@@ -5,6 +5,10 @@
  *
  * The checksum needs no key, so it tells a damaged object from another cluster's. Ownership guards against operators'
  * mistakes; it is not a lock, and a request that is in flight during a take-over still arrives.
+ *
+ * Releases 0.4 and 0.5 read only those two fields, and a snapshot that boots with one of them has the cluster's id. So
+ * from level 6 on, the id is in a third field, `ownerId`, and `clusterId` is random. They take that for another cluster,
+ * and still get the keys.
  */
 
 import { hash } from "node:crypto";
@@ -21,6 +25,7 @@ import type { RemoteStore } from "./types.ts";
 export interface Owner {
   readonly clusterId: ClusterId;
   readonly keys: Keyring;
+  readonly excludesOldReleases?: true | undefined;
 }
 
 /**
@@ -32,6 +37,12 @@ export const noPreviousOwner = "00000000-0000-4000-8000-000000000000" as Cluster
 export interface Claimant extends Owner {
   /** The cluster from whose backup this one was restored, and which it replaces as the owner. */
   readonly takeOverFrom?: ClusterId | undefined;
+}
+
+interface OwnerFields {
+  readonly clusterId: ClusterId;
+  readonly ownerId?: ClusterId;
+  readonly keys: string;
 }
 
 const checksumBytes = 32;
@@ -54,22 +65,27 @@ export async function findOwner(store: RemoteStore, self: Claimant, signal: Abor
 
 /**
  * Given what `findOwner` has `found`, claims a prefix without an owner, replaces the previous owner, or writes the
- * object again if it predates a key rotation.
+ * object again if it is damaged, has the other form or predates a key rotation.
  * @throws {DepositoError} like `findOwner`
  */
 export async function claimOwner(
   store: RemoteStore,
-  { self, found }: { readonly self: Claimant; readonly found: Owner | undefined },
+  { self, found }: { readonly self: Claimant; readonly found: Owner | "damaged" | undefined },
   random: RandomSource,
   signal: AbortSignal,
 ): Promise<void> {
   const write = (options?: { readonly ifAbsent: boolean }) =>
     usingReserve(store, signal, async () => store.put(ownerKey, await encodeOwner(self, random), signal, options));
+  if (found === "damaged") await write();
   if (found === undefined) await write({ ifAbsent: true });
   // Reading decides, because a retried request finds its own object, and some stores ignore the condition.
-  const owner = found ?? (await findOwner(store, self, signal));
+  const owner = typeof found === "object" ? found : await findOwner(store, self, signal);
   if (owner === undefined) throw new DepositoError("remote-damaged", "the remote lost an object that was just written");
-  if (owner.clusterId !== self.clusterId || newestKey(owner.keys).number < newestKey(self.keys).number) await write();
+  const isCurrent =
+    owner.clusterId === self.clusterId &&
+    owner.excludesOldReleases === self.excludesOldReleases &&
+    newestKey(owner.keys).number >= newestKey(self.keys).number;
+  if (!isCurrent) await write();
 }
 
 /**
@@ -85,6 +101,16 @@ export async function readOwner(store: RemoteStore, recoveryKey: MasterKey, sign
     "remote-foreign",
     "the recovery key does not open this remote: it belongs to another remote, or a key rotation has replaced it",
   );
+}
+
+/** Undefined if another cluster owns the remote. */
+export async function unlessForeign<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (hasCode(error, "remote-foreign")) return undefined;
+    throw error;
+  }
 }
 
 /** Frees the prefix, unless another cluster owns it. */
@@ -116,8 +142,9 @@ async function fetchOwner(store: RemoteStore, signal: AbortSignal): Promise<Uint
   );
 }
 
-async function encodeOwner({ clusterId, keys }: Owner, random: RandomSource): Promise<Buffer> {
-  const plain = Buffer.from(JSON.stringify({ clusterId, keys: encodeKeyring(keys) }));
+async function encodeOwner({ clusterId, keys, excludesOldReleases }: Owner, random: RandomSource): Promise<Buffer> {
+  const ids = excludesOldReleases ? { clusterId: random.uuid(), ownerId: clusterId } : { clusterId };
+  const plain = Buffer.from(JSON.stringify({ ...ids, keys: encodeKeyring(keys) }));
   const sealed = Buffer.concat(await Array.fromAsync(sealStream(keys, ownerKey, [plain], random)));
   return Buffer.concat([sealed, hash("sha256", sealed, "buffer")]);
 }
@@ -125,8 +152,9 @@ async function encodeOwner({ clusterId, keys }: Owner, random: RandomSource): Pr
 async function decodeOwner(sealed: Uint8Array, keys: Keyring): Promise<Owner | undefined> {
   try {
     const plain = Buffer.concat(await Array.fromAsync(openStream(keys, ownerKey, [sealed])));
-    const fields = JSON.parse(plain.toString()) as { readonly clusterId: ClusterId; readonly keys: string };
-    return { clusterId: fields.clusterId, keys: decodeKeyring(fields.keys) };
+    const fields = JSON.parse(plain.toString()) as OwnerFields;
+    const owner = { clusterId: fields.ownerId ?? fields.clusterId, keys: decodeKeyring(fields.keys) };
+    return fields.ownerId === undefined ? owner : { ...owner, excludesOldReleases: true };
   } catch (error) {
     if (hasCode(error, "remote-damaged")) return undefined;
     throw error;

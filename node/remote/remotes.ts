@@ -32,6 +32,7 @@ export interface RemoteCallState {
   readonly id: number;
   readonly failure: ErrorCode | undefined;
   readonly lastError: RemoteError | undefined;
+  readonly backupCurrentAt: number;
 }
 
 interface Entry {
@@ -100,13 +101,12 @@ export class Remotes {
     this.#entries.delete(id);
   }
 
-  /** The state of each remote that this node has opened. */
+  /** The state of each remote that has answered this node, or has failed to. */
   states(): readonly RemoteCallState[] {
-    return Array.from(this.#entries, ([id, { traffic }]) => ({
-      id,
-      failure: traffic.failure,
-      lastError: traffic.lastError,
-    }));
+    return [...this.#entries].flatMap(([id, { traffic }]) => {
+      const { hasOutcome, failure, lastError, backupCurrentAt } = traffic;
+      return hasOutcome ? { id, failure, lastError, backupCurrentAt } : [];
+    });
   }
 
   close(): void {

@@ -24,6 +24,10 @@ export class RemoteTraffic {
   requests = 0;
   readonly bytes: Record<Direction, number> = { sent: 0, received: 0 };
   lastError: RemoteError | undefined;
+  /** Whether any call has succeeded or failed yet. */
+  hasOutcome = false;
+  /** When this node last found nothing to add to the newest backup, in milliseconds since 1970. */
+  backupCurrentAt = 0;
   readonly #clock: Clock;
   #maxBytesPerSecond: number | undefined;
   /** Each direction has the whole rate, so that uploads do not delay readers. */
@@ -36,9 +40,9 @@ export class RemoteTraffic {
     this.#clock = clock;
   }
 
-  /** Why the remote does not work, until a call of the same kind succeeds. */
+  /** Why the remote does not work, until a call of the same kind succeeds. No lesser failure hides that it is unreadable. */
   get failure(): ErrorCode | undefined {
-    return this.#failures.get("own") ?? this.#failures.get("read") ?? this.#failures.get("write");
+    return this.#failures.get("read") ?? this.#failures.get("own") ?? this.#failures.get("write");
   }
 
   /** Undefined or 0: no limit. */
@@ -51,16 +55,19 @@ export class RemoteTraffic {
   }
 
   noteSuccess(ability: Ability): void {
+    this.hasOutcome = true;
     this.#failures.delete(ability);
     for (const [other, code] of this.#failures) if (code === "remote-unreachable") this.#failures.delete(other);
   }
 
-  /** A missing or damaged object is a fact about that object, and not a failure of the remote. */
+  /** A missing or damaged object is a fact about that object, and a failure of the remote only if it is `owner`. */
   noteError(ability: Ability, error: unknown): void {
     if (!(error instanceof DepositoError) || !error.code.startsWith("remote-") || error.code === "remote-not-found")
       return;
     this.lastError = { at: this.#clock.wallMs(), code: error.code, message: error.message };
-    if (error.code !== "remote-damaged") this.#failures.set(ability, error.code);
+    if (error.code === "remote-damaged" && ability !== "own") return;
+    this.hasOutcome = true;
+    this.#failures.set(ability, error.code);
   }
 
   /** Returns a store whose calls are limited and counted. */

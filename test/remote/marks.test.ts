@@ -3,9 +3,12 @@ import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
 import type { ClusterId } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
-import { newKeyring } from "../../node/remote/format/keyring.ts";
+import { encodeKeyring, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
+import { openStream } from "../../node/remote/format/sealed-stream.ts";
 import { OpenRemote } from "../../node/remote/open-remote.ts";
+import { readOwner } from "../../node/remote/owner.ts";
 import { RemoteTraffic } from "../../node/remote/traffic.ts";
+import { bytesOf } from "./support/bytes.ts";
 import { MemoryRemote } from "./support/memory-remote.ts";
 import { MemoryMarkLog } from "./support/ownership.ts";
 
@@ -20,7 +23,13 @@ async function start() {
     const traffic = new RemoteTraffic(systemClock);
     const options = { store, traffic, keys, clusterId, takeOverFrom, clock: systemClock, random: systemRandom };
     const remote = new OpenRemote(options);
-    return { log, check: () => remote.requireOwner(log, signal), takeOver: () => remote.takeOver(log, signal) };
+    return {
+      log,
+      remote,
+      traffic,
+      check: () => remote.requireOwner(log, signal),
+      takeOver: () => remote.takeOver(log, signal),
+    };
   };
   const original = cluster(new MemoryMarkLog());
   await original.check();
@@ -31,18 +40,74 @@ async function start() {
     await work();
     return store.calls.filter(({ method }) => method !== "get" && method !== "list").length;
   };
-  return { store, id, cluster, original, writes };
+  return { store, keys, id, cluster, original, writes };
 }
 
-test("Marks: the one of two copies that advances first stays the owner, and the other writes nothing", async () => {
+test("Marks: the one of two copies that advances first stays the owner, and the other only objects, once", async () => {
   const { store, cluster, original, writes } = await start();
   const copy = cluster(original.log.copy());
   await original.check();
-  assert.equal(await writes(() => assert.rejects(copy.check(), { ...foreign, message: /is a copy/ })), 0);
+  assert.equal(await writes(() => assert.rejects(copy.check(), { ...foreign, message: /is a copy/ })), 1);
   store.objects.delete("owner");
   assert.equal(await writes(() => assert.rejects(copy.check(), foreign)), 0);
   await original.check();
-  assert.deepEqual([...store.objects.keys()].sort(), [`marks/${original.log.mark?.name}`, "owner"]);
+  const keys = [`marks/${original.log.mark?.name}`, "marks/objection-0", "owner"];
+  assert.deepEqual([[...store.objects.keys()].sort(), original.log.isContested], [keys, true]);
+});
+
+test("Marks: a take-over is a proof, voids the objections, and draws no new one", async () => {
+  const { cluster, original, writes } = await start();
+  const copy = cluster(original.log.copy());
+  await copy.check();
+  await assert.rejects(original.check(), foreign);
+  await original.takeOver();
+  assert.equal(await writes(() => assert.rejects(copy.check(), foreign)), 0);
+  await original.check();
+  assert.deepEqual([original.log.isContested, original.log.isProven, copy.log.isProven], [false, true, false]);
+});
+
+test("Marks: the owner replaces a damaged `owner`, but a copy leaves it and reports that", async () => {
+  const { store, keys, id, cluster, original } = await start();
+  const copy = cluster(original.log.copy());
+  await original.check();
+  store.objects.get("owner")?.fill(0, 40, 50);
+  await assert.rejects(copy.check(), { code: "remote-damaged" });
+  assert.equal(copy.traffic.failure, "remote-damaged");
+  await original.check();
+  assert.deepEqual(await readOwner(store, newestKey(keys), signal), { clusterId: id, keys });
+});
+
+test("Marks: another owner neither hides that the remote is down, nor is forgotten over it", async () => {
+  const { store, cluster, original } = await start();
+  await cluster(original.log.copy()).takeOver();
+  await assert.rejects(original.check(), foreign);
+  store.faults.set("down", 1);
+  await assert.rejects(original.check());
+  assert.equal(original.traffic.failure, "remote-unreachable");
+  store.faults.clear();
+  await original.remote.findOwner(signal);
+  assert.equal(original.traffic.failure, "remote-foreign");
+});
+
+test("Marks: from level 6 on, releases 0.4 and 0.5 find another cluster in `owner` before the first write", async () => {
+  const { store, keys, id, original } = await start();
+  const asTheyReadIt = async () => {
+    const sealed = store.objects.get("owner")?.subarray(0, -32) ?? assert.fail();
+    const { clusterId, keys: text } = JSON.parse((await bytesOf(openStream(keys, "owner", [sealed]))).toString());
+    assert.equal(text, encodeKeyring(keys));
+    return clusterId === id ? "own" : "foreign";
+  };
+  assert.equal(await asTheyReadIt(), "own");
+  original.log.level = 6;
+  await original.remote.requireOwner(original.log, signal, Number.POSITIVE_INFINITY);
+  assert.equal(await asTheyReadIt(), "foreign");
+  assert.equal((await readOwner(store, newestKey(keys), signal))?.clusterId, id);
+  // A node that lags behind the level leaves it. A cluster that was rolled back to level 5 may have older nodes.
+  original.log.level = 5;
+  await original.check();
+  assert.equal(await asTheyReadIt(), "foreign");
+  await original.takeOver();
+  assert.equal(await asTheyReadIt(), "own");
 });
 
 test("Marks: of two copies that advance at once, one remains", async () => {
@@ -128,10 +193,10 @@ test("Marks: a restored cluster replaces its predecessor once, and its own copy 
   assert.deepEqual(restored?.log.causes, ["take-over"]);
 });
 
-test("Marks: neither a read-only cluster nor one from before the marks claims anything", async () => {
+test("Marks: one from before the marks only objects, and a read-only cluster writes nothing", async () => {
   const { store, cluster, original, writes } = await start();
   const old = cluster(Object.assign(new MemoryMarkLog(), { level: 4 }));
-  assert.equal(await writes(() => assert.rejects(old.check(), { ...foreign, message: /raise-level/ })), 0);
+  assert.equal(await writes(() => assert.rejects(old.check(), { ...foreign, message: /raise-level/ })), 1);
   store.objects.clear();
   original.log.readOnly = true;
   assert.equal(await writes(() => assert.rejects(original.check(), { ...foreign, message: /--read-only/ })), 0);

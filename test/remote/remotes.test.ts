@@ -58,6 +58,14 @@ test("Remotes: secrets open during a rotation of the cluster secret, and afterwa
   assert.equal((await after.secrets()).reseal(resealed), undefined);
 });
 
+test("Remotes: one that has not answered yet has no state", async () => {
+  const remotes = createTestRemotes({ connect: async () => new MemoryRemote() });
+  const { store } = await remotes.open(await rowOf(remotes));
+  assert.deepEqual(remotes.states(), []);
+  await store.list("", undefined, signal);
+  assert.deepEqual(remotes.states(), [{ id: 7, failure: undefined, lastError: undefined, backupCurrentAt: 0 }]);
+});
+
 test("Remotes: a check of the owner is cached on request, and another owner is reported until it is gone", async () => {
   const [store, clock] = [new MemoryRemote(), new ManualClock()];
   const remotes = createTestRemotes({ connect: async () => store, clock });

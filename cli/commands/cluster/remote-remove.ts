@@ -23,7 +23,8 @@ export function addRemoteRemove(remote: Command): void {
     .command("remove <name>")
     .summary("bring a remote's replicas back, and remove it")
     .description(
-      "Moves the remote's replicas to the nodes. Then the cluster deletes its objects and backups there, and forgets it.",
+      "Moves the remote's replicas to the nodes. Then the cluster deletes its objects and backups there, and forgets it. " +
+        "Soon after a start or an election, it first waits 150 s for a running copy of the cluster to object.",
     )
     .option("--dry-run", "only show the rules that name it, and what would return or be lost")
     .option("--cancel", "stop the removal; the remote takes replicas again")
@@ -52,8 +53,10 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
   if (options.wait !== true || removal.state === "removed" || lacksSpace) output.result(removal, lines);
   else {
     for (const line of lines) output.note(line);
-    await waitUntilRemoved(session, removal, options);
-    output.result({ ...removal, state: "removed" }, texts.removed(removal.name));
+    const { leavesObjects } = await waitUntilRemoved(session, removal, options);
+    output.result({ ...removal, state: "removed", leavesObjects }, texts.removed(removal.name));
+    if (leavesObjects && !acceptDataLoss)
+      throw new CommandError("conflict", texts.objectsLeft(removal.name), texts.objectsLeftHint);
   }
   if (lacksSpace) throw new CommandError("unsafe", texts.noSpace, texts.noSpaceHint);
 }
@@ -72,7 +75,7 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
-  const staying = removal.leavesObjects === true ? [texts.unknownStays] : [];
+  const staying = removal.leavesObjects === true ? [texts.objectsStay] : [texts.deletesObjects(name)];
   return [
     state,
     space,
@@ -82,21 +85,27 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
   ];
 }
 
+/** Returns what the cluster said last about the remote. */
 async function waitUntilRemoved(
   session: Session,
-  { name, stored }: RemoteRemoval,
+  removal: RemoteRemoval,
   options: WaitOptions,
-): Promise<void> {
+): Promise<{ readonly leavesObjects: boolean }> {
   const { output, signal } = session;
+  const { remotes: texts, progress } = output.texts;
+  const { name, stored } = removal;
   const transfer = (await output.openProgress(1, undefined)).start(name);
   const deadlineMs = performance.now() + 1000 * options.waitLimit;
-  for (;;) {
+  for (let leavesObjects = removal.leavesObjects === true; ; ) {
     const remote = (await session.operator().remotes.list({ signal })).find((each) => each.name === name);
-    if (remote === undefined) return;
-    if (remote.state === "active") throw new CommandError("conflict", output.texts.remotes.cancelled(name));
+    if (remote === undefined) return { leavesObjects };
+    leavesObjects = remote.leavesObjects === true;
+    if (remote.state === "active") throw new CommandError("conflict", texts.cancelled(name));
+    if (remote.state === "draining" && remote.contested && remote.stored.files === 0)
+      throw new CommandError("conflict", texts.contested(name), texts.contestedHint(name));
     if (performance.now() > deadlineMs) throw waitTimeoutError(session, name, options);
     transfer.update(Math.max(0, stored.bytes - remote.stored.bytes), stored.bytes);
-    transfer.phase(output.texts.progress.replicasLeft(remote.stored.files));
+    transfer.phase(remote.stored.files > 0 ? progress.replicasLeft(remote.stored.files) : texts.finishingRemoval);
     await delay(pollMs, undefined, { signal });
   }
 }

@@ -62,7 +62,12 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "note-unknown":
       return noteUnknown(draft, index, remote, command);
     case "note-owner":
-      putRemote(draft, remote.id, { ...remote, isForeign: command.isForeign || undefined });
+      putRemote(draft, remote.id, {
+        ...remote,
+        isForeign: command.isForeign || undefined,
+        provenInTerm: command.provenInTerm ?? remote.provenInTerm,
+        contestedAt: remote.contestedAt ?? (command.isContested && index),
+      });
       return { type: "done" };
     case "note-scrub":
       putRemote(draft, remote.id, { ...remote, scrub: command.position });
@@ -91,7 +96,13 @@ function markRemote(
   { mark, after, cause }: CommandOf<"mark-remote">,
 ): Outcome {
   if (after !== remote.mark?.name) return { type: "done" };
-  putRemote(draft, remote.id, { ...remote, mark, markedAt: index, ...(cause === "loss" && { doubtedAt: index }) });
+  putRemote(draft, remote.id, {
+    ...remote,
+    mark,
+    markedAt: index,
+    ...(cause === "loss" && { doubtedAt: index }),
+    ...(cause === "take-over" && { contestedAt: undefined }),
+  });
   // The previous owner may have written backups to every remote.
   if (cause === "take-over")
     for (const each of readRemotes(draft)) putRemote(draft, each.id, { ...each, doubtedAt: index, heldUpTo: index });

@@ -143,7 +143,13 @@ export type RemoteCommand =
     } & OfRemote)
   /** The result of a listing that began at the log entry `since`. */
   | ({ readonly type: "note-unknown"; readonly since: LogIndex; readonly unknown: UnknownContent } & OfRemote)
-  | ({ readonly type: "note-owner"; readonly isForeign: boolean } & OfRemote)
+  /** The result of a check of the owner. An omitted field leaves what the record has. */
+  | ({
+      readonly type: "note-owner";
+      readonly isForeign: boolean;
+      readonly provenInTerm?: number | undefined;
+      readonly isContested?: true | undefined;
+    } & OfRemote)
   | ({ readonly type: "note-scrub"; readonly position: ScrubPosition } & OfRemote);
 
 const level = 4;
@@ -236,5 +242,12 @@ export const remoteEvidenceLayouts = {
   },
   "note-unknown": { level: 5, fields: { remoteId, since: logIndex, unknown: unknownField } },
   "note-scrub": { level: 5, fields: { remoteId, position: scrubField } },
-  "note-owner": { level: 5, fields: { remoteId, isForeign: bool } },
+  "note-owner": {
+    level: 5,
+    fields: { remoteId, isForeign: bool },
+    extras: {
+      provenInTerm: { number: 1, level: 6, ...integer },
+      isContested: { number: 2, level: 6, ...verbatim(flagOf) },
+    },
+  },
 } as const;

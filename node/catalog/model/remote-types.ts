@@ -124,6 +124,10 @@ export interface RemoteEvidence {
   /** Unknown backups on this remote may need the objects, on any remote, that were stored up to this log entry. */
   readonly heldUpTo?: LogIndex | undefined;
   readonly scrub?: ScrubPosition | undefined;
+  /** The last Raft term in which the cluster proved that it is the only owner. A copy starts with a later one. */
+  readonly provenInTerm?: number | undefined;
+  /** The log entry that found a copy's objection. What was stored up to it stays, until a take-over. */
+  readonly contestedAt?: LogIndex | undefined;
 }
 
 export interface RemoteRecord extends RemoteInfo, RemoteEvidence {

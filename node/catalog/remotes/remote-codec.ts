@@ -123,6 +123,8 @@ const evidenceFields = new OptionalFields<RemoteEvidence>({
   heldUpTo: { number: 6, level, ...logIndex },
   scrub: { number: 7, level, ...scrubField },
   isForeign: { number: 8, level, ...verbatim(flagOf) },
+  provenInTerm: { number: 9, level: 6, ...integer },
+  contestedAt: { number: 10, level: 6, ...logIndex },
 });
 
 export const remotesRow = repeated<RemoteRecord>({

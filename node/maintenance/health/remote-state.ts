@@ -8,7 +8,10 @@ import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import type { RemoteReport } from "../../peers/streams/node-status.ts";
 
-/** `unknown`: there is no leader, or it has not called the remote yet. `foreign`: another cluster owns the remote. */
+/**
+ * `unknown`: there is no leader, or none of its calls has ended yet.
+ * `foreign`: it answers, but does not show that this cluster owns it.
+ */
 export type RemoteCondition = "up" | "unknown" | "unreachable" | "refused" | "full" | "foreign";
 
 /** Whether the remote serves its replicas, but takes no more. */
@@ -20,6 +23,7 @@ export interface RemoteView {
   readonly record: RemoteRecord;
   readonly condition: RemoteCondition;
   readonly lastError: RemoteReport["lastError"];
+  readonly backupCurrentAt?: RemoteReport["backupCurrentAt"];
 }
 
 const noRemotes: readonly RemoteView[] = [];
@@ -34,7 +38,12 @@ export function currentRemotes(
   const reports = leader === undefined ? undefined : gossip.of(leader)?.status.remotes;
   return records.map((record) => {
     const report = reports?.find(({ id }) => id === record.id);
-    return { record, condition: conditionOf(report), lastError: report?.lastError };
+    return {
+      record,
+      condition: conditionOf(report),
+      lastError: report?.lastError,
+      backupCurrentAt: report?.backupCurrentAt,
+    };
   });
 }
 
@@ -43,6 +52,6 @@ function conditionOf(report: RemoteReport | undefined): RemoteCondition {
   const { failure } = report;
   if (failure === undefined) return "up";
   if (failure === "remote-full") return "full";
-  if (failure === "remote-foreign") return "foreign";
+  if (failure === "remote-foreign" || failure === "remote-damaged") return "foreign";
   return failure === "remote-refused" ? "refused" : "unreachable";
 }

@@ -22,7 +22,7 @@ import { freeReserve } from "../../remote/reserve-objects.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { openOwned } from "../remote/ownership.ts";
+import { openOwned, sharedUpTo } from "../remote/ownership.ts";
 import { listUploads } from "../remote/unknown.ts";
 import { backupKey, readBackupObject, writeBackupObject } from "./backup-object.ts";
 import { Fingerprint } from "./fingerprint.ts";
@@ -129,7 +129,7 @@ async function writeMakingRoom(job: Job, id: string): Promise<FinishedBackup> {
         continue;
       }
       const { backups } = activeRemote(job, job.remoteId);
-      const [oldest] = backups.slice(0, Math.max(0, backups.findLastIndex(isFinished)));
+      const [oldest] = unshared(job, backups.slice(0, Math.max(0, backups.findLastIndex(isFinished))));
       if (oldest === undefined) throw error;
       await expire(job, [oldest]);
     }
@@ -147,7 +147,14 @@ async function expireSuperseded(job: Job): Promise<void> {
   );
 }
 
-async function expire(job: Job, backups: readonly RemoteBackup[]): Promise<void> {
+/** Leaves out the backups that a copy of this cluster may count on. */
+function unshared(job: Job, backups: readonly RemoteBackup[]): readonly RemoteBackup[] {
+  const upTo = sharedUpTo(job, job.remoteId);
+  return backups.filter(({ index }) => upTo === undefined || index > upTo);
+}
+
+async function expire(job: Job, superseded: readonly RemoteBackup[]): Promise<void> {
+  const backups = unshared(job, superseded);
   if (backups.length === 0) return;
   await deleteBackups(job.remote.store, backups, job.signal);
   await note(job, { expire: backups.map(({ id }) => id) });

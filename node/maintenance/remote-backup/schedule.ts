@@ -38,7 +38,7 @@ export class BackupSchedule {
    * @throws {DepositoError} as `backUp`
    */
   async step(signal: AbortSignal): Promise<number> {
-    const { replication, clock } = this.#options;
+    const { replication, remotes, clock } = this.#options;
     const record = readRemote(replication.catalog, this.#remoteId);
     if (record?.state !== "active") return pollMs;
     await completeTakeOver(this.#options, record, signal);
@@ -52,6 +52,7 @@ export class BackupSchedule {
       this.#isWanted = applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal));
       if (!this.#isWanted) this.#unchanged = { atMs: clock.monotonicMs(), applied };
       if (hasDrained) this.#hadBacklog = false;
+      if (!this.#isWanted) (await remotes.open(record)).noteBackupCurrent();
     }
     if (this.#isWanted) await backUp(this.#options, record.id, signal);
     this.#isWanted = false;

@@ -24,7 +24,7 @@ import type { ReplicaProofs } from "../holder/replica-proofs.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
 import { ClientPacer } from "./client-pacer.ts";
-import { openOwned, requireRemote } from "./ownership.ts";
+import { openOwned, requireRemote, requireUnshared } from "./ownership.ts";
 import { defaultRemoteTuning, type RemoteTuning } from "./tuning.ts";
 
 /** The parts of this node's replica maintenance that the leader's jobs use. */
@@ -111,6 +111,13 @@ export class RemoteContext {
 
   openForDeleting(): Promise<OpenRemote> {
     return openOwned(this.options, this.id, this.signal);
+  }
+
+  /** For deleting things of any age. @throws {DepositoError} also like `requireUnshared` */
+  async openForEmptying(): Promise<OpenRemote> {
+    const remote = await this.openForDeleting();
+    requireUnshared(this.options, this.id);
+    return remote;
   }
 
   /** See `ClientPacer`. */

@@ -1,18 +1,20 @@
 /**
  * Finishes the removal of a remote once no file refers to it: renews the backups on the other remotes, deletes its own
  * backups, its objects and its `owner`, and forgets it. Each step can be repeated, and the operator may cancel the
- * removal between any two. What the cluster does not know stays there, with the objects that it may need.
+ * removal between any two. What the cluster does not know stays there, with the objects that it may need. A
+ * cluster that is not the owner deletes nothing, and one whose copy may need the remote waits (`ownership.ts`).
  */
 
-import { hasCode } from "../../base/errors.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isDrained, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { backupsPrefix, dataPrefix, listObjects } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
+import { unlessForeign } from "../../remote/owner.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
 import { type BackupOptions, backUp, deleteBackups, isFinished } from "../remote-backup/back-up.ts";
 import type { RemoteContext } from "./context.ts";
 import type { ObjectCollector } from "./object-collector.ts";
+import { sharedUpTo, storesEvidence } from "./ownership.ts";
 import { idInKey } from "./unknown.ts";
 
 export class Drain {
@@ -28,7 +30,12 @@ export class Drain {
     this.#backupOptions = backupOptions;
   }
 
-  get isDrained(): boolean {
+  get canFinish(): boolean {
+    const { options, id } = this.#context;
+    return this.#isDrained && (this.#context.record().isForeign === true || sharedUpTo(options, id) === undefined);
+  }
+
+  get #isDrained(): boolean {
     return isDrained(this.#context.options.replication.catalog, this.#context.record());
   }
 
@@ -36,18 +43,20 @@ export class Drain {
     const context = this.#context;
     const { id: remoteId, signal } = context;
     if (context.totals().objects > 0 && !(await this.#renewOtherBackups())) return;
-    const owned = await unlessForeign(context.openForDeleting());
+    // The record shows another owner before the removal ends, so that the operator learns that the objects stay.
+    const isKnownForeign = context.record().isForeign === true || !storesEvidence(context.options);
+    const owned = await (isKnownForeign ? unlessForeign(context.openForEmptying()) : context.openForEmptying());
     await context.barrier();
     const { backups } = context.record();
-    if (!this.isDrained) return;
+    if (!this.#isDrained) return;
     if (owned !== undefined) await deleteBackups(owned.store, backups, signal);
     if (backups.length > 0)
       await context.propose({ type: "note-backup", remoteId, expire: backups.map(({ id }) => id) });
-    if (!this.isDrained || (owned !== undefined && this.#awaitsOtherBackups())) return;
+    if (!this.#isDrained || (owned !== undefined && this.#awaitsOtherBackups())) return;
     await this.#collector.collectAll({ keepsBytes: owned === undefined });
-    if (!this.isDrained || context.totals().objects > 0) return;
+    if (!this.#isDrained || context.totals().objects > 0) return;
     const isEmptied = owned !== undefined && (await this.#release(owned));
-    if (!this.isDrained) return;
+    if (!this.#isDrained) return;
     // Applying the command stops this job, so the outcome is awaited without its signal.
     const outcome = await context.options.replication.propose({ type: "forget-remote", remoteId, acceptLoss: false });
     if (outcome.type === "done") context.logger.info({ isEmptied }, "removed a drained remote");
@@ -94,15 +103,5 @@ export class Drain {
         if (objects.some(({ key }) => idInKey(prefix, key) !== undefined)) return false;
     await owned.releaseOwner(signal);
     return true;
-  }
-}
-
-/** Undefined if another cluster owns the remote. Its content is then that cluster's, and stays. */
-async function unlessForeign<Result>(work: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (hasCode(error, "remote-foreign")) return undefined;
-    throw error;
   }
 }

@@ -5,14 +5,16 @@
  *
  * `decide` alone judges whether an object may go, "deleting" is final, and ids are never reused. So a deletion is right
  * whenever it reaches the remote, even from a deposed leader. If such a leader's PUT arrives after the deletion, its
- * `finish-object` is refused, and the object is unknown (`unknown.ts`). An object that an unknown backup may need stays.
+ * `finish-object` is refused, and the object is unknown (`unknown.ts`). An object that an unknown backup or a copy
+ * of this cluster may need stays.
  */
 
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isNeededByBackup } from "../../catalog/remotes/read-remotes.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteContext } from "./context.ts";
-import { currentHolds, isHeld, listUploads, storedHolds } from "./unknown.ts";
+import { sharedUpTo } from "./ownership.ts";
+import { currentHolds, type Hold, isHeld, listUploads, storedHolds } from "./unknown.ts";
 
 interface Pass {
   /** It deletes the objects that died at or before this log entry, and those that are abandoned. */
@@ -56,13 +58,14 @@ export class ObjectCollector {
       // A drain renews the backups on the other remotes first, and `decide` does not wait for those.
       if (!isLast && !context.isActive) return;
       const unused = page.filter(
-        (object) => object.liveBlobs === 0 && (isLast || !isHeld(storedHolds(context), object)),
+        (object) =>
+          object.liveBlobs === 0 && (isLast || !isHeld([...storedHolds(context), ...this.#holdsOfCopies()], object)),
       );
       const current = () => unused.flatMap(({ objectId }) => context.object(objectId) ?? []);
       await context.retireObjects(current().flatMap((object) => (this.#isDue(object, diedBy) ? object.objectId : [])));
       const retired = current().filter(({ state }) => state === "deleting");
       if (retired.length === 0) continue;
-      const deleted = keepsBytes ? [] : await this.#delete(retired);
+      const deleted = keepsBytes ? [] : await this.#delete(retired, isLast);
       const objectIds = (isLast ? retired : deleted).map(({ objectId }) => objectId);
       if (objectIds.length > 0) await context.propose({ type: "forget-objects", remoteId: context.id, objectIds });
     }
@@ -91,12 +94,17 @@ export class ObjectCollector {
     return isDead && !isNeededByBackup(context.options.replication.catalog, object);
   }
 
+  #holdsOfCopies(): readonly Hold[] {
+    const upTo = sharedUpTo(this.#context.options, this.#context.id);
+    return upTo === undefined ? [] : [{ name: this.#context.record().name, upTo }];
+  }
+
   /** Returns the objects that were deleted. */
-  async #delete(retired: readonly RemoteObject[]): Promise<readonly RemoteObject[]> {
+  async #delete(retired: readonly RemoteObject[], isLast: boolean): Promise<readonly RemoteObject[]> {
     const context = this.#context;
     const { signal } = context;
-    const { store } = await context.openForDeleting();
-    const holds = await currentHolds(context);
+    const { store } = await (isLast ? context.openForEmptying() : context.openForDeleting());
+    const holds = [...(await currentHolds(context)), ...this.#holdsOfCopies()];
     const objects = retired.filter((object) => !isHeld(holds, object));
     for (const { objectId, blobId, uploadId } of objects) {
       if (blobId === undefined) continue;

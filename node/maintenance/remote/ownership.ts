@@ -1,4 +1,14 @@
-/** Answers whether this cluster may write and delete on a remote, from the catalog and the remote's owner and marks. */
+/**
+ * Answers whether this cluster may write and delete on a remote, from the catalog and the remote's owner and marks.
+ *
+ * The newest mark is enough to write. But a copy that starts beside a quiet original gets the newest mark, so deleting
+ * needs a proof too. It holds for one Raft term, because a copy starts with an election. The proof is either
+ *
+ *   - an operator's word: the remote was added or taken over in this term, or
+ *   - that the leader has been the owner for `objectionMs`, in which any running copy checks the marks and objects.
+ *
+ * After an objection, what was stored until then stays, because the other cluster may need it.
+ */
 
 import { DepositoError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
@@ -6,7 +16,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import type { MarkCause, MarkLog } from "../../remote/marks.ts";
+import { eraOf, type MarkCause, type MarkLog } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { MaintenanceOptions } from "../options.ts";
 
@@ -50,6 +60,45 @@ export function storesEvidence({ replication }: Pick<Options, "replication">): b
   return hasFeature(readLevel(replication.catalog), "remoteEvidence");
 }
 
+export function needsProof({ replication }: Pick<Options, "replication">): boolean {
+  return hasFeature(readLevel(replication.catalog), "provenOwner");
+}
+
+export function lacksProof(options: Pick<Options, "replication">, id: RemoteId): boolean {
+  return needsProof(options) && requireRemote(options, id).provenInTerm !== options.replication.raft().term;
+}
+
+/** @throws {DepositoError} the errors of `propose` */
+export async function noteProof(
+  options: Pick<Options, "replication">,
+  remoteId: RemoteId,
+  provenInTerm: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const command = { type: "note-owner", remoteId, isForeign: false, provenInTerm } as const;
+  if (lacksProof(options, remoteId)) await unlessAborted(signal, options.replication.propose(command));
+}
+
+/**
+ * The log entry up to which a copy may need the remote's objects and backups, or undefined if none does. Every deletion
+ * asks this, right after `openOwned`.
+ */
+export function sharedUpTo(options: Pick<Options, "replication">, id: RemoteId): number | undefined {
+  return lacksProof(options, id) ? Number.POSITIVE_INFINITY : requireRemote(options, id).contestedAt;
+}
+
+/** @throws {DepositoError} `precondition-failed` if a copy may need anything on the remote */
+export function requireUnshared(options: Pick<Options, "replication">, id: RemoteId): void {
+  if (sharedUpTo(options, id) === undefined) return;
+  const { name, contestedAt } = requireRemote(options, id);
+  throw new DepositoError(
+    "precondition-failed",
+    contestedAt === undefined
+      ? `after an election, the leader first makes sure that no copy of this cluster uses ${name}: try again in three minutes`
+      : `a copy or the original of this cluster uses ${name} too: if that one is gone for good, run deposito remote set ${name} --take-over`,
+  );
+}
+
 function markLogOf(options: Options, remoteId: RemoteId, signal: AbortSignal): MarkLog {
   const { replication } = options;
   const record = () => requireRemote(options, remoteId);
@@ -60,6 +109,15 @@ function markLogOf(options: Options, remoteId: RemoteId, signal: AbortSignal): M
       if (storesEvidence(options) && isForeign !== (record().isForeign === true))
         await unlessAborted(signal, replication.propose({ type: "note-owner", remoteId, isForeign }));
     },
+    async noteObjection(own) {
+      const { contestedAt, mark } = record();
+      const command = { type: "note-owner", remoteId, isForeign: false, isContested: true } as const;
+      // A take-over since the listing has overruled it.
+      if (needsProof(options) && contestedAt === undefined && eraOf(mark?.name) === eraOf(own?.name))
+        await unlessAborted(signal, replication.propose(command));
+    },
+    noteProof: () => noteProof(options, remoteId, replication.raft().term, signal),
+    excludesOldReleases: () => needsProof(options),
     hasMarks: () => storesEvidence(options),
     current: () => record().mark,
     hasChanged() {

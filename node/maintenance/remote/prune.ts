@@ -1,6 +1,7 @@
 /** Deletes what the catalog does not know (`unknown.ts`), for `remote prune`. Any node can do it, page by page. */
 
 import { DepositoError } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { dataPrefix } from "../../remote/layout.ts";
@@ -9,6 +10,7 @@ import type { MaintenanceOptions } from "../options.ts";
 import { isBackupDamage, readBackupObject } from "../remote-backup/backup-object.ts";
 import { RemoteContext } from "./context.ts";
 import { noteUnknown } from "./inventory.ts";
+import { lacksProof } from "./ownership.ts";
 import { currentHolds, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
 
 export interface PruneRequest {
@@ -29,7 +31,7 @@ export interface PrunedPage {
   readonly next: string | undefined;
 }
 
-/** @throws {DepositoError} `invalid-request` for a wrong cursor; the errors of `openOwned` */
+/** @throws {DepositoError} `invalid-request` for a wrong cursor; the errors of `openForEmptying` */
 export async function pruneRemote(
   options: MaintenanceOptions,
   record: RemoteRecord,
@@ -44,7 +46,7 @@ export async function pruneRemote(
   // Ownership is checked again after each listing, so what it shows is not the work of a cluster that has taken over.
   const remove = async (unknown: readonly { readonly key: string }[]) => {
     const keys = unknown.map(({ key }) => key);
-    if (!isDryRun && keys.length > 0) await (await context.openForDeleting()).store.delete(keys, signal);
+    if (!isDryRun && keys.length > 0) await (await openOnceProven(context)).store.delete(keys, signal);
   };
 
   // Backups go first, so that an interrupted prune leaves none whose objects are gone.
@@ -62,12 +64,20 @@ export async function pruneRemote(
   if (keptFor.length > 0) return { ...page, keptFor };
   await remove(unknown);
   if (!isDryRun && uploads.length > 0) {
-    const { store } = await context.openForDeleting();
+    const { store } = await openOnceProven(context);
     for (const { key, uploadId } of uploads) await store.abortUpload(key, uploadId, signal);
   }
   if (!isDryRun && next === undefined) await noteUnknown(context, since, { objects: 0, bytes: 0, backups: 0 });
   const bytes = unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   return { ...page, objects: unknown.length + uploads.length, bytes, keptFor: [], next };
+}
+
+/** Soon after an election, the request waits for the leader's proof. */
+async function openOnceProven(context: RemoteContext): Promise<OpenRemote> {
+  const { options, id, clock, tuning, signal } = context;
+  const endMs = clock.monotonicMs() + 2 * tuning.objectionMs;
+  while (lacksProof(options, id) && clock.monotonicMs() < endMs) await sleep(clock, tuning.pollMs, signal);
+  return await context.openForEmptying();
 }
 
 async function timeOf({ store, keys }: OpenRemote, id: string, signal: AbortSignal): Promise<number | undefined> {

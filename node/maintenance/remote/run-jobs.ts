@@ -30,6 +30,7 @@ import { Drain } from "./drain.ts";
 import { inventoryJob } from "./inventory.ts";
 import { MultipartUploader } from "./multipart-uploader.ts";
 import { ObjectCollector } from "./object-collector.ts";
+import { OwnerProbe } from "./owner-probe.ts";
 import { confirmDamage } from "./read-object.ts";
 import { RemoteScrub } from "./scrub.ts";
 import { UploadQueue } from "./upload-queue.ts";
@@ -70,19 +71,14 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
 type Step = JobDefinition["step"];
 
 /**
- * Checks the owner regularly, which also advances the mark and keeps the remote's reported state fresh, and finishes a drain. One job does
- * both, because a check claims a remote that has no owner.
+ * Checks the owner regularly, and finishes a drain. One job does both, because a check claims a remote that has no
+ * owner.
  */
 function ownerStep(context: RemoteContext, drain: Drain): Step {
-  const { clock, tuning } = context;
-  let checkedMs = Number.NEGATIVE_INFINITY;
+  const probe = new OwnerProbe(context);
   return async () => {
-    if (drain.isDrained) await drain.finish();
-    else if (clock.monotonicMs() - checkedMs >= tuning.probeEveryMs) {
-      await context.openForDeleting();
-      checkedMs = clock.monotonicMs();
-    }
-    return tuning.pollMs;
+    await (drain.canFinish ? drain.finish() : probe.checkIfDue());
+    return context.tuning.pollMs;
   };
 }
 

@@ -19,6 +19,8 @@ export interface RemoteTuning {
   readonly maxRetryMs: number;
   /** How often the leader checks the remote's owner and mark, which also shows whether the remote is up. */
   readonly probeEveryMs: number;
+  /** How long a new leader waits for a copy to object. That one checks after `probeEveryMs`, or `maxRetryMs` later. */
+  readonly objectionMs: number;
   /** How often the object rows are scanned for objects to delete, scrub or repack. */
   readonly scanEveryMs: number;
   /** How long a dead object is kept for the reads that started before it died. */
@@ -47,6 +49,7 @@ export const defaultRemoteTuning: RemoteTuning = {
   retryMs: 1000,
   maxRetryMs: minuteMs,
   probeEveryMs: 50_000,
+  objectionMs: 150_000,
   scanEveryMs: 5 * minuteMs,
   readerGraceMs: 60 * minuteMs,
   listEveryMs: dayMs,

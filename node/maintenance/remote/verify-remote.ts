@@ -3,10 +3,11 @@
  * pages, so that no request of the operator runs for hours. It keeps to the rate limit, but not to the scrub's budget.
  */
 
-import { DepositoError } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
+import { unlessForeign } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { retainedBackups } from "../remote-backup/back-up.ts";
 import { checkBackup } from "../remote-backup/check-backup.ts";
@@ -49,6 +50,7 @@ export async function verifyRemote(
   const endMs = clock.monotonicMs() + tuning.verifyPageMs;
   const backups = cursor === undefined ? retainedBackups(record) : [];
   const totals = { files: 0, bytes: 0, damagedFiles: 0, backups: backups.length, damagedBackups: 0 };
+  if (cursor === undefined) await verifyOwner(context);
   for (const backup of backups) if (!(await checkBackup(context, backup))) totals.damagedBackups += 1;
   let hasRead = false;
   for await (const object of objectsFrom(context, cursor?.objectId)) {
@@ -70,6 +72,16 @@ export async function verifyRemote(
   // A remote without replicas must answer too, or a dead one would pass.
   if (!hasRead) await (await context.open()).store.list(ownerKey, undefined, signal);
   return { ...totals, next: undefined };
+}
+
+/** While `owner` is damaged, there is neither a backup nor a restore. @throws {DepositoError} if it cannot be repaired */
+async function verifyOwner(context: RemoteContext): Promise<void> {
+  try {
+    await unlessForeign((await context.open()).findOwner(context.signal));
+  } catch (error) {
+    if (!hasCode(error, "remote-damaged")) throw error;
+    await context.openForDeleting();
+  }
 }
 
 async function* objectsFrom(context: RemoteContext, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {

@@ -13,7 +13,11 @@ export interface RemoteStatus extends RemoteView {
   readonly damagedFiles: number;
   /** The newest complete backup. */
   readonly lastBackup: { readonly at: WallMs; readonly ageMs: number } | undefined;
+  readonly isBackupOverdue: boolean;
 }
+
+/** Leaves time to write a backup, however short the interval. */
+const minOverdueMs = 30_000;
 
 export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: WallMs): RemoteStatus {
   const totals = readRemoteTotals(catalog, remote.record.id);
@@ -24,7 +28,20 @@ export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: Wa
     backlog: { files: totals.missingFiles, bytes: totals.missingBytes },
     damagedFiles: totals.damagedFiles,
     lastBackup: at === undefined ? undefined : { at, ageMs: Math.max(0, nowMs - at) },
+    isBackupOverdue: isBackupOverdue(remote, at, nowMs),
   };
+}
+
+/** An unchanged catalog is not backed up again, so a backup counts from when the leader last found it current. */
+function isBackupOverdue({ record, backupCurrentAt }: RemoteView, at: WallMs | undefined, nowMs: WallMs): boolean {
+  const { backupEveryMs } = record.settings;
+  if (record.state !== "active" || backupEveryMs === 0) return false;
+  if (at === undefined) return true;
+  // A leader of release 0.5 does not report it.
+  if (backupCurrentAt === undefined) return false;
+  // Absolute values, so that a clock that was once far ahead does not hide the delay.
+  const ageMs = Math.min(Math.abs(nowMs - at), Math.abs(nowMs - backupCurrentAt));
+  return ageMs > Math.max(2 * backupEveryMs, minOverdueMs);
 }
 
 export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () => readonly RemoteStatus[]): void {

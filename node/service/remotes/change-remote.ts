@@ -7,7 +7,7 @@ import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
-import { openOwned, takeOwnership } from "../../maintenance/remote/ownership.ts";
+import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote/ownership.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { retainedBackups } from "../../maintenance/remote-backup/back-up.ts";
 import { backupKey, listBackupObjects } from "../../maintenance/remote-backup/backup-object.ts";
@@ -138,6 +138,8 @@ async function requireOwnedForRotation(
       "remote-unusable",
       "another cluster owns the remote: rotate the key there, or take it over",
     );
+  // Without the new key, an original could neither object nor take the remote back.
+  requireUnshared(options, record.id);
 }
 
 /** Compares as much of a copy with the catalog as there is time for. The inventory does the rest after the change. */

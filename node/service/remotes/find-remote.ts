@@ -22,5 +22,8 @@ export function summaryOf(catalog: CatalogView, record: RemoteRecord): RemoteSum
     record,
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
     pending: { files: totals.missingFiles, bytes: totals.missingBytes },
+    leavesObjects:
+      (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||
+      readRemotes(catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),
   };
 }

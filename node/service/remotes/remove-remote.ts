@@ -5,7 +5,7 @@ import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
 import { decodeFolder } from "../../catalog/folders/folder.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
-import { readRemote, readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { readRemote, readRemoteByName, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../catalog/tables/key-space.ts";
 import { textAfterClient } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
@@ -68,6 +68,7 @@ function emptyRemoval(name: string): Removal {
 async function describeRemoval(options: ServiceOptions, record: RemoteRecord): Promise<Removal> {
   const { replication, gossip, self, limits } = options;
   const totals = readRemoteTotals(replication.catalog, record.id);
+  const { stored, leavesObjects } = summaryOf(replication.catalog, record);
   const nodes = storingMembers(replication.members());
   let freeBytes = 0;
   let assignedBytes = 0;
@@ -79,14 +80,12 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
   return {
     name: record.name,
     state: record.state,
-    stored: summaryOf(replication.catalog, record).stored,
+    stored,
     onlyThere: { files: totals.onlyFiles, bytes: totals.onlyBytes },
     // A single node cannot take a second replica. Leaving replicas are assigned to nodes already.
     neededBytes: nodes.length === 1 ? totals.onlyBytes : totals.presentBytes + assignedBytes,
     freeBytes,
-    leavesObjects:
-      record.unknown !== undefined ||
-      readRemotes(replication.catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),
+    leavesObjects,
     ruleCount: totals.rules,
     rules: await findRules(options, record, Math.min(totals.rules, maxListedRules)),
   };

@@ -42,6 +42,8 @@ export interface RemoteSummary {
   /** Files and versions that have a replica there, and those that wait for their upload. */
   readonly stored: FilesAndBytes;
   readonly pending: FilesAndBytes;
+  /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or an unknown backup may need them. */
+  readonly leavesObjects: boolean;
 }
 
 export interface KeyRotation {
@@ -64,7 +66,6 @@ export interface Removal {
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
   readonly neededBytes: number;
   readonly freeBytes: number;
-  /** Whether objects stay there, because they are unknown or an unknown backup may need them. */
   readonly leavesObjects?: boolean;
   readonly ruleCount: number;
   /** The first of the folders whose rule names the remote. */

@@ -38,17 +38,18 @@ function remoteRows(catalog: TestCatalog): number {
   return [...catalog.rows.values()].filter(({ key }) => tables.includes(key[0] ?? 0)).length;
 }
 
-test("Remotes: every command about remotes, and every rule that names one, needs level 4, and its evidence level 5", () => {
+test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, and a proof level 6", () => {
   const remote = 5 as RemoteId;
   const isEvidence = (command: Command) =>
     ["mark-remote", "note-unknown", "note-scrub", "note-owner"].includes(command.type) || "damaged" in command;
+  const isProof = (command: Command) => "provenInTerm" in command || "isContested" in command;
   const rules: readonly Command[] = [
     { type: "set-rules", clientId: ann, folder: "", remote },
     { type: "set-rules", clientId: ann, folder: "", remote: "none" },
     { type: "set-rules", clientId: ann, folder: "", remote: null },
   ];
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
-    assert.equal(levelOfCommand(command), isEvidence(command) ? 5 : 4, command.type);
+    assert.equal(levelOfCommand(command), isProof(command) ? 6 : isEvidence(command) ? 5 : 4, command.type);
 });
 
 test("Remotes: none can be added until the catalog of an upgraded cluster is converted", () => {

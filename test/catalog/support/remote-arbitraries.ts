@@ -105,6 +105,10 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
     since: integer,
     unknown: record({ objects: integer, bytes: integer, backups: integer }),
   }),
-  command("note-owner", { remoteId, isForeign: fc.boolean() }),
+  command(
+    "note-owner",
+    { remoteId, isForeign: fc.boolean() },
+    { provenInTerm: integer, isContested: fc.constant(true) },
+  ),
   command("note-scrub", { remoteId, position: record({ objectId: uuid, slices: integer, since: integer }) }),
 ];

@@ -104,6 +104,7 @@ test("Backup schedule: a change is backed up after the interval, and an idle clu
   await options.replication.propose({ type: "note-backup", remoteId: record().id, expire: ["none"] });
   assert.deepEqual([await countAfter(intervalMs, leader), await countAfter(intervalMs, nextLeader)], [2, 2]);
   assert.equal(store.calls.length, calls);
+  assert.equal(options.remotes.states()[0]?.backupCurrentAt, cluster.clock.wallMs());
 });
 
 test("Backup schedule: an interval of 0 makes no backups", async (t) => {

@@ -41,6 +41,8 @@ export async function clusterWithRemote(t: TestContext, changed: Partial<RemoteS
   };
   await add("offsite");
   const record = (): RemoteRecord => readRemotes(replication.catalog)[0] ?? assert.fail();
+  const provenInTerm = replication.raft().term;
+  await replication.propose({ type: "note-owner", remoteId: record().id, isForeign: false, provenInTerm });
   const options: BackupOptions = {
     replication,
     remotes,

@@ -219,6 +219,23 @@ test("Verify: a backup that is gone or damaged is reported, and no longer counts
   assert.equal(far.store.objects.has(damaged), false);
 });
 
+for (const level of [4, 5])
+  test(`Verify: at level ${level}, a damaged owner ${level === 4 ? "is a failure" : "is written again"}`, async (t) => {
+    const far = await startWithRemote(t, { level });
+    far.lead(undefined);
+    const damaged = far.store.objects.get("owner")?.fill(0, 40, 50);
+    const verified = far.service.remotes.verify("offsite", undefined, signal);
+    await (level === 4 ? assert.rejects(verified, /"owner" is damaged/) : verified);
+    assert.equal(far.store.objects.get("owner") === damaged, level === 4);
+  });
+
+test("Marks: `owner` is written again as soon as the level rises to 6", async (t) => {
+  const far = await startWithRemote(t, { level: 5, remoteTuning: { probeEveryMs: 1e9 } });
+  const before = far.store.objects.get("owner");
+  await far.replication.propose({ type: "raise-level", level: 6 });
+  await far.cluster.until(() => far.store.objects.get("owner") !== before, "it excludes older releases");
+});
+
 test("Marks: they advance with the catalog, and two remotes do not keep an idle cluster busy", async (t) => {
   const far = await startWithRemote(t, { remoteTuning: often });
   await far.service.remotes.add({ ...offsite, name: "other", bucket: "other", settings: { backupEveryMs: 0 } });

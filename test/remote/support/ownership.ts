@@ -17,6 +17,8 @@ export class MemoryMarkLog implements MarkLog {
   level = 5;
   readOnly = false;
   isForeign = false;
+  isContested = false;
+  isProven = false;
   causes: MarkCause[] = [];
 
   /** The log of a copy of the cluster. */
@@ -34,6 +36,18 @@ export class MemoryMarkLog implements MarkLog {
 
   async noteForeign(isForeign: boolean): Promise<void> {
     this.isForeign = isForeign && this.hasMarks();
+  }
+
+  async noteObjection(): Promise<void> {
+    this.isContested = true;
+  }
+
+  async noteProof(): Promise<void> {
+    this.isProven = true;
+  }
+
+  excludesOldReleases(): boolean {
+    return this.level >= 6;
   }
 
   hasMarks(): boolean {

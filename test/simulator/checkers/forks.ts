@@ -3,6 +3,8 @@
  *
  * - A cluster owns a remote while the newest mark there is in its catalog. Until one of the two advances the mark that
  *   they share, both do. So a copy that starts before the original has marked a change may become the owner.
+ *   But while the original runs, the copy deletes nothing that was there at the fork, unless it was told to take over.
+ * - A cluster that is not the owner may write an objection, unless it was restored.
  * - A process may delete for `workMs` after it has listed the marks as the owner, and write for 2 × `probeEveryMs` more.
  *   Requests count when they are sent, however late they arrive. A process that never was the owner has no allowance.
  * - A backup protects its objects from the deletions that are sent `workMs` after it was stored.
@@ -38,6 +40,8 @@ export interface ForkSide {
   mayOwn: boolean;
   /** The remotes that it has been told to take over, where it needs no check to write anything but data and backups. */
   readonly takingOver: Set<string>;
+  /** The objects and backups that it shares with a running original, until it is told to take over. */
+  readonly inherited: Set<string>;
 }
 
 type Surroundings = Pick<World, "plan" | "timeline" | "coverage" | "buckets" | "nodes" | "fail">;
@@ -74,6 +78,11 @@ export class ForkChecks {
   #checkSent(side: ForkSide, { bucket, process, verb, keys }: RemoteRequest): void {
     const { plan, timeline } = this.#world;
     if (effects[verb] === "read" || keys.length === 0) return;
+    const inherited = verb === "delete" ? keys.find((key) => side.inherited.has(key)) : undefined;
+    assertCheck("OnlyOwnerWrites", inherited === undefined, () => {
+      return `${process.node} of ${side.name} deletes ${inherited}, which it shares with its original`;
+    });
+    if (verb === "put" && side.mayOwn && keys.every(isObjection)) return;
     if (side.takingOver.has(bucket.name) && !keys.some(isCollectable)) return;
     const ageMs = timeline.nowMs - (this.#ownedAtMs.get(process)?.get(bucket) ?? Number.NEGATIVE_INFINITY);
     const maxAgeMs = workMs + (effects[verb] === "write" ? 2 * plan.remoteTuning.probeEveryMs : 0);
@@ -132,9 +141,13 @@ export class ForkChecks {
   }
 }
 
+function isObjection(key: string): boolean {
+  return key.startsWith(`${marksPrefix}objection-`);
+}
+
 function isOwner({ mayOwn, checks }: ForkSide, bucket: SimulatedBucket): boolean {
   const { mark } = checks.remotes.records.find((record) => record.bucket === bucket.name) ?? {};
-  const marks = [...bucket.memory.objects.keys()].filter((key) => key.startsWith(marksPrefix));
+  const marks = [...bucket.memory.objects.keys()].filter((key) => key.startsWith(marksPrefix) && !isObjection(key));
   const newest = marks.sort().at(-1)?.slice(marksPrefix.length);
   return mayOwn && (newest === undefined || newest === mark?.name || newest === mark?.previous);
 }

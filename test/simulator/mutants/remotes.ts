@@ -64,6 +64,13 @@ export const remoteMutants: readonly Mutant[] = [
     edits: [{ file: "remote/marks.ts", from: "[own.name, own.previous].includes(newest)", to: "true" }],
   },
   {
+    name: "remote: a quiet original does not object to its copy",
+    ...remoteDefaults,
+    fork: "copy",
+    foundBy: ["OnlyOwnerWrites"],
+    edits: [{ file: "remote/open-remote.ts", from: "await objectToCopy(context, marks);", to: "" }],
+  },
+  {
     name: "remote: a rehearsal forgets that it is read-only",
     ...remoteDefaults,
     fork: "rehearsal",

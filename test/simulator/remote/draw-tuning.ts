@@ -18,6 +18,7 @@ export function drawRemoteTuning(seed: number): RemoteTuning {
     retryMs: 200,
     maxRetryMs: 3000,
     probeEveryMs: 5000,
+    objectionMs: 15_000,
     scanEveryMs: random.pick([500, 3000]),
     readerGraceMs: random.pick([0, 2000]),
     listEveryMs: random.pick([1000, 10_000]),

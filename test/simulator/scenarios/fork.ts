@@ -20,6 +20,7 @@ import { addRemote, setRemoteRule } from "../clients/remote-operator.ts";
 import { noPreconditions, SimulatedClient } from "../clients/simulated-client.ts";
 import { delayRequests, failRemote, fillRemote, loseResponses } from "../faults/remotes.ts";
 import type { ForkKind } from "../plan.ts";
+import { isCollectable } from "../remote/simulated-bucket.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import { createTwin, type Twin } from "../twin.ts";
 import type { World } from "../world.ts";
@@ -52,22 +53,32 @@ export async function forkCluster(world: World, members: readonly NodeId[]): Pro
   const checks = new ForkChecks(world, keys);
   const join = (name: string, cluster: World | Twin): Side => {
     const client = new SimulatedClient(cluster, new SeededRandom(plan.seed, `client of ${name}`), credentials);
-    const state = { acknowledged: new Map(), mayOwn: true, takingOver: new Set<string>(), isStopped: false };
+    const state = {
+      acknowledged: new Map(),
+      mayOwn: true,
+      takingOver: new Set<string>(),
+      inherited: new Set<string>(),
+      isStopped: false,
+    };
     const side: Side = { name, cluster, client, checks: cluster.checks, ...state };
     cluster.watchRequest = checks.add(side);
     return side;
   };
 
-  // Sometimes the original is idle at first, so that the copy wins.
+  // Sometimes the original is idle at first, so that the copy wins, and has the time to delete.
   const original = join("the original", world);
   const isIdle = kind === "copy" && random.happens(0.4);
+  const idleMs = isIdle ? plan.remoteTuning.objectionMs + 5000 : 0;
   let isDone = false;
-  const work = [changeFiles(world, original, isIdle ? 8000 : 0, () => isDone)];
+  const work = [changeFiles(world, original, idleMs, () => isDone)];
   await timeline.sleep(random.between(0, 2000));
   world.trace.record("fork", kind);
   const twin = join("the twin", await makeTwin(world, members, kind, random));
   twin.mayOwn = kind !== "restore" && kind !== "rehearsal";
   if (kind === "take-over") for (const { name } of world.buckets) twin.takingOver.add(name);
+  if (kind === "copy")
+    for (const { memory } of world.buckets)
+      for (const key of memory.objects.keys().filter(isCollectable)) twin.inherited.add(key);
   await timeline.sleep(isIdle ? 0 : random.between(0, 5000));
   if (kind === "rollback") stop(original);
   // Only its own catalog then tells a rehearsal that the remote is not free.
@@ -78,7 +89,7 @@ export async function forkCluster(world: World, members: readonly NodeId[]): Pro
     injectFaults(world, [original, twin], () => isDone),
   );
 
-  await timeline.sleep(random.between(3000, 8000));
+  await timeline.sleep(idleMs + random.between(3000, 8000));
   const isOriginalKept = kind === "rehearsal" || ((kind === "copy" || kind === "restore") && random.happens(0.4));
   const [kept, other] = isOriginalKept ? [original, twin] : [twin, original];
   if (kind !== "rehearsal" && kind !== "take-over") await takeOver(world, kept, random);
@@ -197,6 +208,7 @@ async function injectFaults(world: World, sides: readonly Side[], isDone: () => 
 
 async function takeOver(world: World, side: Side, random: SeededRandom): Promise<void> {
   side.mayOwn = true;
+  side.inherited.clear();
   for (const { name } of world.buckets) {
     side.takingOver.add(name);
     await retryUntilDone(world, `${side.name} takes over ${name}`, () =>

@@ -9,6 +9,7 @@ import { AuditLog } from "../../../../node/api/observability/audit-log.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
+import { readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
 import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
 import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { nodeId } from "../../../support/in-process-cluster.ts";
@@ -114,12 +115,34 @@ test("remote: remove lists the rules that name it, can be cancelled, and can giv
   await remotes.remove("offsite", { dryRun: true, acceptDataLoss: true });
   assert.deepEqual(await states(), ["active"]);
   const { stdout } = await operate("remove offsite");
-  assert.match(stdout, new RegExp(`draining.*\\n.* free\\n.*\\n  ${api.client.clientId}  photos/\\n$`));
+  assert.match(
+    stdout,
+    new RegExp(`draining.*\\n.* free\\n.* then deleted.*\\n.*\\n  ${api.client.clientId}  photos/\\n$`),
+  );
   assert.deepEqual(await states(), ["draining"]);
   await assert.rejects(client.rules.plan({ folder: "docs/", remote: "offsite" }), /being removed/);
   assert.equal((await remotes.cancelRemoval("offsite")).state, "active");
   assert.match((await operate("remove offsite --accept-data-loss")).stdout, /0 files had no other replica/);
   assert.deepEqual(await client.rules.list(), [{ folder: "photos/", remote: "none" }]);
+});
+
+test("remote: remove --wait exits with 5 if a copy objects, or if objects stay", async () => {
+  const { api, remotes, operate } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  const { replication } = api.cluster.node(0);
+  const note = { type: "note-owner", remoteId: readRemotes(replication.catalog)[0]?.id ?? assert.fail() } as const;
+  await replication.propose({ ...note, isForeign: false, isContested: true });
+  const contested = await operate("remove offsite --wait");
+  assert.deepEqual([contested.code, /is not emptied[^]*--take-over/.test(contested.stderr)], [5, true]);
+
+  await replication.propose({ ...note, isForeign: true });
+  const { list } = api.service.remotes;
+  api.service.remotes.list = async () => {
+    await replication.propose({ type: "forget-remote", remoteId: note.remoteId, acceptLoss: false });
+    return await list();
+  };
+  const foreign = await operate("remove offsite --wait");
+  assert.deepEqual([foreign.code, /is removed, but objects stay/.test(foreign.stderr)], [5, true]);
 });
 
 test("remote: verify tells intact, damaged and unreadable apart by its exit code", async () => {

@@ -243,7 +243,7 @@ function transferRoutes({ service }: ApiOptions): readonly Route[] {
         responses: {
           200: jsonResponse("What this request deleted or, with `dryRun`, would delete", remotePruningPage),
         },
-        problems: ["remote-unknown", "remote-unusable"],
+        problems: ["remote-unknown", "remote-unusable", "precondition-failed"],
       },
       async handle(exchange) {
         const { after, dryRun: isDryRun } = readQuery(exchange, pruneQuery);
@@ -328,7 +328,7 @@ function settingsOf(body: RemoteEdit): SettingsChange {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
 
-function remoteJson({ record, stored, pending }: RemoteSummary): RemoteJson {
+function remoteJson({ record, stored, pending, leavesObjects }: RemoteSummary): RemoteJson {
   const { name, region, addressing, state, keyCheck } = record;
   const { backupEveryMs, ...settings } = record.settings;
   const address = formatRemoteAddress(record);
@@ -345,5 +345,7 @@ function remoteJson({ record, stored, pending }: RemoteSummary): RemoteJson {
     backupEverySeconds: backupEveryMs / 1000,
     stored,
     pending,
+    ...(leavesObjects && { leavesObjects }),
+    ...(record.contestedAt !== undefined && { contested: true }),
   };
 }

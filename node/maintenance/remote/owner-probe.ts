@@ -1,0 +1,36 @@
+/**
+ * The leader's regular check of a remote's owner. It advances the mark, keeps the reported state fresh, and makes the
+ * proof that deleting needs (`ownership.ts`).
+ */
+
+import type { RemoteContext } from "./context.ts";
+import { lacksProof, needsProof, noteProof } from "./ownership.ts";
+
+export class OwnerProbe {
+  readonly #context: RemoteContext;
+  /** The latest checks, if they all succeeded in one term and at one level: when the first ended and the last began. */
+  #run: { readonly key: string; readonly firstMs: number; readonly lastMs: number } | undefined;
+
+  constructor(context: RemoteContext) {
+    this.#context = context;
+  }
+
+  /** @throws {DepositoError} like `openOwned` */
+  async checkIfDue(): Promise<void> {
+    const context = this.#context;
+    const { options, id, clock, tuning, signal } = context;
+    const { term } = options.replication.raft();
+    const key = `${term} ${needsProof(options)}`;
+    const run = this.#run?.key === key ? this.#run : undefined;
+    const lastMs = clock.monotonicMs();
+    const hasWaited = run !== undefined && lastMs - run.firstMs >= tuning.objectionMs && lacksProof(options, id);
+    if (run !== undefined && !hasWaited && lastMs - run.lastMs < tuning.probeEveryMs) return;
+    // A failure starts the wait again: a copy may not have reached the remote either.
+    this.#run = undefined;
+    // Once the election is applied, the check writes a mark that no copy has.
+    if (run === undefined) await context.barrier();
+    await context.openForDeleting();
+    if (hasWaited) await noteProof(options, id, term, signal);
+    this.#run = { key, firstMs: run?.firstMs ?? clock.monotonicMs(), lastMs };
+  }
+}
