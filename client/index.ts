@@ -95,6 +95,7 @@ export type {
   NewKey,
   NodeEdit,
   NodeMembershipJson,
+  NodePruning,
   NodeStateJson,
   RecordPage,
   RegisteredClient,

@@ -31,6 +31,7 @@ import type {
   MachineRemovalJson,
   NodeEdit,
   NodeMembershipJson,
+  NodePruning,
   RegisterClientRequest,
   RegisteredClient,
   RotatedSecret,
@@ -111,6 +112,17 @@ export class OperatorClient extends ClusterView {
   /** @deprecated Use {@link OperatorClient.drainBlockers}. */
   heldFiles(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
     return this.drainBlockers(id, options);
+  }
+
+  /**
+   * Deletes the blobs that a restore has set aside on a node, and returns their number and size. The space is freed in
+   * the background. They may be the only copies of files that are newer than the backup.
+   */
+  pruneNode(id: string, { dryRun, signal }: Abortable & { readonly dryRun?: boolean } = {}): Promise<NodePruning> {
+    return this.connection.requestJson<NodePruning>(
+      { method: "POST", path: nodePath(id, `/prune?dryRun=${dryRun === true}`), signal },
+      { id: "string", blobs: "number" },
+    );
   }
 
   /** Cancels a drain: the node keeps its replicas and accepts new ones. */

@@ -593,6 +593,12 @@ const scrubProgress = z.object({
   uncheckedSince: time.meta({ description: "Every byte on the node was verified or written at or after this time" }),
 });
 
+const setAside = z.object({ blobs: nonNegativeInt, bytes: nonNegativeInt });
+
+/** The response to `POST /v1/cluster/nodes/{id}/prune`. */
+export const nodePruning = z.object({ id: nodeId, ...setAside.shape }).meta({ id: "NodePruning" });
+export type NodePruning = z.infer<typeof nodePruning>;
+
 const clusterNode = z.object({
   id: nodeId,
   role: z.enum(["voter", "storage"]).meta({
@@ -639,6 +645,10 @@ const clusterNode = z.object({
   }),
   files: nonNegativeInt.nullable(),
   bytes: nonNegativeInt.nullable(),
+  setAside: setAside.optional().meta({
+    description:
+      "File data on the node that the restored backup does not know. It is kept until an operator prunes it. Omitted if there is none, and for clients",
+  }),
   freeBytes: nonNegativeInt.nullable(),
   takesBytes: z.boolean().nullable().meta({
     description:

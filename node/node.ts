@@ -61,6 +61,7 @@ import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
 import { openSavedCounts } from "./storage/saved-counts.ts";
 import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
+import { SetAside } from "./storage/set-aside.ts";
 import type { DataDirectory } from "./storage/types.ts";
 import { UploadStore } from "./storage/uploads/upload-store.ts";
 
@@ -322,8 +323,8 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const { disk, random, clock } = environment;
   const { minFreeBytes } = config.limits;
   const segments = environment.segments(minFreeBytes);
-  const storeOptions = { dataDir: path, boots, disk, logger };
-  const counts = await openSavedCounts({ ...storeOptions, incarnation: identityOf(directory).incarnation });
+  const storeOptions = { dataDir: path, boots, incarnation: identityOf(directory).incarnation, disk, logger };
+  const counts = await openSavedCounts(storeOptions);
   const { urgentThrottle: throttle, bufferMemory: memory } = context.clientTraffic;
   const blobs = await openBlobStore({
     ...storeOptions,
@@ -363,6 +364,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   });
   resources.defer(() => space.close());
   const freeBytes = () => space.bytes();
+  const setAside = await SetAside.open({ ...storeOptions, blobs, isRestored: directory.restored !== undefined });
   const holder = new BlobHolder({
     self: nodeConfig.id,
     blobs,
@@ -377,7 +379,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   resources.defer(() => holder.close());
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
-  return { blobs, holder, freeBytes, scrubFile, counts, uploadFiles };
+  return { blobs, holder, freeBytes, scrubFile, setAside, counts, uploadFiles };
 }
 
 async function openApis(
@@ -424,6 +426,7 @@ async function openApis(
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),
     scanProgress: disk.scrubFile,
+    setAside: disk.setAside,
     counts: disk.counts,
     uploadFiles: disk.uploadFiles,
     sendStatusSoon: cluster.sendStatusSoon,
@@ -450,6 +453,7 @@ async function openApis(
     uploads: service.localUploads,
     snapshots,
     jobs: () => context.jobs.list(),
+    prune: service.prune,
     streams,
     joining,
     reportLost: (lost) => service.reportLost(lost),

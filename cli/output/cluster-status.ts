@@ -8,6 +8,7 @@ import { failureCostText } from "../../client/display/failure-cost.ts";
 import { timeText } from "../../client/display/format.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
+import { setAsideLines } from "../../client/display/set-aside.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
@@ -34,6 +35,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   }
   if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
+  lines.push(...setAsideLines(nodes, texts.setAside, texts.locale).map((line) => output.styled("yellow", line)));
   const outdated = outdatedNodes(status);
   if (outdated.length > 0) lines.push(output.styled("yellow", texts.cluster.upgradePending(outdated.join(", "))));
   const certificateLine = certificateText(nodes, output);

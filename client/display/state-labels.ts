@@ -7,6 +7,7 @@ import type { FileRecordJson } from "../wire.ts";
 import { failingWritesLabels } from "./failing-writes.ts";
 import { failureCostLabels } from "./failure-cost.ts";
 import { remoteStatusLabels } from "./remote-status.ts";
+import { setAsideLabels } from "./set-aside.ts";
 
 /** The key of a file's label in `fileStates`. */
 export function fileLabelKey({ state, colocated }: Pick<FileRecordJson, "state" | "colocated">) {
@@ -26,6 +27,7 @@ export const stateLabels = {
     failingWrites: failingWritesLabels.en,
     failureCost: failureCostLabels.en,
     remoteStatus: remoteStatusLabels.en,
+    setAside: setAsideLabels.en,
     fileStates: {
       safe: "safe",
       colocated: "replicas on the same machine",
@@ -56,6 +58,7 @@ export const stateLabels = {
     failingWrites: failingWritesLabels.pt,
     failureCost: failureCostLabels.pt,
     remoteStatus: remoteStatusLabels.pt,
+    setAside: setAsideLabels.pt,
     fileStates: {
       safe: "seguro",
       colocated: "com réplicas na mesma máquina",

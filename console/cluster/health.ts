@@ -4,6 +4,7 @@ import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing } from "../../client/display/remote-status.ts";
+import { setAsideLines } from "../../client/display/set-aside.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { list } from "../format.ts";
 import { locale } from "../state/preferences.ts";
@@ -62,6 +63,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
         : [failureCostText(failureCost, status, text.failureCost, locale.value)]),
       ...(leader === null ? [strings.noLeaderDetail] : []),
       ...(nodes.length > 1 ? [strings.nodesUp(up, nodes.length)] : []),
+      ...setAsideLines(nodes, text.setAside, locale.value),
       ...(older.length > 0 ? [strings.upgradePending(list(older))] : []),
     ],
   };

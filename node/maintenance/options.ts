@@ -14,6 +14,7 @@ import type { Gossip, Replication } from "../consensus/types.ts";
 import type { PeerClient } from "../peers/types.ts";
 import type { Remotes } from "../remote/remotes.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
+import type { SetAside } from "../storage/set-aside.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import type { LocalDisk } from "./local-disk.ts";
 import type { RemoteTuning } from "./remote/tuning.ts";
@@ -38,6 +39,7 @@ export interface MaintenanceOptions {
   readonly remoteTuning?: Partial<RemoteTuning> | undefined;
   readonly metrics: Metrics | undefined;
   readonly scanProgress: ScanProgressStore;
+  readonly setAside: Pick<SetAside, keyof SetAside>;
   /**
    * Set if the catalog was restored from a backup. Called once the replicas missing from this disk have been reported.
    */

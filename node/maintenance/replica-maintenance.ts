@@ -6,6 +6,7 @@
 
 import type { BlobInfo } from "../catalog/model/types.ts";
 import type { LostReplica } from "../storage/local-holder.ts";
+import type { BlobTally } from "../storage/set-aside.ts";
 import type { CatalogSnapshot, ScrubProgress } from "../storage/types.ts";
 import { GarbageCollector } from "./holder/garbage-collector.ts";
 import { LocalProver } from "./holder/local-prover.ts";
@@ -33,6 +34,11 @@ export interface ReplicaMaintenance {
    * @throws the signal's reason.
    */
   prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
+  /**
+   * Returns what a restore has set aside on this disk, and unless `isDryRun` hands it to garbage collection. Until those
+   * blobs are counted, it does nothing and returns undefined.
+   */
+  prune(isDryRun: boolean): Promise<BlobTally | undefined>;
   scrubProgress(): ScrubProgress;
 }
 
@@ -82,6 +88,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     },
     reportLost: (lost) => void reconciler.reportLost(lost),
     prove: (blobs, signal) => localProver.prove(blobs, signal),
+    prune: (isDryRun) => collector.prune(isDryRun),
     scrubProgress: () => scrub.progress,
   };
 }

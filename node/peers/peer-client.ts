@@ -13,6 +13,7 @@ import { askToJoinCall } from "./calls/ask-to-join.ts";
 import { type Hello, parseHello } from "./calls/hello.ts";
 import { listJobs } from "./calls/jobs.ts";
 import { linkParts } from "./calls/link-parts.ts";
+import { requestPrune } from "./calls/prune.ts";
 import { readBlob, readBlobs } from "./calls/read-blobs.ts";
 import { RemoteSink } from "./calls/remote-sink.ts";
 import { discard, requestCopy, requestPull, store, verify } from "./calls/replicas.ts";
@@ -103,6 +104,7 @@ export class RpcPeerClient implements PeerClient {
     linkParts(this.#poolFor(node), request, { clock: this.#options.clock, signal });
   readonly discard: PeerClient["discard"] = (node, blobIds) => discard(this.#poolFor(node), blobIds);
   readonly jobs: PeerClient["jobs"] = (node) => listJobs(this.#poolFor(node));
+  readonly prune: PeerClient["prune"] = (node, isDryRun) => requestPrune(this.#poolFor(node), isDryRun);
   readonly uploads: PeerClient["uploads"] = (node) => remoteUploads(this.#poolFor(node));
 
   snapshotChunk(from: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {

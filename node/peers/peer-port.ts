@@ -9,6 +9,7 @@ import { type AddCaller, askToJoinCall, serveAskToJoin } from "./calls/ask-to-jo
 import { encodeHello, type Hello } from "./calls/hello.ts";
 import { serveJobs } from "./calls/jobs.ts";
 import { serveLink } from "./calls/link-parts.ts";
+import { servePrune } from "./calls/prune.ts";
 import { serveRead } from "./calls/read-blobs.ts";
 import { serveSink } from "./calls/remote-sink.ts";
 import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
@@ -61,6 +62,7 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   link: serveLink,
   snapshot: serveSnapshot,
   jobs: serveJobs,
+  prune: servePrune,
   "create-upload": serveCreateUpload,
   "look-at-upload": serveGetUpload,
   "append-to-upload": serveAppendToUpload,

@@ -8,6 +8,7 @@ import type { BlobId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
+import type { BlobTally } from "../storage/set-aside.ts";
 import type { SmallBlob } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { Hello } from "./calls/hello.ts";
@@ -105,6 +106,8 @@ export interface PeerClient {
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
   /** The background jobs of `node`. An older release has none. */
   jobs(node: NodeId): Promise<readonly JobStatus[]>;
+  /** Runs `ReplicaMaintenance.prune` on `node`. Older releases refuse this call. */
+  prune(node: NodeId, isDryRun: boolean): Promise<BlobTally | undefined>;
   /** The uploads stored on `node`. Its methods throw the holder's own errors, or `peer-unreachable`. */
   uploads(node: NodeId): UploadHolder;
   /**

@@ -35,6 +35,7 @@ import { clusterJobs, registerJobMetrics } from "./cluster/cluster-jobs.ts";
 import { clusterStatus } from "./cluster/cluster-status.ts";
 import { moveLeadership } from "./cluster/leadership.ts";
 import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./cluster/members.ts";
+import { pruneNode } from "./cluster/prune-node.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
@@ -171,6 +172,7 @@ export function createService(node: ServiceOptions): RunningService {
     removeMachine: (machine, how) => removeMachine(options, machine, how),
     setMember: (id, settings, context) => setMember(options, id, settings, context),
     drainMember: (id, how) => drainMember(options, id, how),
+    pruneNode: (id, isDryRun) => pruneNode(options, localReplicas, id, isDryRun),
     moveLeadership: (to) => moveLeadership(options, to),
     raiseLevel: () => raiseLevel(options),
     start: () => {
@@ -179,6 +181,7 @@ export function createService(node: ServiceOptions): RunningService {
     },
     reportLost: (lost) => localReplicas.reportLost(lost),
     prove: (blobs, signal) => localReplicas.prove(blobs, signal),
+    prune: (isDryRun) => localReplicas.prune(isDryRun),
     scrub: () => localReplicas.scrubProgress(),
     peerHolder: withBlobCache(clients.trackHolder(options.holder), blobCache),
     localUploads,

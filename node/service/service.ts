@@ -11,6 +11,7 @@ import type { MemberSettings } from "../catalog/placement/members.ts";
 import type { Requester } from "../consensus/types.ts";
 import type { ReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
+import type { BlobTally } from "../storage/set-aside.ts";
 import type { ScrubProgress } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { KeyOperations } from "./access/access-keys.ts";
@@ -163,6 +164,8 @@ export interface Service extends KeyOperations, BatchOperations {
   ): Promise<readonly NodeId[]>;
   drainMember(id: NodeId, options: MembershipContext & { readonly cancel: boolean }): Promise<NodeMembership>;
   setMember(id: NodeId, settings: MemberSettings, context?: MembershipContext): Promise<NodeMembership>;
+  /** See `cluster/prune-node.ts`. */
+  pruneNode(id: NodeId, isDryRun: boolean): Promise<BlobTally>;
   moveLeadership(to: NodeId): Promise<{ readonly term: number }>;
   raiseLevel(): Promise<{ readonly level: number }>;
 }
@@ -171,12 +174,14 @@ export interface Service extends KeyOperations, BatchOperations {
 export interface RunningService extends Service {
   /** Starts the maintenance of this node's replicas. Call it once the catalog is readable. */
   start(): void;
-  /** Reports a local replica that was found damaged or missing while another node read it. */
+  /** Reports a local replica that another node failed to read. */
   reportLost(lost: LostReplica): void;
   /** This node's blob store as peers use it for their clients. These calls take priority over background work. */
   readonly peerHolder: LocalHolder;
   /** See `ReplicaMaintenance.prove`. */
   readonly prove: ReplicaMaintenance["prove"];
+  /** See `ReplicaMaintenance.prune`. */
+  readonly prune: ReplicaMaintenance["prune"];
   /** The uploads stored on this node. */
   readonly localUploads: UploadHolder;
   /** See `GuessLimit.trustedPrograms`. */

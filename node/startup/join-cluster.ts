@@ -250,6 +250,7 @@ function buildLocalStatus(
     bytes,
     isCounted,
     isCompared: late.isCompared,
+    setAside: disk.setAside.tally,
     freeBytes,
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,
     checkpoint: replicated.checkpoints.latest,

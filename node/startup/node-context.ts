@@ -22,6 +22,7 @@ import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
+import type { SetAside } from "../storage/set-aside.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { Environment } from "./environment.ts";
@@ -105,6 +106,7 @@ export interface LocalDisk {
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
   readonly scrubFile: ScanProgressStore;
+  readonly setAside: SetAside;
   readonly counts: SavedCounts;
   readonly uploadFiles: UploadStore;
 }

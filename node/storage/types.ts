@@ -268,6 +268,17 @@ export interface BlobStore {
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   /** Yields the ids of small blobs that are invisible because their segment is missing. `collect` forgets them. */
   missingIds(): AsyncIterable<readonly BlobId[]>;
+  /**
+   * Reads only the header of a blob, even of one that `missingIds` yields.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
+   */
+  headerOf(blobId: BlobId): Promise<StoredBlob>;
+  /**
+   * Returns a staging number that no existing blob exceeds and every later one does, even if the record of the issued
+   * numbers is lost or older than the blobs. Call it before any blob is written.
+   * @throws {DepositoError} `storage-unreadable`, `not-enough-space`, `storage-failed`
+   */
+  separateEarlierBlobs(): Promise<WriteSequence>;
   /** The highest staging number issued so far. No visible blob has a higher one. */
   readonly lastWriteSequence: WriteSequence;
   /**

@@ -45,6 +45,7 @@ import type { StoredBlob } from "../../node/storage/blobs/blob-format.ts";
 import { openBlobStore } from "../../node/storage/blobs/blob-store.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import type { LocalHolder, LostReplica } from "../../node/storage/local-holder.ts";
+import { SetAside } from "../../node/storage/set-aside.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
@@ -101,6 +102,7 @@ export class InProcessCluster implements TestNetwork {
   /** The store behind every remote, unless the option `remoteStore` is given. */
   readonly remote = new MemoryRemote();
   readonly #down = new Set<NodeId>();
+  readonly #setAside = new Map<NodeId, SetAside>();
   readonly #disks = new DiskActivity();
   readonly #folder: string;
   readonly #options: InProcessClusterOptions;
@@ -190,6 +192,7 @@ export class InProcessCluster implements TestNetwork {
     assert.ok(node, `no node ${id}`);
     return node.service.prove(blobs, signal);
   };
+  prune: TestNetwork["prune"] = (id, isDryRun) => this.node(this.ids.indexOf(id)).service.prune(isDryRun);
   reportLost(id: NodeId, lost: LostReplica): void {
     this.nodes.find((each) => each.id === id)?.service.reportLost(lost);
   }
@@ -348,6 +351,7 @@ export class InProcessCluster implements TestNetwork {
       metrics: undefined,
       onFatal,
     });
+    await this.#options.prepareBlobs?.(blobs);
     const peers = new InProcessPeers(id, this);
     const freeBytes = () => this.#freeOn(id);
     const clock = this.#nodeClock;
@@ -372,6 +376,9 @@ export class InProcessCluster implements TestNetwork {
       clock,
       metrics,
     });
+    const { isRestored = false } = this.#options;
+    const setAside = await SetAside.open({ dataDir, incarnation: newIncarnation(), isRestored, blobs, disk, logger });
+    this.#setAside.set(id, setAside);
     const jobs = new Jobs({ clock, logger, onFatal });
     const service = createService({
       remotes,
@@ -403,6 +410,7 @@ export class InProcessCluster implements TestNetwork {
       uploadFiles: await UploadStore.open({ dataDir, disk, logger }),
       sealedSecrets: this.#sealedSecrets,
       onDiskCompared: this.#options.isRestored ? () => void this.statusOverrides.delete(id) : undefined,
+      setAside,
       scanProgress: { saved: undefined, save: async () => undefined },
       freeBytes,
       onFatal,
@@ -431,6 +439,7 @@ export class InProcessCluster implements TestNetwork {
             applied: replica.applied,
             freeBytes,
             takesBytes: freeBytes >= minFreeBytes,
+            setAside: this.#setAside.get(node)?.tally,
             ...this.statusOverrides.get(node),
           }),
           lastSeenWallMs: this.#nodeClock.wallMs(),
@@ -457,6 +466,8 @@ export interface InProcessClusterOptions {
   readonly reconciling?: boolean;
   /** Whether the catalog came from a backup, and so may list replicas that do not exist. */
   readonly isRestored?: boolean;
+  /** Fills each node's disk before the node starts. */
+  readonly prepareBlobs?: (blobs: BlobStore) => Promise<unknown>;
   readonly limits?: { readonly maxFileBytes: number };
   readonly repair?: Partial<RepairSettings>;
   /** Seals the clients' secrets, which S3 needs. Without it, they are not stored. */

@@ -39,6 +39,7 @@ export interface TestNetwork {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
   jobs(node: NodeId): Jobs;
+  prune: PeerClient["prune"];
   prove: (node: NodeId, ...args: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
   /** Notifies a node that a peer's read found its replica damaged or missing. */
   reportLost(node: NodeId, lost: LostReplica): void;
@@ -101,6 +102,11 @@ export class InProcessPeers implements PeerClient {
     if (this.#network.isDown(on)) throw unreachable(on);
     return this.#network.jobs(on).list();
   }
+
+  readonly prune: PeerClient["prune"] = async (on, isDryRun) => {
+    if (this.#network.isDown(on)) throw unreachable(on);
+    return this.#network.prune(on, isDryRun);
+  };
 
   async verify(on: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
     await this.#intercept("prove", on);

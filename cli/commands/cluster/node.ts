@@ -1,10 +1,11 @@
 /**
- * `deposito node add|set|drain|remove|raise-level`: lets an operator change a running cluster's membership, and finish
- * an upgrade.
+ * `deposito node add|set|drain|remove|prune|raise-level`: lets an operator change a running cluster's membership, and
+ * finish an upgrade.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, Option } from "commander";
+import { setAsideLines } from "../../../client/display/set-aside.ts";
 import {
   type AddNodeRequest,
   type ClusterNodeJson,
@@ -18,6 +19,7 @@ import { type WaitOptions, withCommonOptions, withWait } from "../../options/com
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { waitTimeoutError } from "../../remote/replica-status.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { addNodePrune } from "./node-prune.ts";
 
 interface NodeOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;
@@ -95,6 +97,7 @@ export function addNode(program: Command): void {
     ),
     { "--accept-data-loss": "always" },
   ).action((name: string, options: NodeOptions) => inSession(options, (session) => remove(session, name, options)));
+  addNodePrune(node);
   addRaiseLevel(node);
 }
 
@@ -170,6 +173,9 @@ async function drain(session: Session, id: string, options: NodeOptions): Promis
   const { output, signal } = session;
   const { texts } = output;
   const result = await session.operator().drain(id, { signal });
+  // A drain does not move these, so the disk is not free to be wiped afterwards.
+  const drained = (await session.operator().cluster({ signal })).nodes.filter((node) => node.id === id);
+  for (const line of setAsideLines(drained, texts.setAside, texts.locale)) output.note(line);
   const held: UnsafeFileJson[] = [];
   for await (const file of session.operator().drainBlockers(id, { signal }))
     if (held.push(file) > maxListedFiles) break;

@@ -11,8 +11,11 @@
  * content, the copy stays until another holder has verified its own (`replica-proofs.ts`), even if no row assigns it to
  * this node.
  *
- * A pass covers only a part of a large disk, unless it finds something to do or the disk has fewer blobs than
- * the catalog lists. So an idle node's work does not grow with its files, and the time for a round does.
+ * A blob from before a restore is no orphan just because the catalog does not know it. It is set aside
+ * (`storage/set-aside.ts`), and each pass counts it.
+ *
+ * A pass covers only a part of a large disk, unless it finds something to do or to count, or the disk has fewer blobs
+ * than the catalog lists. So an idle node's work does not grow with its files, and the time for a round does.
  *
  * A leaving node is removed once its disk is empty. No command can reference its copies, so it skips the pause.
  */
@@ -21,8 +24,9 @@ import { type Throttle, throttlePages } from "../../base/flow/background-throttl
 import type { Job } from "../../base/flow/job.ts";
 import { type BlobId, newBlobId, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
-import { readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob, readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
 import { minWriteSequence } from "../../storage/blobs/segments/segment-store.ts";
+import { addTallies, type BlobTally, noBlobs } from "../../storage/set-aside.ts";
 import type { CollectResult } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { compareDisk } from "./disk-comparison.ts";
@@ -50,6 +54,7 @@ export interface GarbageCollectorOptions
     | "logger"
     | "gc"
     | "scanProgress"
+    | "setAside"
     | "metrics"
     | "onDiskCompared"
     | "jobs"
@@ -70,6 +75,7 @@ export class GarbageCollector {
   /** Blobs staged up to this number have been on disk for at least one full pause. */
   #agedUpTo = writeSequence(0);
   #dueMs = Number.NEGATIVE_INFINITY;
+  #wasPruned = false;
   #hasCompared: boolean;
   /** The last blob id compared. The next pass starts after it and wraps around to it. */
   #cursor: BlobId;
@@ -92,6 +98,19 @@ export class GarbageCollector {
     return this.#job.close();
   }
 
+  /** See `ReplicaMaintenance.prune`. */
+  async prune(isDryRun: boolean): Promise<BlobTally | undefined> {
+    const { setAside, logger } = this.#options;
+    const { tally, upTo } = setAside;
+    if (isDryRun || tally === undefined || tally.blobs === 0) return tally;
+    logger.warn(tally, "an operator has pruned the blobs that were set aside");
+    await setAside.release();
+    // No deposit from before the restore can be in flight.
+    this.#agedUpTo = writeSequence(Math.max(this.#agedUpTo, upTo));
+    this.#wasPruned = true;
+    return tally;
+  }
+
   async #runPass(signal: AbortSignal): Promise<number> {
     if (!this.#hasCompared) await this.#reportMissingReplicas(signal);
     const { clock, holder, gc } = this.#options;
@@ -99,7 +118,8 @@ export class GarbageCollector {
     const pollMs = Math.min(pollIntervalMs, collectEveryMs);
     const startedMs = clock.monotonicMs();
     const isFinishingRemoval = this.#isFinishingRemoval();
-    if (!isFinishingRemoval && startedMs < this.#dueMs) return pollMs;
+    if (!isFinishingRemoval && !this.#wasPruned && startedMs < this.#dueMs) return pollMs;
+    this.#wasPruned = false;
     this.#dueMs = startedMs + collectEveryMs;
     const { lastWriteSequence } = holder;
     if (isFinishingRemoval) this.#agedUpTo = lastWriteSequence;
@@ -129,11 +149,11 @@ export class GarbageCollector {
     onDiskCompared?.();
   }
 
-  /** Whether this node is leaving and the catalog has no replica or task left for it. */
+  /** Whether this node is leaving, the catalog has no replica or task left for it, and nothing is set aside. */
   #isFinishingRemoval(): boolean {
-    const { self, replication } = this.#options;
+    const { self, replication, setAside } = this.#options;
     const isLeaving = readMembers(replication.catalog).some(({ id, state }) => id === self && state === "leaving");
-    return isLeaving && !replication.totals().nodes.has(self);
+    return isLeaving && !replication.totals().nodes.has(self) && setAside.tally?.blobs === 0;
   }
 
   /** Whether the disk has fewer blobs than the catalog lists for it. */
@@ -156,13 +176,18 @@ export class GarbageCollector {
    * fence, if any.
    */
   async #collectOrphans(from: BlobId, signal: AbortSignal): Promise<WriteSequence | undefined> {
-    const { self, replication, holder, reportGone, urgentThrottle, scanProgress, gc } = this.#options;
-    const isUrgent = this.#isFinishingRemoval();
+    const { self, replication, holder, reportGone, urgentThrottle, scanProgress, setAside, gc } = this.#options;
+    const isUrgent = this.#isFinishingRemoval() || setAside.tally === undefined;
     const throttle = isUrgent ? urgentThrottle : this.#options.throttle;
     let lowestLeft: WriteSequence | undefined;
     let blobsInOrder = 0;
-    const isEnough = () => !isUrgent && blobsInOrder >= gc.blobsPerPass && !this.#lacksBlobs();
-    const collect = async (blobIds: readonly BlobId[]) => {
+    let tally = noBlobs;
+    const isCounting = () => tally.blobs > 0 || setAside.tally?.blobs !== 0;
+    const isEnough = () => !isUrgent && blobsInOrder >= gc.blobsPerPass && !this.#lacksBlobs() && !isCounting();
+    const collect = async (unnamed: readonly BlobId[]) => {
+      const { blobIds, kept } = await this.#withoutSetAside(unnamed, throttle, signal);
+      tally = addTallies(tally, kept);
+      if (blobIds.length === 0) return;
       const { files, lowestRemaining } = await this.#collect(blobIds);
       lowestLeft = minWriteSequence(lowestLeft, lowestRemaining);
       if (files > 0) blobsInOrder = 0;
@@ -186,16 +211,32 @@ export class GarbageCollector {
           await collect(difference.blobIds.slice(offset, offset + collectBatchSize));
       }
     }
+    const isPartial = isEnough();
     // Small blobs whose segment is missing. They may lie outside this pass.
     for await (const blobIds of throttlePages(throttle, signal, holder.missingIds())) {
       const isReferenced = (blobId: BlobId) => readReplica(replication.catalog, self, blobId) !== undefined;
       const [referenced, unreferenced] = [blobIds.filter(isReferenced), blobIds.filter((id) => !isReferenced(id))];
-      if (isEnough() && referenced.length > 0) await reportGone(referenced);
-      if (unreferenced.length > 0)
-        lowestLeft = minWriteSequence(lowestLeft, (await this.#collect(unreferenced)).lowestRemaining);
+      if (isPartial && referenced.length > 0) await reportGone(referenced);
+      await collect(unreferenced);
     }
+    await setAside.setTally(tally);
     this.#metrics.passCompleted();
     return lowestLeft;
+  }
+
+  /** A surplus copy of a file that the catalog knows is collected as usual, however old it is. */
+  async #withoutSetAside(
+    unnamed: readonly BlobId[],
+    throttle: Throttle,
+    signal: AbortSignal,
+  ): Promise<{ readonly blobIds: readonly BlobId[]; readonly kept: BlobTally }> {
+    const { replication, setAside } = this.#options;
+    if (setAside.upTo === 0) return { blobIds: unnamed, kept: noBlobs };
+    const { known = [], unknown = [] } = Object.groupBy(unnamed, (blobId) =>
+      readFileByBlob(replication.catalog, blobId) === undefined ? "unknown" : "known",
+    );
+    const { orphans, kept } = await throttle.run(signal, () => setAside.divide(unknown));
+    return { blobIds: [...known, ...orphans], kept };
   }
 
   async #collect(blobIds: readonly BlobId[]): Promise<Pick<CollectResult, "files" | "lowestRemaining">> {

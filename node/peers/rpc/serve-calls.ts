@@ -12,6 +12,7 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
 import { type LocalHolder, type LostReplica, lossOf } from "../../storage/local-holder.ts";
+import type { BlobTally } from "../../storage/set-aside.ts";
 import type { UploadHolder } from "../../storage/uploads/upload-holder.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import type { PeerConnection } from "../transport/connection.ts";
@@ -34,6 +35,8 @@ export interface PeerServices {
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
   readonly jobs: () => readonly JobStatus[];
+  /** See `PeerClient.prune`. */
+  readonly prune: (isDryRun: boolean) => Promise<BlobTally | undefined>;
   /** Called when a read for a peer fails on a replica. */
   readonly reportLost: (lost: LostReplica) => void;
 }

@@ -7,6 +7,7 @@ import { Packr } from "msgpackr";
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBlobId, parseIncarnation, parseNodeId, term } from "../../base/ids.ts";
+import { blobTally } from "../../storage/set-aside.ts";
 import { unpack } from "../rpc/exchange.ts";
 
 const nonNegativeInt = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
@@ -119,6 +120,8 @@ const status = z.object({
    * replicas. Older nodes omit it.
    */
   isCompared: z.boolean().optional(),
+  /** The blobs that a restore has set aside. Omitted until they are counted, and by older nodes. */
+  setAside: lenient(blobTally).optional(),
   freeBytes: nonNegativeInt,
   /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */
   takesBytes: z.boolean(),

@@ -98,7 +98,7 @@ async function buildAddCommand(
  * Removes a node. It stays a member until its replicas are copied to other nodes. With `acceptLoss`, data that only
  * this node holds is given up.
  * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy`, also if locked files could be lost although the
- * node is up; `node-unreachable` if too few reachable voters would remain; `no-quorum`
+ * node is up, or if it has blobs set aside; `node-unreachable` if too few reachable voters would remain; `no-quorum`
  */
 export function removeMember(
   options: ServiceOptions,
@@ -149,8 +149,22 @@ async function buildRemoveCommand(
       "node-busy",
       `node ${up} is up and may hold the only replicas of locked files: remove it without --accept-data-loss, or stop it permanently first`,
     );
+  if (!acceptLoss) refuseSetAside(options, nodes);
   const [node, ...others] = nodes;
   return { type: "remove-member", node, acceptLoss, ...(others.length > 0 && { others }) };
+}
+
+/** No other node takes over what is set aside, so the removal would wait for ever for the disk to become empty. */
+function refuseSetAside({ gossip }: ServiceOptions, nodes: readonly NodeId[]): void {
+  const keeping = nodes.filter(
+    (id) => gossip.of(id)?.alive === true && (gossip.of(id)?.status.setAside?.blobs ?? 0) > 0,
+  );
+  if (keeping.length === 0) return;
+  throw new DepositoError(
+    "node-busy",
+    `a restore has set aside blobs on ${keeping.join(", ")}, which may be the only copies of newer files: restore a newer backup, ` +
+      `or delete them with deposito node prune ${keeping.join(" ")}`,
+  );
 }
 
 /** Whether any client may have locked files. */

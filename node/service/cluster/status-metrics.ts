@@ -4,6 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { countMachines } from "../../maintenance/health/machine-layout.ts";
+import type { BlobTally } from "../../storage/set-aside.ts";
 import type { ClusterStatus } from "../types.ts";
 import { registerRemoteMetrics } from "./remote-status.ts";
 
@@ -52,6 +53,12 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
         reported ? [[{ node: member.id }, Number(reported.takesBytes)]] : [],
       ),
   );
+  const setAside = (figure: keyof BlobTally) => () =>
+    nodes().flatMap(({ member, status: reported }) =>
+      reported?.setAside ? [[{ node: member.id }, reported.setAside[figure]] as const] : [],
+    );
+  labeledGauge("deposito_node_set_aside_blobs", "Blobs that a restore has set aside", ["node"], setAside("blobs"));
+  labeledGauge("deposito_node_set_aside_bytes", "Bytes that a restore has set aside", ["node"], setAside("bytes"));
   labeledGauge("deposito_node_condition", "1 for each node's current condition", ["node", "condition"], () =>
     nodes().map(({ member, condition }) => [{ node: member.id, condition }, 1]),
   );

@@ -272,6 +272,23 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#parts.segments.missingIds();
   }
 
+  headerOf(blobId: BlobId): Promise<StoredBlob> {
+    return this.#track(async () => this.#parts.segments.findIndexed(blobId) ?? (await readHeader(this.#file(blobId))));
+  }
+
+  separateEarlierBlobs(): Promise<WriteSequence> {
+    return this.#track(async () => {
+      const { sequence } = this.#parts;
+      let highest = 0;
+      // Reading every header is slow, but only blobs that were copied without the rest of their directory need it.
+      for await (const blobIds of sequence.wasSaved ? [] : this.#blobIds(undefined))
+        for (const blob of await inParallel(blobIds, parallelHeaderReads, (blobId) => this.#readHeader(blobId)))
+          highest = Math.max(highest, blob?.writeSequence ?? 0);
+      await sequence.skipPast(highest);
+      return sequence.last;
+    });
+  }
+
   get lastWriteSequence(): WriteSequence {
     return this.#parts.sequence.last;
   }

@@ -39,21 +39,24 @@ const fileBytes = 12;
  */
 export class StagingSequence {
   readonly #options: StagingSequenceOptions;
+  /** Whether the counter was read from its file. If not, existing blobs may have any number. */
+  readonly wasSaved: boolean;
   #last: number;
   #reserved: number;
   #reserving: Promise<void> | undefined;
 
-  private constructor(options: StagingSequenceOptions, last: number) {
+  private constructor(options: StagingSequenceOptions, saved: number | undefined) {
     this.#options = options;
-    this.#last = last;
-    this.#reserved = last;
+    this.wasSaved = saved !== undefined;
+    this.#last = saved ?? firstNumberForBoot(options.boots);
+    this.#reserved = this.#last;
   }
 
   /** @throws {DepositoError} `storage-failed` if the `writeSequence` file cannot be read */
   static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
-    const { disk, layout, failStop, boots } = options;
+    const { disk, layout, failStop } = options;
     const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
-    return new StagingSequence(options, found ?? firstNumberForBoot(boots));
+    return new StagingSequence(options, found);
   }
 
   get last(): WriteSequence {
@@ -70,6 +73,15 @@ export class StagingSequence {
       this.#reserving = undefined;
     });
     await this.#reserving;
+  }
+
+  /**
+   * Durably skips to above `highest` and all that earlier boots have issued. No write may be in flight.
+   * @throws as `reserve`
+   */
+  async skipPast(highest: number): Promise<void> {
+    this.#last = Math.max(this.#last, highest, firstNumberForBoot(this.#options.boots));
+    await this.#write(this.#last);
   }
 
   next(): WriteSequence {

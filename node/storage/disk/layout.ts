@@ -17,6 +17,8 @@
  *   ├── segment-index/      LevelDB: where each small blob is; rebuilt if missing  (blobs/segments/segment-index.ts)
  *   ├── staged              an upper bound on the staging numbers issued so far    (blobs/staging-sequence.ts)
  *   ├── staged.new          temporary file for replacing `staged`; never read
+ *   ├── set-aside           which blobs are older than the last restore            (set-aside.ts)
+ *   ├── set-aside.new       temporary file for replacing `set-aside`; never read
  *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
  *   ├── members             addresses of members that the configuration lacks      (member-addresses-file.ts)
  *   ├── members.new         temporary file for replacing `members`; never read
@@ -45,6 +47,7 @@ export function layoutOf(root: string) {
     segmentIndex: join(root, "segment-index"),
     staged: join(root, "staged"),
     newStaged: join(root, "staged.new"),
+    setAside: join(root, "set-aside"),
     uploads: join(root, "uploads"),
     members: join(root, "members"),
     counts: join(root, "lock", "counts"),
@@ -73,6 +76,8 @@ const knownNames: readonly string[] = [
   "segment-index",
   "staged",
   "staged.new",
+  "set-aside",
+  "set-aside.new",
   "uploads",
   "members",
   "members.new",

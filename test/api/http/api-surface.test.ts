@@ -76,6 +76,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/cluster/nodes/{id}/drain", "operator"],
   ["delete", "/v1/cluster/nodes/{id}/drain", "operator"],
   ["get", "/v1/cluster/nodes/{id}/drain", "operator"],
+  ["post", "/v1/cluster/nodes/{id}/prune", "operator"],
   ["get", "/v1/remotes", "client"],
   ["get", "/v1/cluster/remotes", "operator"],
   ["post", "/v1/cluster/remotes", "operator"],

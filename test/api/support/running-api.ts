@@ -21,7 +21,12 @@ import type { TrafficSample } from "../../../node/service/cluster/traffic-histor
 import type { Service } from "../../../node/service/service.ts";
 import type { ClusterStatus } from "../../../node/service/types.ts";
 import { simulatedLocation } from "../../storage/test-disks.ts";
-import { collect, InProcessCluster, type InProcessMember } from "../../support/in-process-cluster.ts";
+import {
+  collect,
+  InProcessCluster,
+  type InProcessClusterOptions,
+  type InProcessMember,
+} from "../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { watchUndocumented } from "./undocumented-responses.ts";
@@ -47,6 +52,7 @@ export interface ApiSettings {
   readonly audit?: AuditLog | undefined;
   readonly clock?: Clock;
   /** The size of the coordinator's cache for small files. By default, every retrieval reads a replica. */
+  readonly cluster?: Partial<InProcessClusterOptions>;
   readonly blobCacheBytes?: number;
   /** Skips the check for undocumented statuses, for tests that inject errors which a route never returns. */
   readonly allowsUndocumented?: boolean;
@@ -116,6 +122,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     clock,
     // Simulated storage, because syncs on a real disk take unpredictable time.
     newLocation: simulatedLocation,
+    ...settings.cluster,
   });
   const { id: self, replication } = cluster.node(0);
   const service = scriptedService(cluster.node(0));

@@ -406,6 +406,11 @@ const cluster = [
   route("POST /v1/cluster/nodes/{id}/drain", nodeParams, { ...operator, refusal: "node-busy" }),
   route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   route("GET /v1/cluster/nodes/{id}/drain", nodeParams, operator),
+  route(
+    "POST /v1/cluster/nodes/{id}/prune",
+    () => ({ ...nodeParams(), query: { dryRun: optional("true") } }),
+    operator,
+  ),
   ...remotes,
   route("GET /v1/cluster/jobs", () => ({}), operator),
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),

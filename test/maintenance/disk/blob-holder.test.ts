@@ -33,6 +33,7 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     requestCopy: refuse,
     linkParts: refuse,
     verify: refuse,
+    prune: refuse,
     discard: refuse,
     jobs: refuse,
     snapshotChunk: refuse,
@@ -421,6 +422,8 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
     remove: (blobIds) => store.remove(blobIds),
     list: (after, limit) => store.list(after, limit),
     blobIds: (after) => store.blobIds(after),
+    headerOf: (blobId) => store.headerOf(blobId),
+    separateEarlierBlobs: () => store.separateEarlierBlobs(),
     missingIds: () => store.missingIds(),
     get lastWriteSequence() {
       return store.lastWriteSequence;

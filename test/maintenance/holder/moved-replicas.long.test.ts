@@ -64,6 +64,7 @@ function yearlyCollector(at: number): GarbageCollector {
     }),
     clock,
     random: systemRandom,
+    setAside: nothingSetAside,
     scanProgress: { saved: undefined, save: async () => undefined },
     throttle: unthrottled,
     urgentThrottle: unthrottled,

@@ -17,6 +17,7 @@ import { count, deposit, id, n1, n2, n3, TestCatalog } from "../../catalog/suppo
 import { testJobs } from "../../support/jobs.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
+import { nothingSetAside } from "../../support/nothing-set-aside.ts";
 
 // A scan of all of a node's data may take long, but must run in short slices.
 
@@ -167,6 +168,7 @@ describe("Scans of all of a node's files", () => {
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock: new ManualClock(),
       random: systemRandom,
+      setAside: nothingSetAside,
       scanProgress: nothingDone(),
       throttle: blocking,
       urgentThrottle: blocking,
@@ -213,6 +215,7 @@ describe("Scans of all of a node's files", () => {
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
       random: systemRandom,
+      setAside: nothingSetAside,
       scanProgress,
       throttle,
       urgentThrottle: throttle,
@@ -266,6 +269,7 @@ describe("Scans of all of a node's files", () => {
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
       random: systemRandom,
+      setAside: nothingSetAside,
       scanProgress,
       throttle,
       urgentThrottle: throttle,

@@ -71,6 +71,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "post /v1/cluster/nodes/{id}/drain": "drainNode",
   "delete /v1/cluster/nodes/{id}/drain": "cancelDrain",
   "get /v1/cluster/nodes/{id}/drain": "listHeldFiles",
+  "post /v1/cluster/nodes/{id}/prune": "pruneNode",
   "get /v1/remotes": "listRemoteNames",
   "get /v1/cluster/remotes": "listRemotes",
   "post /v1/cluster/remotes": "addRemote",

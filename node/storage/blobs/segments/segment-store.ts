@@ -198,6 +198,11 @@ export class SegmentStore {
     return row !== undefined && this.#files.has(row.segment) ? row.blob : undefined;
   }
 
+  /** Like `find`, but also if the blob's segment is missing. */
+  findIndexed(blobId: BlobId): StoredBlob | undefined {
+    return this.#index.get(blobId)?.blob;
+  }
+
   /**
    * Appends a new copy of a blob's record. Call this before relying on an existing blob, which may have been removed
    * and then re-indexed. Recovery finds the new copy, and it follows any removal record that an earlier release would

@@ -7,13 +7,16 @@ import { z } from "zod";
 import {
   addNodeRequest,
   clusterLevel,
+  editQuery,
   type Leadership,
   leadership,
   type MachineRemovalJson,
   machineRemoval,
   moveLeadershipRequest,
+  type NodePruning,
   nodeEdit,
   nodeMembership,
+  nodePruning,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type NodeId, parseNodeId } from "../../../../base/ids.ts";
@@ -110,6 +113,29 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
       "The change is committed; the node keeps its remaining replicas and accepts new ones again",
     ),
   ];
+}
+
+/** `POST /v1/cluster/nodes/{id}/prune`: deletes the blobs that a restore has set aside on a node. */
+export function pruneNodeRoute({ service }: ApiOptions): Route {
+  return {
+    method: "post",
+    path: nodePath("/prune"),
+    auth: "operator",
+    doc: {
+      summary: "Delete the file data on a node that the restored backup does not know",
+      request: { params: nodeIdParameter, query: editQuery },
+      responses: {
+        200: jsonResponse("What the node now deletes in the background or, with `dryRun`, would delete", nodePruning),
+      },
+      problems: ["node-not-found", "node-busy", "node-unreachable"],
+    },
+    async handle(exchange) {
+      const { dryRun } = readQuery(exchange, editQuery);
+      const id = nodeIdOf(exchange, "/prune");
+      const json: NodePruning = { id, ...(await service.pruneNode(id, dryRun)) };
+      sendJson(exchange, 200, json);
+    },
+  };
 }
 
 const query = z.strictObject({

@@ -199,6 +199,7 @@ function nodeJson(
     progress: progress === undefined ? null : progressJson(progress),
     files: status?.files ?? null,
     bytes: status?.bytes ?? null,
+    ...(status?.setAside !== undefined && status.setAside.blobs > 0 && { setAside: status.setAside }),
     freeBytes: status?.freeBytes ?? null,
     takesBytes: status?.takesBytes ?? null,
     scrub: status?.scrub === undefined ? null : scrubJson(status.scrub),
@@ -206,7 +207,8 @@ function nodeJson(
   };
 }
 
-function roundNode(node: ClusterNodeJson): ClusterNodeJson {
+/** What is set aside concerns only operators. */
+function roundNode({ setAside: _, ...node }: ClusterNodeJson): ClusterNodeJson {
   const { bytes, freeBytes, raft } = node;
   return {
     ...node,

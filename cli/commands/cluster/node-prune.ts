@@ -1,0 +1,52 @@
+/** `deposito node prune`: deletes the blobs that a restore has set aside on some nodes. */
+
+import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
+import type { NodePruning } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+interface PruneOptions extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+export function addNodePrune(node: Command): void {
+  const command = node
+    .command("prune <ids...>")
+    .summary("delete what a restore has set aside on nodes")
+    .description(
+      "Deletes the file data on these nodes that the restored backup does not know. It may be the only copy of files " +
+        "that were written after the backup, which a newer backup would bring back.",
+    )
+    .option("--dry-run", "only show what would be deleted")
+    .option("-f, --force", "skip the confirmation");
+  withCommonOptions(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).action(
+    (ids: string[], options: PruneOptions) => inSession(options, (session) => prune(session, ids, options)),
+  );
+}
+
+async function prune(session: Session, ids: readonly string[], { dryRun = false, force }: PruneOptions): Promise<void> {
+  const { output, signal } = session;
+  const { nodePrune: texts } = output.texts;
+  const operator = session.operator();
+  // Also with --force, so that a mistyped id stops the command before it has deleted anything.
+  const plans = await Promise.all([...new Set(ids)].map((id) => operator.pruneNode(id, { dryRun: true, signal })));
+  if (!dryRun && force !== true && plans.some(({ blobs }) => blobs > 0)) {
+    const lines = [...plans.map((plan) => describe(session, plan, true)), texts.risk];
+    if (!canPrompt(session)) throw new CommandError("usage", lines, texts.needsForce);
+    if (!(await confirm(session, [...lines, texts.confirm].join("\n")))) return;
+  }
+  for (const plan of plans) {
+    const result = dryRun || plan.blobs === 0 ? plan : await operator.pruneNode(plan.id, { signal });
+    output.result({ ...result, dryRun }, describe(session, result, dryRun));
+  }
+}
+
+function describe({ output }: Session, { id, blobs, bytes }: NodePruning, isPlan: boolean): string {
+  const { nodePrune: texts, setAside, locale } = output.texts;
+  if (blobs === 0) return `${id}  ${texts.nothing}`;
+  return `${id}  ${(isPlan ? texts.wouldDelete : texts.deleting)(setAside.blobs(blobs, sizeText(bytes, locale)))}`;
+}
