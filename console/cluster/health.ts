@@ -3,7 +3,7 @@
 import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
-import { backlogFiles, isFailing } from "../../client/display/remote-status.ts";
+import { backlogFiles, failingRemoteText, isFailing } from "../../client/display/remote-status.ts";
 import { setAsideLines } from "../../client/display/set-aside.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { list } from "../format.ts";
@@ -37,8 +37,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
-  for (const { name, state } of remotes.filter(isFailing))
-    findings.push(["warn", remoteStatus.failing(name, remoteStatus.states[state])]);
+  for (const remote of remotes.filter(isFailing)) findings.push(["warn", failingRemoteText(remote, remoteStatus)]);
   // After its likely cause, and only if it adds to the findings above, whose files are under-replicated too.
   if (short > colocated + files.atRisk + files.unreadable) findings.push(["warn", strings.short(short - colocated)]);
   if (colocated > 0) findings.push(["warn", strings.colocated(colocated)]);

@@ -114,6 +114,8 @@ function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson
     backlog: { files: backlog.files, bytes: sizeOf(backlog.bytes) },
     damaged: damagedFiles,
     lastBackupAt: lastBackup === undefined ? null : isoTime(lastBackup.at),
+    ...(remote.isBackupOverdue && { backupOverdue: true }),
+    ...(isOperator && record.contestedAt !== undefined && { contested: true }),
     ...(isOperator && record.unknown && { unknown: record.unknown }),
     lastError:
       lastError === undefined
