@@ -11,6 +11,7 @@ import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { blobOf } from "../../storage/blobs/builders.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
+import { nothingSetAside } from "../../support/nothing-set-aside.ts";
 
 // After a restore, the catalog is the backup's, but replicas may have moved to other nodes since the backup.
 

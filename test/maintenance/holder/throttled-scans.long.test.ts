@@ -238,7 +238,7 @@ describe("Scans of all of a node's files", () => {
   });
 
   /** Runs two passes of 100 blobs over a disk that has lost two blobs, and returns the last blob of each. */
-  async function twoPasses(blobCount: number) {
+  async function twoPasses(blobCount: number, setAside = nothingSetAside) {
     const clock = new ManualClock();
     const scanProgress: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
     const gone: BlobId[] = [];
@@ -269,7 +269,7 @@ describe("Scans of all of a node's files", () => {
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
       random: systemRandom,
-      setAside: nothingSetAside,
+      setAside,
       scanProgress,
       throttle,
       urgentThrottle: throttle,
@@ -293,6 +293,11 @@ describe("Scans of all of a node's files", () => {
 
   test("a pass covers the whole disk while that has fewer blobs than the catalog lists", async () => {
     assert.equal((await twoPasses(files - 1)).ends[0], files - 1);
+  });
+
+  test("a pass covers the whole disk while it has blobs set aside, or has yet to count them", async () => {
+    for (const tally of [undefined, { blobs: 1, bytes: 1 }])
+      assert.equal((await twoPasses(files, { ...nothingSetAside, tally })).ends[0], files - 1);
   });
 
   test("a blob's row shows whether a given node has a replica", () => {
