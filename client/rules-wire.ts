@@ -22,7 +22,8 @@ const rules = {
   }),
   deleteAfterDays: days.meta({ description: "Delete files after this many days without a change; 0 means never" }),
   keepVersionsDays: days.meta({
-    description: "How many days a replaced or deleted file can still be restored; 0 keeps no versions",
+    description:
+      "How many days a replaced or deleted file can still be restored; 0 keeps no versions. It sets the period of the trash and, if the bucket already has S3 versioning, that of its noncurrent versions",
   }),
   endUploadsAfterDays: days.meta({
     description: "Abort S3 multipart uploads that are still unfinished after this many days; 0 means never",
@@ -48,6 +49,10 @@ export const folderRules = z
       description:
         "True if S3 versioning is enabled. The folder then inherits no `keepVersionsDays`: it is 36,500 unless it is set",
     }),
+    trashDays: days.optional().meta({
+      description:
+        "With S3 versioning, the period of the trash if it differs from `keepVersionsDays`. The trash then holds what was replaced or deleted while versioning was off. Only in `buckets` of `GET /v1/rules`",
+    }),
     lock: z
       .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
       .optional()
@@ -63,10 +68,11 @@ export type FolderRulesJson = z.infer<typeof folderRules>;
 export const allRules = z
   .object({
     folders: z.array(folderRules).meta({
-      description: "Without `versioned` and `lock`, so that sending an entry back to `PATCH` never turns on a lock",
+      description:
+        "Without `versioned`, `lock` and `trashDays`, so that sending an entry back to `PATCH` never turns on a lock",
     }),
     buckets: z
-      .array(folderRules.pick({ folder: true, versioned: true, lock: true }))
+      .array(folderRules.pick({ folder: true, versioned: true, lock: true, trashDays: true }))
       .optional()
       .meta({
         description: "Those of `folders` that have S3 versioning or a lock. Omitted by older nodes",

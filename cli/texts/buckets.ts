@@ -3,6 +3,7 @@
 export const englishBuckets = {
   withTrash: (time: string) => `keeps deleted and replaced files for ${time}`,
   noTrash: "no trash",
+  besidesTrash: (versions: string, trash: string) => `${versions} (trash: ${trash})`,
   noTrashHint: (name: string) =>
     `Deleted and replaced files are gone at once. To keep them: deposito mb ${name} --trash`,
   invalidName: (name: string) =>
@@ -16,6 +17,7 @@ export const englishBuckets = {
 export const portugueseBuckets: typeof englishBuckets = {
   withTrash: (time) => `guarda arquivos apagados e substituídos por ${time}`,
   noTrash: "sem lixeira",
+  besidesTrash: (versions, trash) => `${versions} (lixeira: ${trash})`,
   noTrashHint: (name) => `Arquivos apagados e substituídos somem na hora. Para guardá-los: deposito mb ${name} --trash`,
   invalidName: (name) =>
     `${name} não pode ser o nome de um bucket, que tem de 3 a 63 letras minúsculas, dígitos, pontos e hifens`,

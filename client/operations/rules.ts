@@ -32,8 +32,8 @@ export class Rules {
   }
 
   /**
-   * Like `list`, with each folder's `lock` and `versioned`, the replica count that applies without a rule, and whether
-   * this key may change rules.
+   * Like `list`, with each folder's `lock`, `versioned` and `trashDays`, the replica count that applies without a rule,
+   * and whether this key may change rules.
    */
   async overview(options: Abortable = {}): Promise<Omit<AllRules, "buckets">> {
     const { folders, buckets = [], ...rest } = await this.#read(options);

@@ -10,7 +10,7 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PublishForm } from "../files/actions/publish-dialog.tsx";
-import { list } from "../format.ts";
+import { list, period } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
@@ -87,6 +87,9 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
     const isImplied = source === folder && kind !== "lock" && !own.includes(kind);
     return isImplied ? strings.sources.versioning : describeSource(folder, source);
   };
+  const trashDays = folders.find((each) => each.folder === folder)?.trashDays;
+  const trashNote = (kind: SettingKind) =>
+    kind === "keepVersionsDays" && trashDays ? strings.trash(period(trashDays)) : undefined;
   const disclosure = (id: string) => ({
     isOpen: open === id,
     onToggle: (isOpen: boolean) => setOpen(isOpen ? id : undefined),
@@ -107,7 +110,12 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
           key={kind}
           title={strings.kinds[kind].title}
           value={describeValue(effective, kind)}
-          notes={[sourceOf(kind), describeExceptions(exceptionsIn(folders, folder, kind), folder), obstacleTo(kind)]}
+          notes={[
+            sourceOf(kind),
+            trashNote(kind),
+            describeExceptions(exceptionsIn(folders, folder, kind), folder),
+            obstacleTo(kind),
+          ]}
           action={canChange === false || obstacleTo(kind) !== undefined ? undefined : strings.change}
           {...disclosure(kind)}
         >

@@ -26,6 +26,7 @@ export const rulesEn = {
   noRemotes: "An operator must add a remote first",
   lockTopLevel: "Can be set only on a top-level folder",
   except: (folders: string) => `Set separately in ${folders}`,
+  trash: (period: string) => `Files from before S3 versioning stay in the trash for ${period}`,
   others: (amount: number) => `${count(amount)} more`,
   sources: {
     own: "Set here",
@@ -37,7 +38,7 @@ export const rulesEn = {
   kinds: {
     keepVersionsDays: {
       title: "History",
-      help: "How long you can restore a file after it was replaced or deleted.",
+      help: "How long you can restore a file after it was replaced or deleted. If the bucket has S3 versioning, this also sets how long its S3 versions are kept.",
       set: "Keep replaced and deleted files for",
     },
     deleteAfterDays: {
@@ -136,7 +137,7 @@ export const rulesEn = {
     "no-history": "From now on, a file that is replaced or deleted cannot be restored.",
     "one-replica": "A file with 1 replica is lost if its disk fails.",
     "lock-stays":
-      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless this folder sets its own history.",
+      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless you set this folder's history again afterwards.",
     governance: "A locked file cannot be moved or erased. A key that may write can end its lock early, through S3.",
     compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor an operator.",
   },

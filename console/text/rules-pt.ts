@@ -27,6 +27,7 @@ export const rulesPt: RulesText = {
   noRemotes: "Um operador precisa adicionar um remoto antes",
   lockTopLevel: "Só pode ser definido em uma pasta de primeiro nível",
   except: (folders) => `Definido à parte em ${folders}`,
+  trash: (period) => `Arquivos de antes do versionamento do S3 ficam na lixeira por ${period}`,
   others: (amount) => `mais ${count(amount)}`,
   sources: {
     own: "Definido aqui",
@@ -38,7 +39,7 @@ export const rulesPt: RulesText = {
   kinds: {
     keepVersionsDays: {
       title: "Histórico",
-      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído.",
+      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído. Se o bucket tem versionamento do S3, isto também define por quanto tempo as versões do S3 são mantidas.",
       set: "Manter arquivos substituídos e excluídos por",
     },
     deleteAfterDays: {
@@ -133,7 +134,7 @@ export const rulesPt: RulesText = {
     "no-history": "A partir de agora, um arquivo substituído ou excluído não pode ser restaurado.",
     "one-replica": "Um arquivo com 1 réplica é perdido se o disco dele falhar.",
     "lock-stays":
-      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que esta pasta defina o próprio histórico.",
+      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você defina o histórico desta pasta de novo depois.",
     governance:
       "Um arquivo bloqueado não pode ser movido nem apagado. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
     compliance: "Até o fim do bloqueio, ninguém pode mover nem apagar um arquivo bloqueado: nem você, nem um operador.",

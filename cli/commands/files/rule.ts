@@ -84,7 +84,7 @@ export function addRule(program: Command): void {
       )
       .option(
         "--versions <time>",
-        "keep replaced and deleted files for this long, such as 7d; 0 keeps none",
+        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. Also sets the period of S3 versions, if the bucket already has versioning",
         validateDuration,
       )
       .option(
@@ -268,16 +268,30 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
   const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
   return output.table(
     [...head, ...ifRemotes(output.texts.remotes.column), ...ifLocks(columns.lock)],
-    folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays, remote, lock }) => [
-      folder || "/",
-      String(replicas ?? "-"),
-      later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
-      age(deleteAfterDays),
-      age(keepVersionsDays),
-      age(endUploadsAfterDays),
-      ...ifRemotes(remote ?? "-"),
-      ...ifLocks(lockText(lock)),
-    ]),
+    folders.map(
+      ({
+        folder,
+        replicas,
+        later,
+        deleteAfterDays,
+        keepVersionsDays,
+        trashDays,
+        endUploadsAfterDays,
+        remote,
+        lock,
+      }) => [
+        folder || "/",
+        String(replicas ?? "-"),
+        later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
+        age(deleteAfterDays),
+        trashDays === undefined
+          ? age(keepVersionsDays)
+          : output.texts.buckets.besidesTrash(age(keepVersionsDays), age(trashDays)),
+        age(endUploadsAfterDays),
+        ...ifRemotes(remote ?? "-"),
+        ...ifLocks(lockText(lock)),
+      ],
+    ),
   );
 }
 

@@ -21,7 +21,7 @@ import { readRemote, remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
 import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
-import { type Rules, type RulesChange, rulesDigest, withOwnRules, withVersionsKept } from "../tables/rules.ts";
+import { type Rules, type RulesChange, rulesDigest, storedChange, withVersionsKept } from "../tables/rules.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
 import { migrateBucket } from "./migrate.ts";
@@ -121,15 +121,16 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, ...fields } = command;
   const { at: ______, acceptsEarlierExpiry: _______, ...change } = fields;
   const members = readMembers(draft);
-  const isGuarded = hasFeature(draft.cluster.level, "guardedPeriods");
   const bucket = readFolder(draft, command.clientId, bucketOf(command.folder))?.rules;
-  const rules = applyPatch<Rules>(before.rules, isGuarded ? withOwnRules(before.rules, change, bucket) : change);
+  const rules = applyPatch<Rules>(before.rules, storedChange(draft.cluster.level, before.rules, change, bucket));
   const remote = remoteByRule(draft, { remote: rules?.remote ?? inheritedRemote(draft, command) });
+  const startsVersioning = before.rules?.s3Versions === undefined && rules?.s3Versions !== undefined;
+  const dated = startsVersioning && hasFeature(draft.cluster.level, "separatePeriods") && { versionedAt: command.at };
   return (
     refuseByRemote(draft, change.remote ?? undefined) ??
     refuseByCount(change.replicas ?? undefined, members, remote) ??
     refuseByCount(change.later?.replicas, members, remote) ??
-    refuseByVersioning(rules, change) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
+    refuseByVersioning(rules, change) ?? [{ ...before, ...dated, rules: rules && withVersionsKept(rules) }]
   );
 }
 

@@ -56,8 +56,10 @@ export interface Folder {
   /** Set if the bucket was created or configured through S3. */
   readonly createdAt?: WallMs | undefined;
   readonly settings?: BucketSettings | undefined;
-  /** The time from which the history was complete when `keepFormerMs` was set. See `history-completeness.ts`. */
+  /** The time from which the history was complete when the folder's period was set. See `history-completeness.ts`. */
   readonly historySince?: WallMs | undefined;
+  /** When S3 versioning was first enabled; omitted if that was before level 6, or with the bucket's creation. */
+  readonly versionedAt?: WallMs | undefined;
   /** Set while the bucket is about to be deleted: nothing has been written to it since this log entry. */
   readonly unchangedSince?: LogIndex | undefined;
 }
@@ -104,6 +106,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
     level: 5,
     ...repeated(rowOf<SubfolderEpoch>({ prefix: text(maxNameBytes), epoch: logIndex })),
   },
+  versionedAt: { number: 9, level: 6, ...integer },
 });
 
 /** Returns undefined if nothing is set, in which case the folder has no row. */

@@ -3,17 +3,32 @@
  * does not bring back versions that have already expired.
  */
 import type { WallMs } from "../model/types.ts";
-import type { Folder } from "./folder.ts";
+import { trashPeriodMs } from "../tables/rules.ts";
+import { bucketOf, type Folder } from "./folder.ts";
 
-const retentionMsOf = (folder: Folder | undefined): number | undefined => folder?.rules?.keepFormerMs;
+/** The period that a folder sets, if any. */
+type Retention = (folder: Folder | undefined) => number | undefined;
 
-/** The innermost folder that contains the name and sets a history retention. */
-function retentionFolderOf(folders: Iterable<Folder>, name: string): Folder | undefined {
+const trashRetention: Retention = (folder) => folder?.rules && trashPeriodMs(folder.rules);
+
+/** The trash's period does not apply to the versions of a bucket that has S3 versioning. */
+function retentionIn(bucket: Folder | undefined): Retention {
+  const isVersioned = bucket?.rules?.s3Versions !== undefined;
+  return (folder) => folder?.rules?.keepFormerMs ?? (isVersioned ? undefined : folder?.rules?.trashMs);
+}
+
+function bucketAround(folders: readonly Folder[], name: string): Folder | undefined {
+  const bucket = bucketOf(name);
+  return folders.find(({ prefix }) => prefix === bucket);
+}
+
+/** The innermost folder that contains the name and sets the retention. */
+function retentionFolderOf(folders: Iterable<Folder>, name: string, retentionMsOf: Retention): Folder | undefined {
   let innermost: Folder | undefined;
   for (const row of folders)
     if (
-      retentionMsOf(row) !== undefined &&
       name.startsWith(row.prefix) &&
+      retentionMsOf(row) !== undefined &&
       row.prefix.length >= (innermost?.prefix.length ?? 0)
     )
       innermost = row;
@@ -21,14 +36,22 @@ function retentionFolderOf(folders: Iterable<Folder>, name: string): Folder | un
 }
 
 /** The time from which the name's history is complete. Versions that ended earlier may have left no trace. */
-export function historyCompleteSince(folders: Iterable<Folder>, name: string, nowMs: WallMs): WallMs {
-  const innermost = retentionFolderOf(folders, name);
-  return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
+export function historyCompleteSince(folders: readonly Folder[], name: string, nowMs: WallMs): WallMs {
+  const sinceBy = (retentionMsOf: Retention) => {
+    const innermost = retentionFolderOf(folders, name, retentionMsOf);
+    return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
+  };
+  const bucket = bucketAround(folders, name);
+  const since = sinceBy(retentionIn(bucket));
+  // What was replaced before versioning began lies in the trash, and goes on expiring.
+  return bucket?.versionedAt === undefined
+    ? since
+    : Math.max(since, Math.min(bucket.versionedAt, sinceBy(trashRetention)));
 }
 
 /**
  * Returns the folder rows to write for a rule change at time `at`, with `historySince` updated. `before` holds the old
- * state of the changed folders and of all folders that contain them.
+ * state of the changed folders, which lie in one bucket, and of all folders that contain them.
  */
 export function withHistorySince(before: readonly Folder[], changed: readonly Folder[], at: WallMs): readonly Folder[] {
   const byPrefix = (folders: readonly Folder[]) => new Map(folders.map((row) => [row.prefix, row]));
@@ -36,7 +59,9 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
   const setHistorySince = (folder: Folder, historySince: WallMs | undefined) => {
     for (const rows of [written, after]) rows.set(folder.prefix, { ...folder, historySince });
   };
-  const retentionChanged = changed.filter((row) => retentionMsOf(row) !== retentionMsOf(old.get(row.prefix)));
+  const bucket = bucketOf(changed[0]?.prefix ?? "");
+  const [oldRetentionMsOf, retentionMsOf] = [retentionIn(old.get(bucket)), retentionIn(after.get(bucket))];
+  const retentionChanged = changed.filter((row) => retentionMsOf(row) !== oldRetentionMsOf(old.get(row.prefix)));
   for (const folder of retentionChanged)
     setHistorySince(
       folder,
@@ -45,7 +70,7 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
   // A folder whose rule is removed may have no row left, so the enclosing folder whose rule applies next records the
   // gap.
   for (const { prefix } of retentionChanged.filter((row) => retentionMsOf(row) === undefined)) {
-    const successor = retentionFolderOf(after.values(), prefix);
+    const successor = retentionFolderOf(after.values(), prefix, retentionMsOf);
     const since = historyCompleteSince(before, prefix, at);
     if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
       setHistorySince(successor, since);

@@ -14,7 +14,7 @@ import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/l
 import { maxNameBytes } from "../model/names.ts";
 import type { CatalogView } from "../model/types.ts";
 import { keptPeriodsKey } from "../tables/keys.ts";
-import { ownPeriodMs, type Rules } from "../tables/rules.ts";
+import { type Rules, trashPeriodMs } from "../tables/rules.ts";
 
 /** The two parts of a version history, which have separate periods. */
 export const historyParts = ["undo", "s3"] as const;
@@ -55,7 +55,7 @@ export function encodeKeptPeriods(kept: readonly KeptPeriod[]): Uint8Array | und
 
 /** Whether the folder sets the period of this part itself. The kept periods of enclosing folders then stop at it. */
 export function setsPeriod(rules: Rules | undefined, part: HistoryPart): boolean {
-  return rules !== undefined && (part === "undo" ? ownPeriodMs(rules) : rules.keepFormerMs) !== undefined;
+  return rules !== undefined && (part === "undo" ? trashPeriodMs(rules) : rules.keepFormerMs) !== undefined;
 }
 
 /** The kept periods that reach a name. `ruledFolder` is the innermost enclosing folder for which `setsPeriod` holds. */

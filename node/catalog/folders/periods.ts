@@ -6,7 +6,8 @@
  *   noncurrent versions       those that exist keep the longer period (`kept-periods.ts`)
  *   files, unfinished uploads the change is refused, unless the request accepts an earlier expiry
  *
- * `decide` applies it from level 5 on, and a dry run calls it with the same arguments.
+ * `decide` applies it from level 5 on, and a dry run calls it with the same arguments. A rename compares the old name
+ * with the new one (`service/folders/move-rules.ts`).
  */
 import type { LogIndex } from "../../base/ids.ts";
 import { maxProposalBytes } from "../model/limits.ts";
@@ -34,11 +35,14 @@ export interface PeriodRequest {
   readonly enablesVersioning?: boolean;
 }
 
-export interface RulesTransition {
-  readonly index: LogIndex;
+export interface RulesChanged {
   /** The rules of the changed folders and of all folders that contain them or lie in their bucket. */
   readonly before: readonly FolderRules[];
   readonly after: readonly FolderRules[];
+}
+
+export interface RulesTransition extends RulesChanged {
+  readonly index: LogIndex;
   readonly kept: readonly KeptPeriod[];
 }
 
@@ -71,7 +75,7 @@ export function guardPeriods(transition: RulesTransition, request: PeriodRequest
     const refusal = refuseEarlierExpiry(folder, request) ?? refuseVersioningWithoutVersions(folder, request);
     if (refusal !== undefined) return refusal;
     for (const part of historyParts) {
-      if (folder.row !== undefined && request.names(folder.row, part)) dropped.add(`${part} ${folder.prefix}`);
+      if (setsPeriod(folder.row, part) && folder.isNamed[part]) dropped.add(`${part} ${folder.prefix}`);
       if (!folder.isNamed[part]) added.push(...periodsToKeep(transition, folder, part));
     }
   }
@@ -98,7 +102,7 @@ interface FolderComparison {
 }
 
 /** Visits each folder once, after the folders that contain it. */
-function* compareFolders({ before, after }: RulesTransition, request: PeriodRequest): Generator<FolderComparison> {
+function* compareFolders({ before, after }: RulesChanged, request: PeriodRequest): Generator<FolderComparison> {
   const byPrefix = (rules: readonly FolderRules[]) => new Map(rules.map((row) => [row.folder, row]));
   const [oldRows, newRows] = [byPrefix(before), byPrefix(after)];
   let outer: FolderComparison | undefined;
@@ -118,12 +122,23 @@ function* compareFolders({ before, after }: RulesTransition, request: PeriodRequ
   }
 }
 
-function refuseEarlierExpiry(
-  { prefix, before, after, isNamed }: FolderComparison,
-  { acceptsEarlierExpiry }: PeriodRequest,
-): Refusal | undefined {
-  const ageLimitMs = (rules: Rules, kind: AgeKind) => rules[kind] || Number.POSITIVE_INFINITY;
-  const kind = ageKinds.find((each) => isNamed[each] !== true && ageLimitMs(after, each) < ageLimitMs(before, each));
+const ageLimitMs = (rules: Rules, kind: AgeKind) => rules[kind] || Number.POSITIVE_INFINITY;
+
+function earlierKinds({ before, after, isNamed }: FolderComparison): readonly AgeKind[] {
+  return ageKinds.filter((kind) => isNamed[kind] !== true && ageLimitMs(after, kind) < ageLimitMs(before, kind));
+}
+
+/** Where files or unfinished uploads would expire earlier through a change that names no period. */
+export function* earlierExpiries(
+  transition: RulesChanged,
+): Generator<{ readonly folder: string; readonly kind: AgeKind }, void> {
+  for (const folder of compareFolders(transition, requestOfReplacement({})))
+    for (const kind of earlierKinds(folder)) yield { folder: folder.prefix, kind };
+}
+
+function refuseEarlierExpiry(folder: FolderComparison, { acceptsEarlierExpiry }: PeriodRequest): Refusal | undefined {
+  const { prefix, after } = folder;
+  const [kind] = earlierKinds(folder);
   if (kind === undefined || acceptsEarlierExpiry === true) return undefined;
   const effect = kind === "removeAfterMs" ? "delete the files" : "abort the unfinished uploads";
   const days = Math.round(ageLimitMs(after, kind) / 864_000) / 100;

@@ -14,6 +14,7 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, fieldsOf, flagOf, listOf, replicaCountOf, textOf } from "../codec/fields.ts";
 import { choice, type Field, integer, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull, patchFolderList } from "../codec/optional-fields.ts";
+import { hasFeature } from "../model/level.ts";
 import { isHidden, maxNameBytes } from "../model/names.ts";
 import type { RemoteId } from "../model/remote-types.ts";
 import {
@@ -34,8 +35,10 @@ export interface Rules {
   readonly later?: AgedReplicaCount | undefined;
   /** Files are deleted at this age; 0 means never. */
   readonly removeAfterMs?: number | undefined;
-  /** How long a replaced or deleted file is kept as a noncurrent version; 0 means not at all. */
+  /** How long S3's noncurrent versions are kept; 0 means not at all. Before level 6 it was the trash's period too. */
   readonly keepFormerMs?: number | undefined;
+  /** How long the trash (the undo history) keeps a replaced or deleted file. Read it with `trashPeriodMs`. */
+  readonly trashMs?: number | undefined;
   /**
    * The S3 versioning state, set once versioning has been enabled. While it is enabled, each deposit is a separate
    * version; see `FileRecord.s3Version`.
@@ -66,10 +69,10 @@ export type OwnRules = OrNull<Pick<Rules, (typeof lifecycleKinds)[number]>>;
 const s3Versions = ["enabled", "suspended"] as const;
 export type S3Versions = (typeof s3Versions)[number];
 /** The effective rules for one file. */
-export interface FileRules extends Omit<Rules, "own"> {
+export interface FileRules extends Omit<Rules, "own" | "trashMs"> {
   /**
    * How long the undo history (the versions that S3 does not list) is kept; `keepFormerMs` is the period of the others.
-   * Versioning does not change it, and a lifecycle configuration can only lengthen it.
+   * Versioning does not change it, and a period for S3 versions can only lengthen it.
    */
   readonly keepUndoMs?: number | undefined;
 }
@@ -84,7 +87,8 @@ export interface AgedReplicaCount {
 export interface FolderRules extends Rules {
   readonly folder: string;
 }
-export type RulesChange = OrNull<Omit<Rules, "own">>;
+/** In a request, `keepFormerMs` is the period of replaced and deleted files. `storedChange` says what it sets. */
+export type RulesChange = OrNull<Omit<Rules, "own" | "trashMs">>;
 
 /** A hundred years: the longest period, and that of S3 versions to which no rule gives one. */
 export const foreverMs = 36_500 * 86_400_000;
@@ -93,7 +97,7 @@ export const maxLifecycleLength = 65_536;
 
 const level = 3;
 const count = verbatim(replicaCountOf);
-const definitions: Definitions<Omit<Rules, "own">> = {
+const definitions: Definitions<Omit<Rules, "own" | "trashMs">> = {
   replicas: { number: 1, level, ...count },
   later: { number: 2, level, ...rowOf<AgedReplicaCount>({ afterMs: integer, replicas: count }) },
   removeAfterMs: { number: 3, level, ...integer },
@@ -114,6 +118,7 @@ const ownFields = new OptionalFields(
 export const ruleFields = new OptionalFields<Rules>({
   ...definitions,
   own: { number: 15, level: 5, write: (own) => ownFields.list(own), read: (value) => ownFields.readList(value) },
+  trashMs: { number: 17, level: 6, ...integer },
 });
 
 const decodeCache = new DecodeCache<readonly FolderRules[]>();
@@ -135,15 +140,30 @@ export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRu
 /** The effective rules in a folder, given those of the folder that contains it. */
 export function inheritRules(outer: FileRules, row: FolderRules | undefined): FileRules {
   if (row === undefined) return outer;
-  const { folder: _, own: __, ...inForce } = row;
-  const undoMs = ownPeriodMs(row) ?? outer.keepUndoMs;
+  const { folder: _, own: __, trashMs: ___, ...inForce } = row;
+  const undoMs = trashPeriodMs(row) ?? outer.keepUndoMs;
   const { keepFormerMs } = row;
   const keepUndoMs =
     keepFormerMs === undefined || keepsVersionsForever(row) ? undoMs : Math.max(keepFormerMs, undoMs ?? 0);
   return keepUndoMs === undefined ? { ...outer, ...inForce } : { ...outer, ...inForce, keepUndoMs };
 }
 
-/** The period for versions that was set for the folder itself, and not by S3's versioning or lifecycle. */
+/** The period that the folder gives its trash. A row from before level 6 has one period for both kinds of version. */
+export function trashPeriodMs(rules: Rules): number | undefined {
+  return rules.trashMs ?? ownPeriodMs(rules);
+}
+
+/**
+ * The period that the folder gives a file that is replaced or deleted now, which the HTTP API calls `keepVersionsDays`.
+ * `versioning` is the state of its bucket.
+ */
+export function restorableMs(rules: Rules, versioning: S3Versions | undefined): number | undefined {
+  if (versioning === "enabled") return rules.keepFormerMs;
+  const ofS3Ms = keepsVersionsForever(rules) ? undefined : rules.keepFormerMs;
+  return rules.trashMs === undefined ? (ofS3Ms ?? ownPeriodMs(rules)) : Math.max(rules.trashMs, ofS3Ms ?? 0);
+}
+
+/** The `keepFormerMs` that was set for the folder itself, and not by S3's versioning or lifecycle. */
 export function ownPeriodMs(rules: Rules): number | undefined {
   if (rules.own?.keepFormerMs !== undefined) return rules.own.keepFormerMs ?? undefined;
   return keepsVersionsForever(rules) ? undefined : rules.keepFormerMs;
@@ -152,6 +172,26 @@ export function ownPeriodMs(rules: Rules): number | undefined {
 /** Whether a versioned bucket has the period that it gets by default. Only `own` tells whether a request set it. */
 export function keepsVersionsForever({ s3Versions, keepFormerMs }: Rules): boolean {
   return s3Versions !== undefined && keepFormerMs === foreverMs;
+}
+
+/** What a request's change does to a folder's row at this level. `bucket` is the rules of its bucket. */
+export function storedChange(
+  clusterLevel: number,
+  before: Rules | undefined,
+  change: RulesChange,
+  bucket: Rules | undefined,
+): OrNull<Rules> {
+  if (!hasFeature(clusterLevel, "guardedPeriods")) return change;
+  const { keepFormerMs: trashMs } = change;
+  if (trashMs === undefined || !hasFeature(clusterLevel, "separatePeriods"))
+    return withOwnRules(before, change, bucket);
+  // The period is always the trash's. It reaches S3 versions only if the bucket has them now, so that enabling
+  // versioning later keeps them. A program that sends back what it has read must not set a second period.
+  const versioning = change.s3Versions ?? bucket?.s3Versions;
+  const isRepeated = trashMs === restorableMs(before ?? {}, versioning) && versioning !== "enabled";
+  const isOfBoth = versioning !== undefined || trashMs === before?.keepFormerMs;
+  const keepFormerMs = isRepeated ? undefined : isOfBoth ? trashMs : null;
+  return { ...withOwnRules(before, { ...change, keepFormerMs }, bucket), trashMs };
 }
 
 /** Extends a change of a folder's own rules by what it means for `Rules.own`. `bucket` is the rules of its bucket. */
@@ -205,7 +245,8 @@ export const rulesField: Field<readonly FolderRules[]> = {
       const [folder, encoded] = fieldsOf(entry, 2);
       return { folder: textOf(folder, maxNameBytes), ...ruleFields.readList(encoded) };
     }),
-  levelOf: (ruleList) => ruleList.reduce((lowest, { own }) => Math.max(lowest, ruleFields.levelOf({ own })), 1),
+  levelOf: (ruleList) =>
+    ruleList.reduce((lowest, { own, trashMs }) => Math.max(lowest, ruleFields.levelOf({ own, trashMs })), 1),
 };
 
 export function encodeRules(ruleList: readonly FolderRules[]): Uint8Array {

@@ -23,7 +23,7 @@ import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
-import { type FolderRules, ownPeriodMs, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
+import { type FolderRules, type Rules, rulesFor, trashPeriodMs } from "../../catalog/tables/rules.ts";
 import { eventRange, expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
 import { endedBy, expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
 import {
@@ -265,7 +265,7 @@ function shortestRetentionMs(rules: readonly FolderRules[]): number {
   if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
   const atRoot = rulesFor(rules, "").keepUndoMs ?? 0;
   return rules.reduce(
-    (min, row) => Math.min(min, row.keepFormerMs ?? min, ownPeriodMs(row) ?? min, row.removeAfterMs || min),
+    (min, row) => Math.min(min, row.keepFormerMs ?? min, trashPeriodMs(row) ?? min, row.removeAfterMs || min),
     atRoot,
   );
 }

@@ -9,6 +9,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
+import { earlierExpiries } from "../../catalog/folders/periods.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { noncurrentPrefixOf, parseFileName } from "../../catalog/model/names.ts";
@@ -16,7 +17,14 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { type FolderRules, ownPeriodMs, patchRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
+import {
+  type FolderRules,
+  ownPeriodMs,
+  patchRules,
+  type Rules,
+  rulesFor,
+  trashPeriodMs,
+} from "../../catalog/tables/rules.ts";
 import type { Grant } from "../request/grant.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
@@ -70,9 +78,13 @@ export async function moveRules(
   if (!grant.may("configure", bucketOf(from)) || !grant.may("configure", bucketOf(to)))
     return { outcome: "stayed", reason: "restricted-key" };
   const { own, configured } = separateLifecycle(all, [bucketOf(from), bucketOf(to)]);
-  const moving = portableRules(catalog, own)
-    .filter(({ folder }) => folder.startsWith(from))
-    .map((row) => ({ ...row, folder: to + row.folder.slice(from.length) }));
+  const isVersioned = (folder: string) => rulesFor(all, bucketOf(folder)).s3Versions !== undefined;
+  const renamed = (rules: readonly FolderRules[]) =>
+    rules.flatMap((row) => (row.folder.startsWith(from) ? { ...row, folder: to + row.folder.slice(from.length) } : []));
+  const moving = withoutEarlierExpiry(portableRules(catalog, renamed(own), isVersioned(from) && isVersioned(to)), {
+    inForce: renamed(all),
+    enclosing: all.filter(({ folder }) => to.startsWith(folder) && folder !== to),
+  });
   if (moving.length === 0) return { outcome: "stayed", reason: "s3-settings" };
   // Such a key may be refused a count that changes with age, which a dry run could not find out.
   if (!grant.hasFullAccess && moving.some(({ later }) => later !== undefined))
@@ -80,7 +92,7 @@ export async function moveRules(
   for (const { folder } of moving) if (folder.endsWith("/")) parseFileName(folder);
   const isAtDestination = (folder: string) => folder.startsWith(to) && !folder.startsWith(from);
   const atDestination = (rules: readonly FolderRules[]) =>
-    portableRules(catalog, rules).filter(({ folder }) => isAtDestination(folder));
+    portableRules(catalog, rules, isVersioned(to)).filter(({ folder }) => isAtDestination(folder));
   if (configured.values().some(isAtDestination)) return { outcome: "stayed", reason: "destination-has-rules" };
   const keepsPeriods = hasFeature(readLevel(catalog), "guardedPeriods");
 
@@ -122,14 +134,34 @@ export async function moveRules(
   return { outcome: "copied", reason: others.length < source.length ? "s3-settings" : "source-has-versions" };
 }
 
-/** The rules that any folder can have, which excludes a bucket's versioning and lock. */
-function portableRules(view: CatalogView, rows: readonly FolderRules[]): readonly FolderRules[] {
+/**
+ * A lifecycle configuration stays behind, so a rule that it overrides would take over at the new name. Where the gate
+ * finds that files or uploads would expire earlier that way, the new name gets the period that is in force instead.
+ */
+function withoutEarlierExpiry(
+  moving: readonly FolderRules[],
+  { inForce, enclosing }: { readonly inForce: readonly FolderRules[]; readonly enclosing: readonly FolderRules[] },
+): readonly FolderRules[] {
+  const byFolder = new Map(inForce.map((row) => [row.folder, row]));
+  return earlierExpiries({ before: [...enclosing, ...inForce], after: [...enclosing, ...moving] }).reduce(
+    (rules, { folder, kind }) => patchRules(rules, folder, { [kind]: byFolder.get(folder)?.[kind] }),
+    moving,
+  );
+}
+
+/**
+ * The rules that any folder can have, which excludes a bucket's versioning and lock. A period for S3 versions goes only
+ * from one versioned bucket to another, except below level 6, where it is the trash's too.
+ */
+function portableRules(view: CatalogView, rows: readonly FolderRules[], isVersioned: boolean): readonly FolderRules[] {
+  const isSeparate = hasFeature(readLevel(view), "separatePeriods");
   return rows.flatMap((row) => {
     const { folder, replicas, later, removeAfterMs, endUploadsMs } = row;
-    const keepFormerMs = ownPeriodMs(row);
+    const keepFormerMs = isVersioned || !isSeparate ? ownPeriodMs(row) : undefined;
+    const trashMs = isSeparate ? trashPeriodMs(row) : undefined;
     // No new rule may name a remote that is being removed.
     const remote: Rules["remote"] = row.remote && (remoteByRule(view, row) === undefined ? "none" : row.remote);
-    const rules = { replicas, later, removeAfterMs, keepFormerMs, endUploadsMs, remote };
+    const rules = { replicas, later, removeAfterMs, keepFormerMs, trashMs, endUploadsMs, remote };
     return patchRules([], folder, rules);
   });
 }

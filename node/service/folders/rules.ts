@@ -11,13 +11,13 @@ import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-per
 import {
   guardPeriods,
   type PeriodRequest,
-  type RulesTransition,
+  type RulesChanged,
   requestOfChange,
   requestOfReplacement,
 } from "../../catalog/folders/periods.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import { compareNames } from "../../catalog/model/names.ts";
+import { compareNames, type FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
@@ -29,7 +29,7 @@ import {
   type RulesChange,
   rulesDigest,
   rulesFor,
-  withOwnRules,
+  storedChange,
 } from "../../catalog/tables/rules.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { parseCount } from "../placement/replica-count.ts";
@@ -45,6 +45,7 @@ import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
+import { trashMsOf, withSeparateTrash, withTrash } from "./trash.ts";
 
 export interface RulesContext extends SettingContext {
   /** Another rule may take over and delete files or unfinished uploads earlier. */
@@ -93,6 +94,11 @@ export interface RuleOperations {
    */
   replace(grant: Grant, bucket: string, change: BucketRulesChange, context?: ReplacementContext): Promise<void>;
   /**
+   * Makes the bucket keep replaced and deleted files for at least `trashMs`. It never shortens a period.
+   * @throws the same errors as `set`
+   */
+  lengthenTrash(grant: Grant, bucket: FileName, trashMs: number, context: SettingContext): Promise<void>;
+  /**
    * Takes a renamed folder's rules along; see `move-rules.ts`. A restricted key is told that they stay.
    * @throws the same errors as `set`
    */
@@ -140,6 +146,13 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       return { ...(await planRules(options, { clientId, folder, before, after, isAborted })), expiresEarlier };
     },
     replace: (grant, bucket, change, context = {}) => replaceRules(options, grant, bucket, change, context),
+    async lengthenTrash(grant, bucket, trashMs, context) {
+      const { catalog } = options.replication;
+      const inForce = () => rulesOf(catalog, { clientId: grant.clientId, name: bucket });
+      const change: BucketRulesChange = (rules) =>
+        withTrash(readLevel(catalog), rules, bucket, { inForce: inForce(), trashMs });
+      if (trashMsOf(inForce()) < trashMs) await replaceRules(options, grant, bucket, change, context);
+    },
     move(grant, request) {
       const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true } as const;
       const access: RulesAccess = {
@@ -175,15 +188,17 @@ function isGuarded({ replication }: FolderOptions): boolean {
   return hasFeature(readLevel(replication.catalog), "guardedPeriods");
 }
 
-/** The rules as `decide` leaves them after a `set-rules` command. */
+/** The rules as `setRules` leaves them. */
 function withChange(
   options: FolderOptions,
   rules: readonly FolderRules[],
   folder: string,
   change: RulesChange,
 ): readonly FolderRules[] {
-  const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => rules.find((row) => row.folder === prefix));
-  return patchRules(rules, folder, isGuarded(options) ? withOwnRules(before, change, bucket) : change);
+  const level = readLevel(options.replication.catalog);
+  const rows = change.s3Versions === undefined ? rules : withSeparateTrash(level, rules, folder);
+  const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => rows.find((row) => row.folder === prefix));
+  return patchRules(rows, folder, storedChange(level, before, change, bucket));
 }
 
 /**
@@ -264,7 +279,7 @@ async function requireNothingToKeep(
   options: FolderOptions,
   { clientId }: Grant,
   kept: readonly KeptPeriod[],
-  change: Pick<RulesTransition, "before" | "after">,
+  change: RulesChanged,
 ): Promise<void> {
   if (kept.length === 0) return;
   const before = rulesIn(await allFolders(options.replication.catalog, clientId));
@@ -383,6 +398,13 @@ async function replaceRules(
   }
 }
 
+/** Changes no period that is in force, so it may be done although the request that needs it then fails. */
+async function separateTrash(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
+  const change: BucketRulesChange = (rules) => withSeparateTrash(readLevel(options.replication.catalog), rules, bucket);
+  const before = bucketRules(options, grant, bucket);
+  if (!isDeepStrictEqual(change(before), before)) await replaceRules(options, grant, bucket, change, {});
+}
+
 /** Implements `RuleOperations.set`. */
 export async function setRules(
   options: FolderOptions,
@@ -396,6 +418,7 @@ export async function setRules(
   await checkChange(options, grant, folder, change, context);
   await requireRoom(options, grant, folder, (rules) => withChange(options, rules, folder, change), context);
   if (change.hasLocks === true) await tryLegacyWrite(options, () => ensureBucketMarker(options, grant, folder));
+  if (change.s3Versions !== undefined) await separateTrash(options, grant, folder);
   const time = isLegacyLevel(options) ? {} : { at: options.clock.wallMs() };
   // Below level 4 no folder has a remote to remove, and the log cannot carry the field.
   const remote = isLegacyLevel(options) ? undefined : change.remote;

@@ -135,8 +135,8 @@ export async function completeSinceOf(
   const nowMs = clock.wallMs();
   const client = readClient(replication.catalog, grant.clientId);
   const ruled = below
-    .filter(({ rules }) => rules?.keepFormerMs !== undefined)
-    .map((each) => historyCompleteSince([each], each.prefix, nowMs));
+    .filter(({ rules }) => (rules?.keepFormerMs ?? rules?.trashMs) !== undefined)
+    .map((each) => historyCompleteSince(all, each.prefix, nowMs));
   const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
   const suspended = [...prefixes, ...buckets.map((each) => each.prefix)]
     .map((name) => rulesOfClient(replication.catalog, client, name))

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../../node/base/ids.ts";
 import type { CommandOf } from "../../../node/catalog/commands/command-types.ts";
+import { historyCompleteSince } from "../../../node/catalog/folders/history-completeness.ts";
 import { readKeptPeriods } from "../../../node/catalog/folders/kept-periods.ts";
 import { foldersIn, rulesIn } from "../../../node/catalog/folders/read-folders.ts";
 import { type FolderRules, foreverMs, type RulesChange, rulesDigest } from "../../../node/catalog/tables/rules.ts";
@@ -79,19 +80,34 @@ test("Periods: 36,500 days are a period like any other, before and after version
   }
 });
 
-test("Periods: versioning and a period of 0 in the same bucket are refused in either order", () => {
+test("Periods: versioning and a period of 0 for its versions are refused in either order", () => {
   for (const folder of ["b/", "b/tmp/"]) {
     const enabled = { s3Versions: "enabled" } as const;
-    assert.equal(
-      trySet(setRules(new TestCatalog(), folder, { keepFormerMs: 0 }), "b/", enabled),
-      "precondition-failed",
-    );
     assert.equal(
       trySet(setRules(new TestCatalog(), "b/", enabled), folder, { keepFormerMs: 0 }),
       "precondition-failed",
     );
-    setRules(setRules(new TestCatalog(), "b/", { s3Versions: "suspended" }), folder, { keepFormerMs: 0 });
+    const suspended = setRules(new TestCatalog(), "b/", { s3Versions: "suspended" });
+    assert.equal(trySet(setRules(suspended, folder, { keepFormerMs: 0 }), "b/", enabled), "precondition-failed");
   }
+});
+
+test("Periods: a period reaches S3 versions only if it is set while the bucket has versioning", () => {
+  for (const folder of ["b/", "b/d/"]) {
+    const catalog = trash(setRules(new TestCatalog(), folder, { keepFormerMs: 30 }), "b/d/a");
+    trash(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/d/a");
+    assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 30]);
+    setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), folder, { keepFormerMs: 30 });
+    assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 30], "repeating the reported period changes nothing");
+    assert.deepEqual(periodsOf(setRules(catalog, folder, { keepFormerMs: 7 }), "b/d/a"), [7, 7]);
+  }
+});
+
+test("Periods: the history from before versioning is complete only as far back as the trash reaches", () => {
+  const catalog = setRules(new TestCatalog(), "b/", { keepFormerMs: 30 });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "b/", s3Versions: "enabled", at: 1000 });
+  const sinceAt = (nowMs: number) => historyCompleteSince(foldersIn(catalog, ann, "b/"), "b/a", nowMs);
+  assert.deepEqual([1000, 1020, 5000].map(sinceAt), [970, 990, 1000]);
 });
 
 test("Periods: a lifecycle configuration sets the period of S3's versions, and does not shorten the undo history", () => {

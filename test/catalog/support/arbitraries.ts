@@ -318,7 +318,10 @@ const anyKeptPeriod = record({
   upTo: anyInteger.map(logIndex),
 });
 const anyFolderRules = fc.array(
-  withOptional<Pick<FolderRules, "folder">, Rules>({ folder: anyText }, { ...anyRules, own: anyOwnRules }),
+  withOptional<Pick<FolderRules, "folder">, Rules>(
+    { folder: anyText },
+    { ...anyRules, own: anyOwnRules, trashMs: anyInteger },
+  ),
   {
     maxLength: 3,
   },

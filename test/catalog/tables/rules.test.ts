@@ -45,7 +45,7 @@ test("Rules: a change keeps the rules that it omits, and null removes a rule", (
   catalog.apply(rules("", { keepFormerMs: 7 }));
   catalog.apply(rules("logs/", { replicas: null, later: { afterMs: 2, replicas: count(1) } }));
   assert.deepEqual(rulesOf(catalog), [
-    { folder: "", keepFormerMs: 7 },
+    { folder: "", trashMs: 7 },
     { folder: "logs/", removeAfterMs: 5, later: { afterMs: 2, replicas: 1 } },
   ]);
   catalog.apply(rules("logs/", { removeAfterMs: null, later: null }));

@@ -38,6 +38,10 @@ export interface S3Rule extends Elements {
   readonly Expiration?: Readonly<Record<string, string | number | undefined>> | undefined;
 }
 
+export function expiresMarkers({ Expiration }: S3Rule): boolean {
+  return String(Expiration?.ExpiredObjectDeleteMarker).trim() === "true";
+}
+
 /** Returns the configuration of the bucket with the file name prefix `bucket`, or undefined if it has none. */
 export function findConfiguration(
   folderRules: readonly FolderRules[],

@@ -6,8 +6,8 @@
  *   deposito   for each kind of rule, the longest matching folder decides
  *
  * So each folder that has an S3 rule of some kind gets the shortest time of all matching rules of that kind. A folder's
- * own rules are a separate fact, which the S3 API neither reports nor removes: where the configuration sets the same
- * kind, the own rule waits in `Rules.own`.
+ * own rules are a separate fact, which the S3 API reports (`own-rules.ts`) but does not remove: where the configuration
+ * sets the same kind, the own rule waits in `Rules.own`.
  */
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -22,6 +22,7 @@ import {
 import type { RemoteName } from "../../remotes/types.ts";
 import { combineRules, type LifecycleActions, pickKinds, type TransitionRules, walkFolders } from "./combine-rules.ts";
 import {
+  expiresMarkers,
   findConfiguration,
   type LifecycleConfiguration,
   type S3Rule,
@@ -81,6 +82,17 @@ export function separateLifecycle(storedRules: readonly FolderRules[], buckets: 
   return { own, configured };
 }
 
+/** The actions of the bucket's configuration that are in force, by folder. */
+export function configuredActions(
+  storedRules: readonly FolderRules[],
+  bucket: string,
+): ReadonlyMap<string, LifecycleActions> {
+  const requested = requestedActions(findConfiguration(storedRules, bucket));
+  return new Map(
+    joinRemotes(storedRules, requested).map((row) => [row.folder, actionsInForce(row, requested.get(row.folder))]),
+  );
+}
+
 /** The actions that a configuration `requested` for the folder, less those that were changed outside S3 since. */
 function actionsInForce(row: TransitionRules, requested: LifecycleActions = {}): LifecycleActions {
   const withoutRemote = (later: LifecycleActions["later"]) => later && [later.afterMs, later.replicas];
@@ -119,9 +131,7 @@ function withActions(
 }
 
 function expiredMarkerFolders(configuration: LifecycleConfiguration | undefined): readonly string[] {
-  return (configuration?.rules ?? []).flatMap(({ asks, told }) =>
-    String(told.Expiration?.ExpiredObjectDeleteMarker).trim() === "true" ? (asks?.folder ?? []) : [],
-  );
+  return (configuration?.rules ?? []).flatMap(({ asks, told }) => (expiresMarkers(told) ? (asks?.folder ?? []) : []));
 }
 
 function sortedByFolder(rules: readonly TransitionRules[]): readonly TransitionRules[] {
@@ -141,12 +151,10 @@ export function toS3Rules(
   remotes: readonly RemoteName[] = [],
 ): readonly S3Rule[] {
   const configuration = findConfiguration(storedRules, bucket);
-  const requested = requestedActions(configuration);
   const inForce = new Map(
-    joinRemotes(storedRules, requested).map((row) => {
-      const actions = actionsInForce(row, requested.get(row.folder));
-      return [row.folder, withoutRemovedRemote(actions, remotes)];
-    }),
+    configuredActions(storedRules, bucket)
+      .entries()
+      .map(([folder, actions]) => [folder, withoutRemovedRemote(actions, remotes)]),
   );
   const changed: string[] = [];
   const stored = configuration?.rules ?? [];
@@ -179,7 +187,7 @@ function requestedActions(configuration: LifecycleConfiguration | undefined): Re
   return combineRules(configuration?.rules.flatMap(({ asks }) => asks ?? []) ?? []);
 }
 
-function toS3Rule(
+export function toS3Rule(
   { folder, removeAfterMs, later, keepFormerMs, endUploadsMs }: LifecycleActions & Pick<FolderRules, "folder">,
   bucket: string,
   remotes: readonly RemoteName[],

@@ -64,7 +64,7 @@ test("S3: if several lifecycle rules match an object, the earliest applies, rega
   );
 });
 
-test("S3: a lifecycle configuration neither reports nor removes a folder's own rules", () => {
+test("S3: a lifecycle configuration neither contains nor removes a folder's own rules", () => {
   const existing: readonly FolderRules[] = [
     { folder: "", removeAfterMs: dayMs },
     { folder: "b/", removeAfterMs: 365 * dayMs, keepFormerMs: 7 * dayMs, replicas: one },

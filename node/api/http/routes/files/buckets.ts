@@ -16,7 +16,7 @@ import {
 import { DepositoError } from "../../../../base/errors.ts";
 import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../../../catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
-import { type FileRules, type FolderRules, patchRules, withOwnRules } from "../../../../catalog/tables/rules.ts";
+import { trashMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
@@ -97,38 +97,10 @@ function createRoute({ service, config }: ApiOptions): Route {
       const createdAt = await creationTimeOf(service, grant, folder);
       if (createdAt === undefined)
         throw new DepositoError("bucket-not-found", `${name} was created, and another request has deleted it since`);
-      const change = (rules: readonly FolderRules[]) => withTrash(rules, folder, rulesNow(), trashMs);
-      if (trashMsOf(rulesNow()) < trashMs)
-        await service.rules.replace(grant, folder, change, step("trash")).catch(reportMissingTrash);
+      await service.rules.lengthenTrash(grant, folder, trashMs, step("trash")).catch(reportMissingTrash);
       sendJson(exchange, 200, bucketJson(service, grant, { name, createdAt }));
     },
   };
-}
-
-/** How long a file that is replaced or deleted now can be restored. With versioning, it becomes an S3 version. */
-function trashMsOf({ s3Versions, keepFormerMs = 0, keepUndoMs = 0 }: FileRules): number {
-  return s3Versions === "enabled" ? keepFormerMs : keepUndoMs;
-}
-
-/**
- * Returns the bucket's rules with a trash of at least `trashMs`. `inForce` includes the inherited rules.
- * @throws {DepositoError} `precondition-failed`: the one rule that sets both would shorten the period of other versions
- */
-function withTrash(
-  rules: readonly FolderRules[],
-  folder: string,
-  inForce: FileRules,
-  trashMs: number,
-): readonly FolderRules[] {
-  if (trashMsOf(inForce) >= trashMs) return rules;
-  const longestMs = Math.max(inForce.keepFormerMs ?? 0, inForce.keepUndoMs ?? 0);
-  if (longestMs > trashMs)
-    throw new DepositoError(
-      "precondition-failed",
-      `it keeps other versions for ${longestMs / dayMs} days, which this would shorten: choose one period for all with deposito rule set`,
-    );
-  const own = rules.find((row) => row.folder === folder);
-  return patchRules(rules, folder, withOwnRules(own, { keepFormerMs: trashMs }, own));
 }
 
 function reportMissingTrash(error: unknown): never {

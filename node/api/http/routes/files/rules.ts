@@ -22,15 +22,11 @@ import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ReplicaCount } from "../../../../base/ids.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
-import { parseFileName } from "../../../../catalog/model/names.ts";
-import {
-  type FolderRules,
-  keepsVersionsForever,
-  ownPeriodMs,
-  type RulesChange,
-} from "../../../../catalog/tables/rules.ts";
+import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { type FolderRules, type RulesChange, restorableMs, type S3Versions } from "../../../../catalog/tables/rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
 import type { RemoteName } from "../../../../service/remotes/types.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendJson } from "../../../response.ts";
@@ -45,7 +41,10 @@ const dayMs = 86_400_000;
 /** `GET` and `PATCH /v1/rules`; `POST /v1/rule-moves`. */
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
-  const rulesJson = (rules: FolderRules) => folderRulesJson(rules, service.remotes.names());
+  const versioningOf = ({ clientId }: Grant, { folder }: FolderRules) =>
+    service.rules.of({ clientId, name: bucketOf(folder) as FileName }).s3Versions;
+  const rulesJson = (grant: Grant, rules: FolderRules) =>
+    folderRulesJson(rules, versioningOf(grant, rules), service.remotes.names());
   return [
     {
       method: "get",
@@ -62,10 +61,16 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange, grant) {
         const visible = await service.rules.visibleTo(grant);
+        const buckets = visible
+          .map((rules) => ({ ...bucketJson(rules), ...trashJson(rules, versioningOf(grant, rules)) }))
+          .filter(hasFields);
+        const described = new Set(buckets.flatMap(({ folder, trashDays }) => (trashDays === undefined ? [] : folder)));
         // Omit folders that have only S3 bucket settings; the S3 API reports those.
         const json: AllRules = {
-          folders: visible.map(rulesJson).filter(hasFields),
-          buckets: visible.map(bucketJson).filter(hasFields),
+          folders: visible
+            .map((rules) => rulesJson(grant, rules))
+            .filter((json) => hasFields(json) || described.has(json.folder)),
+          buckets,
           defaultReplicas: service.rules.defaultReplicas(),
           canChange: grant.mayAnywhere("configure"),
         };
@@ -117,7 +122,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
         if (!dryRun) {
           const acceptsEarlierExpiry = acceptEarlierExpiry === true || undefined;
           const changed = await service.rules.set(grant, folder, change, { ...context, acceptsEarlierExpiry });
-          return sendJson(exchange, 200, { ...rulesJson(changed), ...(edit.lock && bucketJson(changed)) });
+          return sendJson(exchange, 200, { ...rulesJson(grant, changed), ...(edit.lock && bucketJson(changed)) });
         }
         // A dry run scans every file in the folder, so it can be slow.
         await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
@@ -187,14 +192,15 @@ function msOf<T extends number | null | undefined>(days: T): T {
   return (typeof days === "number" ? Math.round(days * dayMs) : days) as T;
 }
 
-function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly RemoteName[]): FolderRulesJson {
+function folderRulesJson(
+  { folder, ...rules }: FolderRules,
+  versioning: S3Versions | undefined,
+  remotes: readonly RemoteName[],
+): FolderRulesJson {
   // A rule that names a removed remote acts like `none`.
   const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
   const { replicas, later, removeAfterMs, endUploadsMs } = rules;
-  // While S3 versioning is suspended, the rules of the enclosing folders decide how long newly noncurrent versions are
-  // kept.
-  const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsVersionsForever(rules);
-  const keepFormerMs = appliesToNewVersions ? rules.keepFormerMs : ownPeriodMs(rules);
+  const keepFormerMs = restorableMs(rules, versioning);
   return {
     folder,
     ...(replicas && { replicas }),
@@ -216,6 +222,13 @@ function bucketJson({ folder, s3Versions, hasLocks, retention }: FolderRules): F
     ...(s3Versions === "enabled" && { versioned: true }),
     ...(hasLocks && { lock: retention ? { retention: { mode: retention.mode, days: retention.forMs / dayMs } } : {} }),
   };
+}
+
+/** With S3 versioning, `keepVersionsDays` does not tell how long the trash keeps what it has. */
+function trashJson(rules: FolderRules, versioning: S3Versions | undefined): Pick<FolderRulesJson, "trashDays"> {
+  const { trashMs } = rules;
+  const isHidden = versioning === "enabled" && trashMs !== undefined && trashMs !== rules.keepFormerMs;
+  return isHidden ? { trashDays: trashMs / dayMs } : {};
 }
 
 function planJson({ removed, expiresEarlier, ...plan }: ChangePlan): RulesPlanJson {

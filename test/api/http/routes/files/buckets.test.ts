@@ -76,24 +76,27 @@ test("Buckets: only a bucket name can be created, but any top-level folder can b
   assert.deepEqual(await client.rules.list(), []);
 });
 
-test("Buckets: a trash only lengthens a period, whether own, inherited or that of S3 versions", async () => {
-  const { client, s3, trashes } = await setUp();
-  await client.rules.set({ folder: "long/", keepVersionsDays: 90 });
-  await client.rules.set({ folder: "short/", keepVersionsDays: 7, replicas: 1 });
-  for (const name of ["suspended", "versioned"]) {
-    await client.createBucket(name);
-    await s3.request("PUT", `/${name}?versioning`, versioning("Enabled"));
-  }
-  await s3.request("PUT", "/suspended?versioning", versioning("Suspended"));
+for (const level of [5, 6])
+  test(`Buckets: at level ${level}, a trash only lengthens a period, whether own, inherited or that of S3 versions`, async () => {
+    const { client, s3, trashes } = await setUp({ level });
+    await client.rules.set({ folder: "long/", keepVersionsDays: 90 });
+    await client.rules.set({ folder: "short/", keepVersionsDays: 7, replicas: 1 });
+    for (const name of ["suspended", "versioned"]) {
+      await client.createBucket(name);
+      await s3.request("PUT", `/${name}?versioning`, versioning("Enabled"));
+    }
+    await s3.request("PUT", "/suspended?versioning", versioning("Suspended"));
 
-  for (const name of ["long", "short", "versioned"]) await client.createBucket(name, { trashDays: 30 });
-  await assert.rejects(client.createBucket("suspended", { trashDays: 30 }), { slug: "precondition-failed" });
-  assert.deepEqual(await trashes(), ["long 90", "short 30", "suspended 0", "versioned 36500"]);
-  assert.equal((await client.rules.list()).find(({ folder }) => folder === "short/")?.replicas, 1);
+    for (const name of ["long", "short", "versioned"]) await client.createBucket(name, { trashDays: 30 });
+    const suspended = client.createBucket("suspended", { trashDays: 30 });
+    await (level === 5 ? assert.rejects(suspended, { slug: "precondition-failed" }) : suspended);
+    assert.equal((await s3.request("GET", "/suspended?lifecycle")).status, 404);
+    assert.deepEqual(await trashes(), ["long 90", "short 30", `suspended ${level === 5 ? 0 : 30}`, "versioned 36500"]);
+    assert.equal((await client.rules.list()).find(({ folder }) => folder === "short/")?.replicas, 1);
 
-  await client.rules.set({ folder: "", keepVersionsDays: 60 });
-  assert.equal((await client.createBucket("heir", { trashDays: 30 })).trashDays, 60);
-});
+    await client.rules.set({ folder: "", keepVersionsDays: 60 });
+    assert.equal((await client.createBucket("heir", { trashDays: 30 })).trashDays, 60);
+  });
 
 test("Buckets: a key that may not change rules is refused a trash, and nothing is created", async () => {
   const { client, clientOf, trashes } = await setUp();

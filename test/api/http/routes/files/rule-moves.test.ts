@@ -47,6 +47,7 @@ test("Rule moves: rules are copied first, and leave the source once it is empty,
 test("Rule moves: rules are not imposed on the destination's files or uploads, and replace none of its rules", async () => {
   const { client, rules, s3 } = await setUp();
   await rules.set({ folder: "old/", deleteAfterDays: 1, keepVersionsDays: 1 });
+  await rules.set({ folder: "locked/", keepVersionsDays: 1, lock: {} });
   await client.put("files/deep/a", "a");
   await rules.set({ folder: "ruled/", deleteAfterDays: 2 });
   await rules.set({ folder: "vault/", lock: {} });
@@ -57,9 +58,9 @@ test("Rule moves: rules are not imposed on the destination's files or uploads, a
     ["files/", "destination-has-files"],
     ["uploads/", "destination-has-files"],
     ["ruled/", "destination-has-rules"],
-    ["vault/", "destination-has-rules"],
   ] as const)
     assert.deepEqual(await rules.move("old/", to), { outcome: "stayed", reason }, to);
+  assert.deepEqual(await rules.move("locked/", "vault/"), { outcome: "stayed", reason: "destination-has-rules" });
   assert.deepEqual(await rules.list(), before);
   for (const to of ["old/", "old/in/", "new"]) await assert.rejects(rules.move("old/", to), { slug: "invalid-body" });
 });
@@ -138,6 +139,36 @@ test("Rule moves: in a versioned bucket, the source keeps the period of its S3 v
   await client.move("vault/old/a", "vault/new/a");
   assert.deepEqual(await rules.move("vault/old/", "vault/new/"), { outcome: "copied", reason: "source-has-versions" });
   assert.deepEqual(await keptDays("vault/old/a"), [1]);
+});
+
+test("Rule moves: a trash that moves into a versioned bucket does not expire its S3 versions", async () => {
+  const { client, rules, keptDays } = await setUp();
+  await client.createBucket("old", { trashDays: 30 });
+  await rules.set({ folder: "vault/", lock: {} });
+  assert.deepEqual(await rules.move("old/", "vault/new/"), { outcome: "moved" });
+  for (const text of ["one", "two"]) await client.put("vault/new/a", text);
+  assert.deepEqual(await keptDays("vault/new/a"), [36_500]);
+  assert.deepEqual((await rules.overview()).folders.at(-1), { folder: "vault/new/", trashDays: 30 });
+});
+
+test("Rule moves: a rule that the lifecycle configuration overrides does not take over at the new name", async () => {
+  for (const [ruled, prefix, expected] of [
+    ["old/", "", { "new/": 365 }],
+    ["old/", "keep/", { "new/": 1, "new/keep/": 365 }],
+    ["", "", { "new/": 365 }],
+  ] as const) {
+    const { rules, s3 } = await setUp();
+    await s3.request("PUT", "/old");
+    await rules.set({ folder: ruled, deleteAfterDays: 1 });
+    const rule = `<Status>Enabled</Status><Filter><Prefix>${prefix}</Prefix></Filter><Expiration><Days>365</Days></Expiration>`;
+    await s3.request("PUT", "/old?lifecycle", {
+      body: `<LifecycleConfiguration><Rule>${rule}</Rule></LifecycleConfiguration>`,
+    });
+    for (const _ of ["before the files", "after them"])
+      assert.deepEqual(await rules.move("old/", "new/"), { outcome: "copied", reason: "s3-settings" });
+    const moved = (await rules.list()).filter(({ folder }) => folder.startsWith("new/"));
+    assert.deepEqual(Object.fromEntries(moved.map((each) => [each.folder, each.deleteAfterDays])), expected);
+  }
 });
 
 test("Rule moves: rules stay if both names together would have too many", async () => {
