@@ -6,11 +6,12 @@ import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import { Difference, s3Listing, text, texts, uploadListing } from "./listings.ts";
 import type { Model } from "./model.ts";
 import { checkPast } from "./past.ts";
-import { ageKinds, foreverDays, ruleOf } from "./periods.ts";
+import { ageKinds, foreverDays, restorableDays, ruleFor, ruleOf } from "./periods.ts";
 import { idOf, iso, lifecycleElements, typeOf } from "./requests.ts";
 import type { Response, Server } from "./server.ts";
 import {
   type Actor,
+  type Ages,
   type BucketName,
   blocks,
   bucketOf,
@@ -68,7 +69,7 @@ export class Comparison {
    */
   async after(step: Step, noncurrent: readonly FileVersion[], readsAll: boolean): Promise<void> {
     const model = this.#model;
-    const { entries, buckets: settings, published, rules, lifecycle, uploads } = model.state;
+    const { entries, buckets: settings, published, rules, s3Days, lifecycle, uploads } = model.state;
     const hasHttp = !this.#server.isS3Only;
     const named: readonly unknown[] = Object.values(step);
     const isDue = (part: string | number, ...state: readonly unknown[]) => {
@@ -97,10 +98,10 @@ export class Comparison {
       if (isDue(version.serial, version, model.hasPublicAcl(version), model.isCold(version)))
         await this.#version(version);
     for (const bucket of buckets)
-      if (isDue(bucket, settings[bucket], published[`${bucket}/`]) || named.includes(bucket))
+      if (isDue(bucket, settings[bucket], published[`${bucket}/`], rules, s3Days) || named.includes(bucket))
         await this.#settings(bucket);
     if (hasHttp && isDue("usage", entries, uploads)) await this.#usage();
-    if (hasHttp && isDue("rules", rules, lifecycle, settings)) await this.#rules();
+    if (hasHttp && isDue("rules", rules, s3Days, lifecycle, settings)) await this.#rules();
     const isExposureDue = isDue("exposure", published, settings);
     for (const folder of Object.keys(publicNames) as PublicFolder[])
       await this.#anonymous(folder, isExposureDue ? names : due, isExposureDue || published[folder] !== undefined);
@@ -320,11 +321,30 @@ export class Comparison {
       "lifecycle",
       `${bucket}: ${tags.join(", ")}`,
       rules.map((rule) => tags.map((tag) => text(rule, tag) || undefined)),
-      lifecycle.map((rule) => [
+      [...lifecycle, ...this.#ownPeriods(bucket)].map((rule) => [
         rule.folder.slice(bucket.length + 1) || undefined,
         ...ageKinds.map((kind) => rule[kind]?.toString()),
       ]),
     );
+  }
+
+  /** The periods that apply in the bucket apart from its lifecycle configuration, which S3 reports after that. */
+  #ownPeriods(bucket: BucketName): readonly (Ages & { readonly folder: string })[] {
+    const { state } = this.#model;
+    return folders
+      .filter((folder) => bucketOf(folder) === bucket)
+      .flatMap((folder) => {
+        const periods = ageKinds.flatMap((kind): readonly (readonly [string, number])[] => {
+          if (state.lifecycle[folder]?.[kind] !== undefined) return [];
+          if (kind === "keepVersionsDays") {
+            const days = state.s3Days[folder] ?? foreverDays;
+            return days < foreverDays ? [[kind, Math.max(1, days)]] : [];
+          }
+          const days = (folder === `${bucket}/` ? ruleFor : ruleOf)(state, folder, kind);
+          return days ? [[kind, days]] : [];
+        });
+        return periods.length === 0 ? [] : { folder, ...Object.fromEntries(periods) };
+      });
   }
 
   async #usage(): Promise<void> {
@@ -356,15 +376,13 @@ export class Comparison {
       const kinds = ["replicas", "later", ...ageKinds, "remote"] as const;
       const [rules, reported] = [listed, all.buckets].map((list) => list.find((each) => each["folder"] === folder));
       const { status, lock, retain }: Bucket = folder === `${bucketOf(folder)}/` ? model.bucket(folder) : {};
-      // A bucket shows its default while versioning is enabled.
-      const defaults: Readonly<Record<string, unknown>> = {
-        keepVersionsDays: status === "Enabled" ? foreverDays : undefined,
-      };
       assertSame(
         "rules",
         folder,
         kinds.map((kind) => rules?.[kind]),
-        kinds.map((kind) => ruleOf(model.state, folder, kind) ?? defaults[kind]),
+        kinds.map((kind) =>
+          kind === "keepVersionsDays" ? restorableDays(model.state, folder) : ruleOf(model.state, folder, kind),
+        ),
       );
       assertSame(
         "versioning and lock in the rules",

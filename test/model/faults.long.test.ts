@@ -27,6 +27,17 @@ function undeletedBehind(...steps: readonly Step[]): readonly Step[] {
 }
 
 const faults: Readonly<Record<string, readonly Step[]>> = {
+  "a bucket's trash does not expire its S3 versions": [
+    { operation: "trash", bucket: "alpha", days: 1 },
+    { operation: "versioning", bucket: "alpha", status: "Enabled" },
+    { operation: "put", name: "alpha/a", size: 1000 },
+    { operation: "put", name: "alpha/a", size: 2000 },
+  ],
+  "a rename does not revive a rule that a lifecycle configuration overrides": [
+    { operation: "rule", folder: "alpha/", rules: { deleteAfterDays: 1 } },
+    { operation: "lifecycle", bucket: "alpha", rules: [{ folder: "alpha/", deleteAfterDays: 30 }] },
+    { operation: "rename", from: "alpha/", into: "beta/" },
+  ],
   "a moved file does not keep the replica count that an age rule gave it": [
     { operation: "rule", folder: "alpha/", rules: { later: { afterDays: 1, replicas: 1 } } },
     { operation: "put", name: "alpha/a", size: 2000 },

@@ -1,12 +1,15 @@
 /** The operations of the reference model: what each step changes, or why it is refused. */
-import { actionsOf, ageKinds, keepPeriods, refusalOfPeriods } from "./periods.ts";
+import { actionsOf, ageKinds, keepPeriods, refusalOfPeriods, restorableDays } from "./periods.ts";
+import { rename } from "./rename.ts";
 import { type RevertResponse, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
 import { authorize, seesBucket } from "./rights.ts";
 import {
   type Actor,
+  type Ages,
   type BucketName,
   bucketOf,
   dayMs,
+  type Folder,
   folders,
   maxUploads,
   type Name,
@@ -41,10 +44,11 @@ export class Model extends Store {
 
   /**
    * A folder revert stops at the first file that exceeds the quota. Which files it has reverted by then is undefined.
-   * So is the room that more than `maxUploads` uploads take.
+   * So is the room that more than `maxUploads` uploads take, and whether a restricted key may ask for a trash that exists.
    */
   isUndefined(step: Step): boolean {
     if (step.operation === "createUpload") return this.unfinishedUploads().length === maxUploads;
+    if (step.operation === "trash") return step.by !== undefined && this.#trashMs(step.bucket) >= step.days * dayMs;
     if (step.operation !== "revertFolder") return false;
     const { files } = this.snapshot(step.back);
     const changed = names.filter(
@@ -223,6 +227,12 @@ export class Model extends Store {
         for (const folder of folders)
           if (bucketOf(folder) === step.bucket) state.lifecycle[folder] = actionsOf(step.rules ?? [], folder);
         return;
+      case "lifecycleAgain":
+        return this.#forgetOverridden(step.bucket);
+      case "trash":
+        return this.#giveTrash(step);
+      case "rename":
+        return rename(this, step);
       case "put":
         return this.#deposit(
           step.name,
@@ -379,13 +389,51 @@ export class Model extends Store {
   /** A rule that is set or removed later takes the place of the lifecycle configuration's action of its kind. */
   #setRules({ folder, rules }: Step<"rule">): void {
     const { state } = this;
+    const { status, versioned } = folder === "" ? {} : this.bucket(folder);
+    const { keepVersionsDays, ...others } = rules;
+    // Without versioning enabled, the reported period is the trash's, and setting it again concerns no other.
+    const isRepeated = status !== "Enabled" && keepVersionsDays === restorableDays(state, folder);
     state.rules[folder] = { ...state.rules[folder], ...rules };
+    if (keepVersionsDays !== undefined && versioned && !isRepeated)
+      state.s3Days[folder] = keepVersionsDays ?? undefined;
+    this.#override(folder, isRepeated ? others : rules);
+  }
+
+  #override(folder: Folder, rules: Ages): void {
+    const { state } = this;
     for (const kind of ageKinds) {
       const days = state.lifecycle[folder]?.[kind];
       if (days === undefined || !(kind in rules) || rules[kind] === days) continue;
       state.lifecycle[folder] = { ...state.lifecycle[folder], [kind]: undefined };
       this.bucket(folder).lifecycle = "changed";
     }
+  }
+
+  /** A configuration that is read no longer lists the actions that were overridden. */
+  #forgetOverridden(bucket: BucketName): void {
+    const { lifecycle } = this.state;
+    const inside = folders.filter((folder) => bucketOf(folder) === bucket);
+    for (const folder of inside)
+      lifecycle[folder] = Object.fromEntries(Object.entries(lifecycle[folder] ?? {}).filter(([, days]) => days));
+    if (inside.every((folder) => Object.keys(lifecycle[folder] ?? {}).length === 0))
+      this.bucket(bucket).lifecycle = undefined;
+  }
+
+  /** How long a file that is deleted now can be restored. */
+  #trashMs(bucket: BucketName): number {
+    return this.keepMs({ name: `${bucket}/`, s3: this.bucket(bucket).status === "Enabled" ? "id" : undefined });
+  }
+
+  /** A trash only lengthens periods. With versioning enabled, deleted files are S3 versions, so it lengthens theirs. */
+  #giveTrash({ bucket, days }: Step<"trash">): void {
+    const [{ state }, folder] = [this, `${bucket}/` as const];
+    if (!this.isConfigured(bucket)) this.bucket(bucket).created = true;
+    if (this.#trashMs(bucket) >= days * dayMs) return;
+    const keepVersionsDays = Math.max(days, this.keepMs({ name: folder, s3: undefined }) / dayMs);
+    state.rules[folder] = { ...state.rules[folder], keepVersionsDays };
+    if (this.bucket(bucket).status !== "Enabled") return;
+    state.s3Days[folder] = days;
+    this.#override(folder, { keepVersionsDays: days });
   }
 
   #setAcl(version: Version, isPublic: true | undefined, by: Actor): void {
@@ -510,7 +558,7 @@ export class Model extends Store {
     this.#unpublish(`${bucket}/`);
     this.state.buckets[bucket] = {};
     for (const folder of folders.filter((each) => bucketOf(each) === bucket))
-      [this.state.rules[folder], this.state.lifecycle[folder]] = [{}, {}];
+      [this.state.rules[folder], this.state.lifecycle[folder], this.state.s3Days[folder]] = [{}, {}, undefined];
     for (const upload of this.unfinishedUploads()) if (bucketOf(upload.name) === bucket) upload.outcome = "aborted";
   }
 

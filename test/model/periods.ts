@@ -6,8 +6,10 @@ export const ageKinds = ["deleteAfterDays", "keepVersionsDays", "endUploadsAfter
 
 /** The settings that give periods. */
 export interface Settings {
-  /** The folders' own rules. */
+  /** The folders' own rules. Their `keepVersionsDays` is the period of the trash. */
   readonly rules: Readonly<Record<Folder, Rules>>;
+  /** The folders' own periods for S3 versions. */
+  readonly s3Days: Readonly<Partial<Record<Folder, number | undefined>>>;
   /** What lifecycle configurations have put in force over them. */
   readonly lifecycle: Readonly<Partial<Record<Folder, Ages>>>;
   readonly buckets: Readonly<Record<BucketName, { readonly status?: string; readonly versioned?: boolean }>>;
@@ -55,12 +57,27 @@ export function actionsOf(rules: NonNullable<Step<"lifecycle">["rules"]>, folder
   return Object.fromEntries(kinds.map((kind) => [kind, Math.min(...matching.map((rule) => rule[kind] ?? Infinity))]));
 }
 
+/** The period for S3 versions that is in force for the folder itself. */
+export function s3DaysOf({ lifecycle, s3Days }: Settings, folder: Folder): number | undefined {
+  return lifecycle[folder]?.keepVersionsDays ?? s3Days[folder];
+}
+
+/** The folder's `keepVersionsDays` in the HTTP API: the period that it gives a file that is deleted now. */
+export function restorableDays(settings: Settings, folder: Folder): number | undefined {
+  const ofS3 = s3DaysOf(settings, folder);
+  if (folder !== "" && settings.buckets[bucketOf(folder)].status === "Enabled")
+    return ofS3 ?? (folder === `${bucketOf(folder)}/` ? foreverDays : undefined);
+  const ofTrash = settings.rules[folder].keepVersionsDays ?? undefined;
+  return ofTrash === undefined ? ofS3 : Math.max(ofTrash, ofS3 ?? 0);
+}
+
 /** The period that the settings give S3's versions or the undo history under a path, and the folder that sets it. */
 function periodOf(settings: Settings, path: string, isOfS3: boolean): { folder: Folder; days: number } {
   if (isOfS3 && settings.buckets[bucketOf(path)].versioned === true) {
     // Rules above a bucket do not apply to its versions.
-    const folder = ruledBy(settings, path, "keepVersionsDays") || (`${bucketOf(path)}/` as const);
-    return { folder, days: ruleOf(settings, folder, "keepVersionsDays") ?? foreverDays };
+    const folder =
+      around(path).findLast((each) => s3DaysOf(settings, each) !== undefined) ?? (`${bucketOf(path)}/` as const);
+    return { folder, days: s3DaysOf(settings, folder) ?? foreverDays };
   }
   // A lifecycle configuration can only lengthen the undo history.
   const folder = ruledBy({ ...settings, lifecycle: {} }, path, "keepVersionsDays");
@@ -84,7 +101,10 @@ function sets(step: Step, folder: Folder, kind: keyof Ages): boolean {
 
 /** Why the step, which has changed the settings from `before` to `after`, must be refused. */
 export function refusalOfPeriods(step: Step, before: Settings, after: Settings): string | undefined {
-  const isAccepted = step.operation === "deleteBucket" || (step.operation === "rule" && step.accept === true);
+  const isAccepted =
+    step.operation === "deleteBucket" ||
+    step.operation === "rename" ||
+    (step.operation === "rule" && step.accept === true);
   for (const folder of folders) {
     for (const kind of ["deleteAfterDays", "endUploadsAfterDays"] as const) {
       const age = (settings: Settings) => ruleFor(settings, folder, kind) || Infinity;
@@ -102,7 +122,8 @@ export function keepPeriods(step: Step, before: Settings, after: Settings, noncu
   for (const entry of noncurrent) {
     const names = (folder: Folder, isOfS3: boolean) =>
       sets(step, folder, "keepVersionsDays") && (isOfS3 || step.operation === "rule");
-    const kept = (entry.kept ?? []).filter((each) => !names(each.folder, each.isS3));
+    const isSet = (folder: Folder, isOfS3: boolean) => !isOfS3 || periodOf(after, folder, true).folder === folder;
+    const kept = (entry.kept ?? []).filter((each) => !(names(each.folder, each.isS3) && isSet(each.folder, each.isS3)));
     const isOfS3 = isS3(entry);
     let outerDays = 0;
     for (const folder of around(entry.name).filter((each) => each !== "" || !isOfS3)) {
@@ -110,6 +131,11 @@ export function keepPeriods(step: Step, before: Settings, after: Settings, noncu
       const isInherited = old.folder !== folder && next.folder !== folder && old.days === outerDays;
       if (!isInherited && next.days < old.days && !names(next.folder, isOfS3))
         kept.push({ folder, days: old.days, isS3: isOfS3 });
+      // A period that the folder gets unasked must not cut off those that the entry has kept further out.
+      if (old.folder !== folder && next.folder === folder && !names(folder, isOfS3))
+        for (const each of entry.kept ?? [])
+          if (each.folder.startsWith(old.folder) && folder.startsWith(each.folder) && each.isS3 === isOfS3)
+            kept.push({ ...each, folder });
       outerDays = old.days;
     }
     entry.kept = kept.length === 0 ? undefined : kept;

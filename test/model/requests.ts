@@ -41,7 +41,13 @@ export function xml(path: string, ...content: readonly (string | number)[]): str
   return path.split("/").reduceRight((inner, tag) => `<${tag}>${inner}</${tag}>`, content.join(""));
 }
 
-export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Model, clientId: string): Request {
+/** `lifecycle` is the configuration that `lifecycleAgain` has read. */
+export function requestFor(
+  step: Exclude<Step, { operation: "wait" }>,
+  model: Model,
+  clientId: string,
+  lifecycle = "",
+): Request {
   const object = ({ name, version }: { name: Name; version?: number }, resource?: string) => {
     const id = version === undefined ? undefined : `versionId=${idOf(model.pick("s3", name, version))}`;
     const query = [resource, id].filter((part) => part !== undefined).join("&");
@@ -159,6 +165,12 @@ export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Mo
       });
       return s3("PUT", `${step.bucket}?lifecycle`, {}, xml("LifecycleConfiguration", ...rules));
     }
+    case "lifecycleAgain":
+      return s3("PUT", `${step.bucket}?lifecycle`, {}, lifecycle);
+    case "trash":
+      return http("PUT", `buckets/${step.bucket}`, { trashDays: step.days });
+    case "rename":
+      return http("POST", "rule-moves", { from: step.from, to: step.into });
     case "put": {
       const headers = present({ "content-type": typeOf(step.html), "deposito-replicas": step.replicas });
       return { ...http("PUT", `files/${step.name}`), headers, body: bytesOf(step.size) };

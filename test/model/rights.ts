@@ -27,6 +27,8 @@ export function seesBucket(store: Store, by: Actor, bucket: BucketName): boolean
 /** @throws {Refusal} `rights`, or `idle` if the request may also be accepted without effect */
 export function authorize(store: Store, step: Step, by: Actor): void {
   if (by === "owner") return;
+  // A key that may not change rules is told that they stay.
+  refuseIf(step.operation === "rename" && by !== "anonymous", "idle");
   if ("bucket" in step) return authorizeForBucket(store, step, by);
   // To a key for folders, anything outside them appears not to exist.
   refuseIf(step.operation === "revertFile" && !canAccess(by, step.name), "idle");

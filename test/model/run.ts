@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { Comparison } from "./compare.ts";
 import { Difference, text as textOf, withSharedReads } from "./listings.ts";
 import { Model } from "./model.ts";
-import { requestFor } from "./requests.ts";
+import { requestFor, s3 } from "./requests.ts";
 import type { RevertResponse } from "./revert.ts";
 import type { Request, Response, Server } from "./server.ts";
 import { describe, type Failure, shrink } from "./shrink.ts";
@@ -41,11 +41,13 @@ export async function run(
     for (const step of steps) {
       done += 1;
       model.now = server.advance(1000 + (step.operation === "wait" ? step.hours * 3_600_000 : 0));
-      const isSkipped = model.isUndefined(step) || skips?.(step, model) === true;
+      const read =
+        step.operation === "lifecycleAgain" ? await server.send(s3("GET", `${step.bucket}?lifecycle`)) : undefined;
+      const isSkipped = read?.status === 404 || model.isUndefined(step) || skips?.(step, model) === true;
       const request: Request | undefined =
         isSkipped || step.operation === "wait"
           ? undefined
-          : { by: step.by ?? "owner", ...requestFor(step, model, server.clientId) };
+          : { by: step.by ?? "owner", ...requestFor(step, model, server.clientId, read?.text) };
       const checkSideEffects = await sideEffects?.before(step, request);
       const response = request && (await server.send(request));
       await server.maintain();

@@ -1,17 +1,18 @@
 /**
- * Three checks that know nothing of rules or of the reference model, so they do not share its mistakes. They look only
+ * Four checks that know nothing of rules or of the reference model, so they do not share its mistakes. They look only
  * at what a step names, and at the server before and after it:
  *
  * - Bytes disappear only if the step names them, a period that somebody set ends, or the undo history is evicted.
+ * - S3 reports a rule for each of its versions that will expire.
  * - Something becomes public only in a step that asks for it.
  * - A dry run has named everything that then disappears.
  */
 import type { AllRules, RulesPlanJson } from "../../client/rules-wire.ts";
 import type { FolderReverted, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
-import { Difference, s3Listing, uploadListing } from "./listings.ts";
+import { Difference, s3Listing, text, uploadListing } from "./listings.ts";
 import type { Request, Response, Server } from "./server.ts";
-import { type Ages, buckets, dayMs, publicNames, type Step } from "./steps.ts";
+import { type Ages, buckets, dayMs, folders, publicNames, type Step } from "./steps.ts";
 
 /** Bytes under a name. Files of one size have the same bytes. */
 interface Stored {
@@ -33,6 +34,7 @@ interface View {
   readonly exposed: readonly { readonly id: string; readonly name: string; readonly size?: number }[];
 }
 
+const foreverDays = 36_500;
 const periodKinds = { file: "deleteAfterDays", version: "keepVersionsDays", upload: "endUploadsAfterDays" } as const;
 const restores = ({ operation }: Step) => ["restore", "revertFile", "revertFolder"].includes(operation);
 const without = <T extends { readonly id: string }>(all: readonly T[], others: readonly T[]) =>
@@ -71,7 +73,9 @@ export class SideEffects {
   async before(step: Step, request: Request | undefined): Promise<(isAccepted: boolean) => Promise<void>> {
     const hasDryRun = request !== undefined && ["rule", "revertFile", "revertFolder"].includes(step.operation);
     const dryRun = hasDryRun ? await this.#server.send({ ...request, path: `${request.path}?dryRun=true` }) : undefined;
-    const ruled = step.operation === "wait" ? (await this.#json<AllRules>("rules")).folders : [];
+    const readRules = async () => (await this.#json<AllRules>("rules")).folders;
+    const ruled = step.operation === "wait" ? await readRules() : [];
+    const beforeRename = step.operation === "rename" ? await readRules() : [];
     return async (isAccepted) => {
       const [before, after, now] = [this.#view, await this.#look(), this.#server.advance(0)];
       this.#view = after;
@@ -80,6 +84,8 @@ export class SideEffects {
       const gone = without(before.stored, after.stored).filter(({ keptUntil = Infinity }) => keptUntil > now);
       const change = { step, asked, before, after, gone, now, periods: [...ruled, ...periodsSetBy(asked)] };
       await this.#checkLosses(change);
+      if (step.operation === "rename") checkRename(change, step, beforeRename, await readRules());
+      await this.#checkReportedPeriods(change);
       await this.#checkExposure(change);
       if (dryRun !== undefined) checkDryRun(change, dryRun);
     };
@@ -118,8 +124,8 @@ export class SideEffects {
         exposed.push({ id: `/${publicName}`, name: folder });
       for (const { name } of inside) {
         const path = `${publicName}/${name.slice(folder.length)}`;
-        const { status, text } = await read(path);
-        if (status === 200) exposed.push({ id: `/${path} of ${text.length} bytes`, name, size: text.length });
+        const { status, text: bytes } = await read(path);
+        if (status === 200) exposed.push({ id: `/${path} of ${bytes.length} bytes`, name, size: bytes.length });
       }
     }
     return { stored, s3Versions, exposed };
@@ -152,6 +158,23 @@ export class SideEffects {
     if (!namesOne) return;
     const named = unexplained.filter((item) => names(change, item)).filter(isDestroyed);
     requireNone("destroys more than the one version that it names", step, named.slice(1));
+  }
+
+  async #checkReportedPeriods({ step, after }: Change): Promise<void> {
+    const unreported = [];
+    for (const { name, size } of after.s3Versions) {
+      // The two listings share no id, so this takes the longest period of the name's versions with those bytes.
+      const same = after.stored.filter((each) => each.kind === "version" && each.name === name && each.size === size);
+      const days = Math.max(...same.map(({ since, keptUntil = 0 }) => (keptUntil - since) / dayMs));
+      if (days >= foreverDays) continue;
+      const [bucket] = name.split("/");
+      const { text: rules } = await this.#server.send({ api: "s3", method: "GET", path: `/${bucket}?lifecycle` });
+      const announces = (rule: string) =>
+        name.startsWith(`${bucket}/${text(rule, "Prefix") ?? ""}`) &&
+        Number(text(rule, "NoncurrentDays")) <= Math.max(1, days);
+      if (!rules.split("<Rule>").some(announces)) unreported.push({ id: `${name} after ${days} days` });
+    }
+    requireNone("lets S3 versions expire without a rule that S3 reports", step, unreported);
   }
 
   /** Only the owner's own need for space evicts, never a revert, and only versions that S3 does not list. */
@@ -255,6 +278,26 @@ function names(change: Change, item: Stored): boolean {
     return change.after.stored.some((each) => each.kind === kind && each.name === asked.to && each.size === item.size);
   if (kind !== "upload") return replaces(change, item);
   return (asked.operation === "abortUpload" || asked.operation === "completeUpload") && name === asked.name;
+}
+
+/** A rename names no period. So nothing that stays, or moves to the new name, may expire earlier through it. */
+function checkRename(
+  { before: { stored } }: Change,
+  step: Step<"rename">,
+  before: AllRules["folders"],
+  after: AllRules["folders"],
+): void {
+  for (const kind of ["file", "upload"] as const) {
+    const daysOf = (rules: AllRules["folders"], path: string) =>
+      rules.findLast((each) => path.startsWith(each.folder) && periodKinds[kind] in each)?.[periodKinds[kind]] ||
+      Infinity;
+    const staying = stored.filter((each) => each.kind === kind && daysOf(after, each.name) < daysOf(before, each.name));
+    const moving = folders.filter((id) => {
+      const to = step.into + id.slice(step.from.length);
+      return id.startsWith(step.from) && daysOf(after, to) < Math.min(daysOf(before, id), daysOf(before, to));
+    });
+    requireNone(`expires each ${kind} earlier in`, step, [...staying, ...moving.map((id) => ({ id }))]);
+  }
 }
 
 function shortenedBy({ before, after }: Change): readonly Stored[] {

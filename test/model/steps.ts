@@ -5,7 +5,16 @@ import fc from "fast-check";
 
 export const buckets = ["alpha", "beta"] as const;
 export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
-export const folders = ["", "alpha/", "alpha/d/", "beta/"] as const;
+export const folders = ["", "alpha/", "alpha/d/", "beta/", "beta/d/"] as const;
+/** The renames after which every subfolder is one of `folders` again. */
+const renames = [
+  ["alpha/", "beta/"],
+  ["beta/", "alpha/"],
+  ["alpha/d/", "beta/"],
+  ["alpha/d/", "beta/d/"],
+  ["beta/d/", "alpha/d/"],
+  ["alpha/d/", "alpha/"],
+] as const;
 /** The folders that can be published, and their public names. */
 export const publicNames = { "alpha/": "alpha", "alpha/d/": "gamma", "beta/": "beta" } as const;
 const patterns = ["*", "d/*", "*/b", "?", "?/*c*", "a"] as const;
@@ -96,6 +105,12 @@ interface Operations {
   /** Without `blocks` or `rules`, the setting is deleted. */
   block: { bucket: BucketName; blocks?: readonly Block[] };
   lifecycle: { bucket: BucketName; rules?: readonly (Ages & { readonly folder: Folder })[] };
+  /** Reads the lifecycle configuration, and puts it back. */
+  lifecycleAgain: { bucket: BucketName };
+  /** Creates a bucket with a trash, as the console does. */
+  trash: { bucket: BucketName; days: number };
+  /** Takes a folder's rules to a new name. Its files go there by `move`. */
+  rename: { from: Folder; into: Folder };
   put: Upload;
   copy: { name: Name; to: Name };
   move: { name: Name; to: Name };
@@ -132,7 +147,7 @@ const one = fc.constantFrom;
 const flag = (times: number) => sometimes(times, fc.constant(true));
 const name = one(...names, "alpha/a", "alpha/d/b");
 const bucket = one(...buckets, "alpha");
-const folder = one(...folders, "alpha/");
+const folder = one("", "alpha/", "alpha/d/", "beta/", "alpha/");
 const publicFolder = one("alpha/", "alpha/d/", "beta/");
 const version = one(0, 0, 1, 1, 2, 3);
 const target = { name, version: sometimes(2, version) };
@@ -190,6 +205,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     checksum: flag(3),
     public: within("public", flag(5)),
   };
+  const renamed = ([from, into]: readonly [Folder, Folder]) => ({ from: one(from), into: one(into) });
   const ontoItself = (each: Name) => ({ name: one(each), to: one(each), ...copy });
   return {
     s3Put: [12, "files", { ...s3Upload, size }],
@@ -221,6 +237,9 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
       { bucket: one("alpha"), rules: lifecycleRules(["alpha/"]) },
       { bucket: one("beta"), rules: lifecycleRules(["beta/"]) },
     ],
+    lifecycleAgain: [2, "rules", { bucket }],
+    trash: [3, "history", { bucket, days: one(1, 2, 30) }],
+    rename: [6, "rules", renamed(renames[0]), ...renames.map(renamed)],
     put: [8, "files", { ...upload, size }],
     copy: [2, "files", { name, to: name }],
     move: [6, "files", { name, to: name }],
@@ -310,6 +329,7 @@ export function sequence(
       },
       { operation: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
       { operation: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
+      ...(has("history") ? [{ operation: one("trash"), bucket: one(...buckets), days: one(1, 30) }] : []),
       ...(has("versions") ? [{ operation: one("versioning"), bucket, status: one("Enabled") }] : []),
       ...(hasRemote ? [{ operation: one("rule"), folder, rules: one({ remote: remoteName }) }] : []),
       ...(has("rules") && !has("quota") ? exemption : []),

@@ -123,7 +123,8 @@ export class Store {
     /** The entries of all names, the newest first. */
     entries: [] as Entry[],
     buckets: { alpha: {}, beta: {} } as Record<BucketName, Bucket>,
-    rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {} } as Record<Folder, Rules>,
+    rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {}, "beta/d/": {} } as Record<Folder, Rules>,
+    s3Days: {} as Partial<Record<Folder, number | undefined>>,
     lifecycle: {} as Partial<Record<Folder, Ages>>,
     /** Also those that have ended, the newest first. */
     uploads: [] as MultipartUpload[],
@@ -174,12 +175,17 @@ export class Store {
   }
 
   exists(bucket: BucketName): boolean {
+    return (
+      this.isConfigured(bucket) || names.some((name) => bucketOf(name) === bucket && this.current(name) !== undefined)
+    );
+  }
+
+  isConfigured(bucket: BucketName): boolean {
     const { published, buckets } = this.state;
     return (
       isSet(buckets[bucket]) ||
       this.hasRules(bucket) ||
-      folders.some((folder) => bucketOf(folder) === bucket && published[folder as PublicFolder] !== undefined) ||
-      names.some((name) => bucketOf(name) === bucket && this.current(name) !== undefined)
+      folders.some((folder) => bucketOf(folder) === bucket && published[folder as PublicFolder] !== undefined)
     );
   }
 

@@ -23,6 +23,7 @@ import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replic
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
+  type FileRules,
   type FolderRules,
   patchRules,
   type Rules,
@@ -104,7 +105,7 @@ export interface RuleOperations {
    */
   move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult>;
   /** Returns the rules that apply to a file, according to the local catalog. */
-  of(file: Pick<FileRecord, "clientId" | "name">): Rules;
+  of(file: Pick<FileRecord, "clientId" | "name">): FileRules;
   /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
   replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
   /** Returns the highest count that a file of this name may be given, and how many of those replicas nodes can hold. */
