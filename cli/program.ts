@@ -6,7 +6,7 @@
 import { styleText } from "node:util";
 import { Command } from "commander";
 import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
-import type { CheckOptions, NodeSelection } from "../node/server/server.ts";
+import type { CheckOptions, ServeOptions } from "../node/server/server.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
 import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
@@ -41,8 +41,6 @@ export async function createProgram(first?: string): Promise<Command> {
   return program;
 }
 
-const nodeSelectionRules = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
-
 function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
@@ -67,9 +65,13 @@ function addNodeCommands(program: Command): void {
       .description("run one node in the foreground")
       .requiredOption("--config <file>", "the cluster's configuration file")
       .requiredOption("--node <id>", "the id of the node to run")
-      .option(...secretsOption),
-    nodeSelectionRules,
-  ).action((options: NodeSelection) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
+      .option(...secretsOption)
+      .option(
+        "--separate",
+        "keep this store, although it stands in a member's place or a restored one has replaced it",
+      ),
+    { "--config": "always", "--node": "always", "--secrets": "always", "--separate": "always" },
+  ).action((options: ServeOptions) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
   withOptionRules(
     program
       .command("check-config <file>")

@@ -23,7 +23,7 @@ import { CertificateWatcher, registerCertificateMetrics } from "./config/certifi
 import { startupWarnings } from "./config/config.ts";
 import { advertisedAddress, listenAddress } from "./config/port-settings.ts";
 import { MemberDirectory } from "./consensus/membership/member-directory.ts";
-import { OutdatedDirectoryError } from "./consensus/membership/outdated-directory.ts";
+import { isAboutAnotherStore, OutdatedDirectoryError } from "./consensus/membership/outdated-directory.ts";
 import { BackupSource } from "./consensus/snapshot/backup-source.ts";
 import type { CatalogReplacement } from "./consensus/snapshot/catalog-fetch.ts";
 import { ClientTraffic } from "./maintenance/client-traffic.ts";
@@ -40,7 +40,6 @@ import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
 import { findOriginal } from "./startup/find-original.ts";
-import { createNoticeListener } from "./startup/former-member.ts";
 import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
 import { createJoinServices } from "./startup/join-services.ts";
 import type { CloseServer } from "./startup/network.ts";
@@ -180,6 +179,8 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   };
 
   const directory = await openDirectory(context);
+  if (options.succession?.isSeparate && directory.outdated && isAboutAnotherStore(directory.outdated))
+    await directory.markOutdated(undefined);
   if (directory.outdated !== undefined) throw new OutdatedDirectoryError(nodeConfig.id, directory.outdated);
   try {
     await runOnDirectory(context, directory, exited.promise);
@@ -304,7 +305,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
     },
     services: () => late.services,
     invitationKeys: new InvitationKeys(config),
-    findFormerCluster: createNoticeListener(context),
+    findNoticeSender: (identity) => late.findCaller?.(identity),
     unavailableError: () =>
       late.initialCatalogPull === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
@@ -499,8 +500,11 @@ async function openApis(
     replicated.start();
     service.start();
   };
-  while (!cluster.mayLead() && !context.stop.aborted)
-    await Promise.race([startup.exited, sleep(clock, mayLeadPollMs, context.stop)]);
+  const pause = (ms: number) => Promise.race([startup.exited, sleep(clock, ms, context.stop)]);
+  while (!cluster.mayLead() && !context.stop.aborted) await pause(mayLeadPollMs);
+  await cluster.meetings.listen(pause);
+  // A store that was stopped while it waited must not take over the remotes on its way out.
+  context.stop.throwIfAborted();
   const onPortsOpen = await prepareService(context, { service, audit, replicated, start, exited: startup.exited });
   // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
   void startup.closeStartupServer(drainRequestsMs);
@@ -524,4 +528,5 @@ async function openApis(
       await network.openS3Api(listenAddress(nodeConfig.s3), { ...apiOptions, random, settings, defaultReplicas }),
     );
   onPortsOpen();
+  cluster.meetings.noteServing();
 }

@@ -33,7 +33,7 @@ export function lend(directory: string, flags: LendFlags): Promise<void> {
   return node.lend(directory, flags, terminal);
 }
 
-export function serve(selection: node.NodeSelection): Promise<void> {
+export function serve(selection: node.ServeOptions): Promise<void> {
   return node.serve(selection, terminal);
 }
 
@@ -69,8 +69,9 @@ export async function backup(options: node.RecoveryTarget & BackupOptions): Prom
 
 export async function restore(options: node.RecoveryTarget & RestoreOptions): Promise<void> {
   const { readRemoteSource, describeRemoteBackup } = await import("./remote-restore.ts");
-  const { directory, header, others, advice, remoteBackup } = await node.restore({
+  const { directory, header, access, others, advice, remoteBackup } = await node.restore({
     ...options,
+    warn: (line) => void process.stderr.write(`${sanitize(`warning: ${line}`, process.stderr)}\n`),
     from: "from" in options ? options.from : (variables, stop) => readRemoteSource(options, variables, stop),
   });
   const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
@@ -81,7 +82,21 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions): Pr
       : `${others.length === 0 ? "" : rest}, then start every node`;
   print([`${directory}: ${describeBackup(header)}${next}`]);
   if (remoteBackup !== undefined && "fromRemote" in options) printNotes(describeRemoteBackup(remoteBackup, options));
-  printNotes(advice);
+  printNotes([...describeAccess({ header, access }), ...advice]);
+}
+
+function describeAccess({ header, access }: Pick<node.Restored, "header" | "access">): readonly string[] {
+  const { clients, keys, users, publishedFolders, publicNames } = access;
+  const more = publishedFolders > publicNames.length ? ", …" : "";
+  const names = publishedFolders === 0 ? "" : ` (${publicNames.join(", ")}${more})`;
+  return [
+    `access is as it was at ${header.madeAt}. Keys, passwords and rights that were revoked or changed since are valid ` +
+      "again, and what was made private since is public again. Before clients can reach the cluster, review:",
+    `  clients: ${clients}; deposito client ls, and then as each client:`,
+    `  keys: ${keys}; deposito key ls`,
+    `  users: ${users}; deposito user ls`,
+    `  published folders: ${publishedFolders}${names}; deposito publish`,
+  ];
 }
 
 function describeBackup({ clusterName, applied, changes, totals, madeAt }: node.Restored["header"]): string {

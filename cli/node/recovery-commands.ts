@@ -101,7 +101,11 @@ function addRestoreCommand(program: Command): void {
         "with dir: another node of the new cluster, and its peer address; repeat for each, or write: all",
         (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
       )
-      .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),
+      .option(
+        "--replace",
+        "replace the metadata in the data directory; file data is kept, and newer metadata is saved",
+        false,
+      ),
     restoreRules,
   ).action(async (directory: string | undefined, options: RestoreOptions, command: Command) => {
     const target = targetOf(directory, command);

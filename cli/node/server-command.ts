@@ -22,7 +22,7 @@ export function declareServerCommand(command: Command): Command {
     .option("--zone <name>", "the zone of this machine; first start only")
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
     .option("--existing", "never create a new store: refuse an empty directory, unless --join is given")
-    .option("--separate", "keep a new store although another cluster expects one of its nodes at this address")
+    .option("--separate", "keep this store, although it stands in a member's place or a restored one has replaced it")
     .option("--import-skip <kinds>", "import MinIO's data without these kinds of problems; or set DEPOSITO_IMPORT_SKIP")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")

@@ -64,6 +64,7 @@ export class ReplicatedCatalog implements Replication {
   readonly #fetch: CatalogFetch;
   readonly #handover: LeadershipHandover;
   readonly #readiness: Readiness;
+  #isStarted = false;
   readonly #localTaskListeners = new Listeners<readonly TaskRow[]>();
   readonly files = new FileWatch();
   readonly #clusterListeners = new Listeners<void>();
@@ -201,7 +202,10 @@ export class ReplicatedCatalog implements Replication {
     });
   }
 
+  /** Does nothing if it has started already. */
   start(): void {
+    if (this.#isStarted) return;
+    this.#isStarted = true;
     this.#driver.start();
     void this.#readiness.start();
   }

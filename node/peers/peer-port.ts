@@ -44,8 +44,8 @@ export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   readonly services: () => PeerPortServices | undefined;
   /** Without it, no invitation is accepted. */
   readonly invitationKeys?: InvitationKeys;
-  /** Recognizes the notices of a cluster that this machine used to belong to. */
-  readonly findFormerCluster?: ((identity: string) => Guest | undefined) | undefined;
+  /** Recognizes the notices of a cluster that expects one of its members at this address. */
+  readonly findNoticeSender?: ((identity: string) => Guest | undefined) | undefined;
   /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
@@ -149,7 +149,7 @@ export function createPeerPort(options: PeerPortOptions): {
     },
     clock,
     handshakeMs,
-    (identity) => findInvited(options, identity) ?? options.findFormerCluster?.(identity),
+    (identity) => findInvited(options, identity) ?? options.findNoticeSender?.(identity),
   );
 
   const handleSocket = async (socket: Socket) => {

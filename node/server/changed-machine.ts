@@ -1,9 +1,11 @@
 /** What `deposito server` tells the operator of a machine that has come back blank, cloned or rolled back. */
 
+import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
+import { layoutOf } from "../storage/disk/layout.ts";
 import type { ServerDirectory } from "./directory/server-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { refusal } from "./refusal.ts";
@@ -22,15 +24,19 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, manifes
   const join =
     manifest.disks.length === 0 ? `then ${invitedLine}` : `if no other disk of this machine runs, ${invitedLine}`;
   // The removal comes first, because it does not finish while a file is only on this disk.
-  const rejoin = `run \`deposito node remove ${manifest.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
+  const rejoin = (node = manifest.nodeId) =>
+    `run \`deposito node remove ${node} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
   const restore =
     `stop every server. With each directory of the cluster, ${restoreSteps(root, manifest.nodeId, " --with all")}, and start the ` +
     "servers. If a directory is gone, name the others with --with ID=HOST:PORT instead";
   const advice = {
     clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
-    older: `Put the newest directory back. If it is gone, ${rejoin}`,
+    older: `Put the newest directory back. If it is gone, ${rejoin()}`,
     needed: `Put the newest directory back. If it is gone, ${restore}`,
-    forked: `To give up the lost changes, ${rejoin}`,
+    forked: `To give up the lost changes, ${rejoin()}`,
+    // A restore into a blank directory does not know which member this machine was.
+    beside: `To keep both, start this server with --separate. To return the machine to that cluster, ${rejoin("ID")}. \`deposito status\` there shows its ID as down`,
+    former: `To copy them out, start this server with --separate. To add the machine to that store, run ${reset}, and ${join}`,
   }[error.reason];
   return new DepositoError(error.code, `${error.finding}. ${advice}. ${manual}`, { cause: error });
 }
@@ -60,11 +66,40 @@ export function unusedInvitationRefusal({ layout, manifest }: Directory, setting
   );
 }
 
-export function blankDirectoryRefusal({ layout }: Pick<Directory, "layout">): DepositoError {
+/**
+ * The refusal to found a store; undefined if the start founds none, or may. Only a first start on an empty directory
+ * founds one by itself. A restore leaves a hard-state file as its last step, and a node that joins never founds.
+ */
+export function foundingRefusal(
+  { layout, manifest }: Directory,
+  { isExisting }: Pick<ServerSettings, "isExisting">,
+  hasManifest: boolean,
+): DepositoError | undefined {
+  if (manifest.joined !== undefined || mayExist(layoutOf(layout.data).hardState)) return undefined;
+  // No client has used a store whose import is unfinished or, before release 0.6, whose root key was still unknown.
+  if ((manifest.mayFound ?? manifest.needsRootKey) || manifest.minioImport?.isFinished === false) {
+    if (!isExisting) return undefined;
+    return refusal(
+      `${layout.root} is empty, and --existing forbids a new store there. Mount its disk. If the disk is gone, run ` +
+        `${invitedLine}. To create the first server of a cluster, start it once without --existing. ${manual}`,
+    );
+  }
+  const empty = hasManifest ? `deposito reset ${shellQuote(layout.root)}` : `rm -r ${shellQuote(layout.state)}`;
   return refusal(
-    `${layout.root} is empty, and --existing forbids a new store there. Mount its disk. If the disk is gone, run ` +
-      `${invitedLine}. To create the first server of a cluster, start it once without --existing. ${manual}`,
+    `${layout.data} has lost its node, or a restore into it has not finished, so no new store is created there. Put the ` +
+      `folder back. If other machines of the cluster run, run \`${empty}\`, then ${invitedLine}, and then ` +
+      `\`deposito node remove ${hasManifest ? manifest.nodeId : "ID"} --wait\` as an operator. Otherwise run deposito restore, ` +
+      `or empty the directory in the same way to begin a new store. ${manual}`,
   );
+}
+
+/** A file that cannot be reached is left to the node, which names the cause. */
+function mayExist(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return true;
+  }
 }
 
 function restoreSteps(root: string, name: string, flags = ""): string {

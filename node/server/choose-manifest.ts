@@ -54,7 +54,7 @@ export async function newServerDirectory(
 ): Promise<ServerDirectory> {
   const peerPort = await choosePeerPort(settings, network);
   // Data without a manifest was restored from a backup, which has a root key.
-  const isNew = !existsSync(layout.data);
+  const isNew = !existsSync(layout.data) && !existsSync(layout.lastStart);
   const manifest: ServerManifest = {
     cluster: `deposito-${randomBytes(3).toString("hex")}`,
     nodeId: founderId,
@@ -63,6 +63,8 @@ export async function newServerDirectory(
     advertise: settings.advertise,
     peerPort,
     needsRootKey: isNew,
+    mayFound: isNew,
+    isSeparate: settings.isSeparate || undefined,
     foundedAtMs: isNew && !settings.isSeparate ? systemClock.wallMs() : undefined,
     disks: [],
   };
@@ -84,6 +86,6 @@ export function updatedServerDirectory(stored: ServerDirectory, settings: Server
   // With several disks, `--peer-address` names the port of only one of them.
   const isOtherDisk = manifest.disks.some(({ peerPort }) => peerPort === peer?.port);
   const peerPort = peer === undefined || isOtherDisk ? manifest.peerPort : peer.port;
-  const separate = settings.isSeparate && { foundedAtMs: undefined, formerMember: undefined };
+  const separate = settings.isSeparate && { isSeparate: true, foundedAtMs: undefined, formerMember: undefined };
   return { ...stored, manifest: { ...manifest, advertise, machine, zone, peerPort, ...separate } };
 }

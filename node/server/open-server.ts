@@ -7,7 +7,7 @@ import { systemClock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
-import { blankDirectoryRefusal, formerMemberRefusal } from "./changed-machine.ts";
+import { formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import {
@@ -61,10 +61,9 @@ export async function openServer(
   // A blank disk that joins its machine after the import has that record from another disk.
   if (inspection.minio === "unimported" && directory.manifest.minioImport?.isFinished !== true)
     throw refusal(`${layout.root} holds MinIO's data that has not been imported: restart the server`);
-  if (settings.isExisting && stored === undefined && directory.manifest.needsRootKey)
-    throw blankDirectoryRefusal(directory);
-  const formerMember = formerMemberRefusal(directory, settings);
-  if (formerMember !== undefined) throw formerMember;
+  const refused =
+    formerMemberRefusal(directory, settings) ?? foundingRefusal(directory, settings, stored !== undefined);
+  if (refused !== undefined) throw refused;
   if (directory.manifest.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);

@@ -14,8 +14,8 @@ import { parseToken } from "../peers/invitations/token.ts";
 import { newSecret } from "../service/access/authentication.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
-import { FormerMemberError } from "../startup/former-member.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
+import { FormerMemberError } from "../startup/store-meetings.ts";
 import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
@@ -56,6 +56,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       ...checks,
       checkCatalog: async (catalog) => {
         await checks.checkCatalog?.(catalog);
+        await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, mayFound: false }));
         start.readCatalog(catalog);
       },
       requestedSettings: { zone: settings.zone, machine: settings.machine },
@@ -177,14 +178,14 @@ const newlyFoundedMs = 7 * 86_400_000;
 function nodeChecks(
   { settings, directory, lastStart }: OpenServer,
   nowMs: number,
-): Pick<NodeOptions, "formerAddress" | "contacts" | "newlyFounded" | "checkCatalog"> {
+): Pick<NodeOptions, "formerAddress" | "contacts" | "succession" | "checkCatalog"> {
   const token = parseToken(settings.join?.trim() ?? "");
-  const { foundedAtMs, refusedInvitation } = directory.manifest;
-  const isNew = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
+  const { foundedAtMs, refusedInvitation, isSeparate } = directory.manifest;
+  const isNewlyFounded = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
   return {
     formerAddress: lastStart.formerPeer,
     contacts: token && isMovedToken(token) ? token.addresses : undefined,
-    newlyFounded: isNew ? { rootSecret: settings.rootKey?.secret } : undefined,
+    succession: { isNewlyFounded, isExisting: settings.isExisting, isSeparate, rootSecret: settings.rootKey?.secret },
     checkCatalog: async (catalog) => {
       if (token === undefined || token.clusterId !== readMeta(catalog).clusterId) return;
       // A token that was used or has expired may stay in a unit file.

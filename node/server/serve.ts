@@ -20,6 +20,10 @@ export interface NodeSelection {
   readonly secrets?: string | undefined;
 }
 
+export interface ServeOptions extends NodeSelection {
+  readonly separate?: boolean | undefined;
+}
+
 /**
  * Loads the selected node's configuration, and sets the umask so that files written afterwards are private.
  * @throws {DepositoError} `config-invalid`
@@ -44,7 +48,7 @@ export function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
  * Runs until an exit signal arrives. Restarts the node if it must fetch its catalog from its
  * peers.
  */
-export async function serve(options: NodeSelection, terminal: Terminal): Promise<void> {
+export async function serve(options: ServeOptions, terminal: Terminal): Promise<void> {
   const { config, self } = loadNodeConfig(options);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
@@ -52,7 +56,15 @@ export async function serve(options: NodeSelection, terminal: Terminal): Promise
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
   await runNodeProcess(logger, terminal, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
-    await runUntilStopped({ stop, die, config, nodeId, logger, environment: systemEnvironment });
+    await runUntilStopped({
+      stop,
+      die,
+      config,
+      nodeId,
+      logger,
+      environment: systemEnvironment,
+      succession: { isSeparate: options.separate },
+    });
   });
 }
 

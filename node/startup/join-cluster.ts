@@ -25,8 +25,8 @@ import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
 import { isSoleVoter } from "../raft/configuration.ts";
 import type { BlobStore, DataDirectory } from "../storage/types.ts";
-import { createNoticeSender } from "./former-member.ts";
 import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } from "./node-context.ts";
+import { StoreMeetings } from "./store-meetings.ts";
 
 const statusEveryMs = 1000;
 /** Bounds the rate of early statuses, and is longer than `GossipTable` caches one. */
@@ -39,6 +39,7 @@ export interface ClusterParticipation {
   readonly gossip: GossipTable;
   readonly streams: AcceptingPeerStreams;
   readonly members: MemberDirectory;
+  readonly meetings: StoreMeetings;
   readonly sendStatusSoon: () => void;
   /**
    * False for a moment after the start of a sole voter. It needs no other node to serve, but those that are running
@@ -51,7 +52,7 @@ export interface ClusterParticipation {
 export async function joinCluster(
   context: NodeContext,
   parts: {
-    readonly directory: Pick<DataDirectory, "boots" | "starts" | "countStart" | "hardStateWrites">;
+    readonly directory: Pick<DataDirectory, "boots" | "starts" | "countStart" | "hardStateWrites" | "restored">;
     readonly self: MemberInfo;
     readonly stores: StoresWithCatalog;
     readonly members: MemberDirectory;
@@ -89,7 +90,7 @@ export async function joinCluster(
     gossipOf: (node) => gossip.of(node),
     isAtConfiguredAddress: (node) => members.isAtConfiguredAddress(node),
     refusal: () => rosters.refusal,
-    alert: () => copies.alert ?? twins.alert,
+    alert: () => copies.alert ?? twins.alert ?? meetings.alert,
     onContradicted: () => copies.contradicted(),
     settings: config.raft,
     clock,
@@ -108,7 +109,14 @@ export async function joinCluster(
     context.onOwnRecord?.(replicated.members().find(({ id }) => id === self.id) ?? self);
   resources.defer(replicated.onClusterChange(reportOwnRecord));
   reportOwnRecord();
-  const gossip = new GossipTable({
+  const meetings: StoreMeetings = new StoreMeetings(context, {
+    replicated,
+    gossipOf: (node) => gossip.of(node),
+    self,
+    isRestored: directory.restored !== undefined,
+  });
+  late.findCaller = (identity) => meetings.findCaller(identity);
+  const gossip: GossipTable = new GossipTable({
     self: nodeConfig.id,
     clock,
     isConnected: (node) => streams.isConnected(node),
@@ -139,7 +147,7 @@ export async function joinCluster(
       silent: (peer) => peers.abortCalls(peer),
       disconnected: (peer) => logger.info({ peer }, "connection to peer lost"),
       refused: (peer) => replicated.peerRefused(peer),
-      stranger: createNoticeSender(context, replicated),
+      stranger: (peer, address) => meetings.call(peer, address),
     },
   });
   const copies = new CopyDetector({
@@ -217,7 +225,7 @@ export async function joinCluster(
       .members()
       .every(({ id, state }) => state === "lost" || gossip.of(id) !== undefined || gossip.isSilent(id));
   const mayLead = () => !isSoleVoter(replicated.raft().configuration, nodeConfig.id) || hasHeardOthers();
-  return { replicated, gossip, streams, members, sendStatusSoon, mayLead };
+  return { replicated, gossip, streams, members, meetings, sendStatusSoon, mayLead };
 }
 
 /** Builds the status that this node gossips to its peers. */

@@ -51,8 +51,19 @@ export interface NodeOptions {
   readonly formerAddress?: Address | undefined;
   /** Peer addresses to which members have moved. */
   readonly contacts?: readonly Address[] | undefined;
-  /** Set if this node has just founded its cluster, and may stand where a member of another one has lost its disk. */
-  readonly newlyFounded?: { readonly rootSecret: string | undefined } | undefined;
+  readonly succession?: SuccessionOptions | undefined;
+}
+
+/** What a node's directory does not tell about its store, for when it meets another (`store-meetings.ts`). */
+export interface SuccessionOptions {
+  /** This node has lately founded its store on an empty directory, perhaps where a member has lost its disk. */
+  readonly isNewlyFounded?: boolean;
+  /** The operator wants no second store. */
+  readonly isExisting?: boolean;
+  /** The operator keeps this store, whichever other there is. */
+  readonly isSeparate?: boolean | undefined;
+  /** The root password in the environment. */
+  readonly rootSecret?: string | undefined;
 }
 
 /** State that survives a restart of the node within the process. */
@@ -83,6 +94,8 @@ export interface LateBindings {
   isCompared: boolean;
   /** The scrub's progress. Undefined until the service exists. */
   scrub: (() => ScrubProgress) | undefined;
+  /** Absent while this node has no catalog. */
+  findCaller?: PeerPortOptions["findNoticeSender"];
   /** Absent until the service exists. */
   remotes?: Pick<Remotes, "states">;
   /** Absent until the service exists. */

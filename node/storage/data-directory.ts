@@ -269,7 +269,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     await this.#hardState?.countStart();
   }
 
-  async markOutdated(outdated: Outdated): Promise<void> {
+  async markOutdated(outdated: Outdated | undefined): Promise<void> {
     await this.#hardState?.update({ outdated });
   }
 

@@ -69,8 +69,8 @@ export interface DataDirectory {
   open(): Promise<OpenedStores>;
   /** Counts this start durably. Call it before reporting the start number to the cluster. */
   countStart(): Promise<void>;
-  /** Durably sets `outdated`. Only a restore clears it. */
-  markOutdated(reason: Outdated): Promise<void>;
+  /** Durably sets `outdated`. Only a restore clears it, or an operator who keeps a second store. */
+  markOutdated(reason: Outdated | undefined): Promise<void>;
   /** Records that the replicas on this disk have been reconciled with the backup's catalog. */
   markReplicasCompared(): Promise<void>;
   /** Closes every store and releases the lock. */

@@ -4,6 +4,7 @@ import { backupId } from "../../node/backup/format.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import { type BackupId, newClientId } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
+import { readLineage } from "../../node/catalog/tables/lineage.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
 import { restoredCatalogWrites } from "../../node/startup/bootstrap.ts";
 import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
@@ -27,7 +28,7 @@ describe("the first catalog of a restored cluster", () => {
     const catalog = await copy();
     const before = readMeta(catalog).applied.index;
     const starts = [foundingOf("n1", "n2"), foundingOf("n1", "n2")].map((founding) => {
-      const [, meta] = restoredCatalogWrites(catalog, id, founding);
+      const meta = restoredCatalogWrites(catalog, id, founding).at(-1);
       const view = new MapCatalog();
       view.write(meta === undefined ? [] : [meta]);
       return readMeta(view).applied.index;
@@ -53,6 +54,16 @@ describe("the first catalog of a restored cluster", () => {
       results.map(({ outcome }) => outcome.type),
       ["done"],
     );
+  });
+
+  test("records the store of the backup as its ancestor, unless a seed's release knows no ancestors", async () => {
+    const { id, copy } = await restored();
+    const [catalog, mixed, founding] = [await copy(), await copy(), foundingOf("n1", "n2")];
+    const [original] = readLineage(catalog);
+    catalog.write(restoredCatalogWrites(catalog, id, founding));
+    mixed.write(restoredCatalogWrites(mixed, id, { ...founding, level: 5 }));
+    const own = { ...original, clusterId: founding.clusterId };
+    assert.deepEqual([readLineage(catalog), readLineage(mixed)], [[own, original], [own]]);
   });
 
   test("is written only once, even if the node restarts afterwards, and a copy used by another cluster is refused", async () => {

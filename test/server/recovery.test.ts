@@ -12,8 +12,9 @@ useCheapScrypt();
 
 test("Server recovery: the commands back up a running server and restore it, by its directory alone", async (t) => {
   const server = await InProcessServer.create(t);
-  await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files" });
+  await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files,site:download" });
   await server.s3("PUT", "/files/a", { body: "bytes" });
+  await server.client().addKey({ can: "read" });
   const file = join(temporaryFolder(t), "backup");
   assert.match((await runDeposito(["backup", server.directory, "--out", file], {})).stdout, /1 files/);
   await server.s3("PUT", "/later");
@@ -25,8 +26,13 @@ test("Server recovery: the commands back up a running server and restore it, by 
   const restored = await runDeposito(["restore", server.directory, "--from", file, "--replace"], {});
   await server.start({});
 
-  assert.deepEqual([restored.code, restored.stderr], [0, ""]);
-  assert.deepEqual(await server.buckets(), ["files"]);
+  assert.equal(restored.code, 0);
+  assert.match(
+    restored.stderr,
+    /^warning: .* holds newer metadata: the backup lacks 1 of its changes.*\nwarning: .* is saved/,
+  );
+  assert.match(restored.stdout, /public again.*clients: 1;.*keys: 1;.*users: 0;.*published folders: 1 \(site\)/s);
+  assert.deepEqual(await server.buckets(), ["files", "site"]);
   assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
   assert.equal((await runDeposito(["backup", "--node", "n1", "--out", file], {})).code, 2);
 });

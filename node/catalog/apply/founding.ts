@@ -6,10 +6,11 @@
 import { type LogIndex, logIndex, term, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Configuration } from "../../raft/types.ts";
-import { firstLevel } from "../model/level.ts";
+import { firstLevel, hasFeature } from "../model/level.ts";
 import type { CatalogView, Founding, MemberInfo, MemberRecord, Write } from "../model/types.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
-import { levelKey, membersKey } from "../tables/keys.ts";
+import { ancestorsKey, levelKey, membersKey } from "../tables/keys.ts";
+import { encodeAncestors, readLineage } from "../tables/lineage.ts";
 import { encodeMembers, levelOfMember } from "../tables/member-codec.ts";
 import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../tables/meta.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
@@ -69,16 +70,18 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
   const lost = previous
     .filter(({ id }) => !current.some((member) => member.id === id))
     .map((member): MemberRecord => ({ ...member, state: "lost" }));
-  const value = encodeMembers(sorted([...current, ...lost]));
+  const rows = [{ key: membersKey, value: encodeMembers(sorted([...current, ...lost])) }];
+  if (hasFeature(founding.level, "lineage"))
+    rows.push({ key: ancestorsKey, value: encodeAncestors(readLineage(backup)) });
   const digest = new DigestAccumulator(before.digest);
-  digest.remove(membersKey, encodeMembers(previous));
-  digest.add(membersKey, value);
+  for (const { key, value } of rows) {
+    const replaced = backup.get(key);
+    if (replaced !== undefined) digest.remove(key, replaced);
+    digest.add(key, value);
+  }
   const { clusterId, clusterName } = founding;
   const configuration = configurationOf(current);
-  return [
-    { key: membersKey, value },
-    metaWrite({ ...before, clusterId, clusterName, configuration, digest: digest.value }),
-  ];
+  return [...rows, metaWrite({ ...before, clusterId, clusterName, configuration, digest: digest.value })];
 }
 
 function founders(seeds: readonly MemberInfo[], membershipEpoch: LogIndex): readonly MemberRecord[] {

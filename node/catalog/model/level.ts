@@ -116,6 +116,8 @@ const featureLevels = {
   unreadableReplicas: 6,
   /** A remote's `owner` has a form that earlier releases refuse, and deleting in bulk needs proof of sole ownership. */
   provenOwner: 6,
+  /** A restored store records its ancestors, if the releases of all its seeds have this level (`tables/lineage.ts`). */
+  lineage: 6,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

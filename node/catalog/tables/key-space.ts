@@ -4,6 +4,7 @@
  *
  *   key                                 value                          one row for
  *   10                                  members                        the cluster
+ *   12                                  clusterId, changes …           the stores that this one was restored from
  *   14                                  level                          the cluster, from level 2 on
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
@@ -56,6 +57,7 @@ export interface KeyRange {
 
 export const table = {
   members: 0x10,
+  ancestors: 0x12,
   level: 0x14,
   migration: 0x16,
   lastReport: 0x18,

@@ -24,6 +24,7 @@ import {
 export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
+export const ancestorsKey: Uint8Array = Buffer.of(table.ancestors);
 export const levelKey: Uint8Array = Buffer.of(table.level);
 export const migrationKey: Uint8Array = Buffer.of(table.migration);
 export const rootKeyKey: Uint8Array = Buffer.of(table.rootKey);

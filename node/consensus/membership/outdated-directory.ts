@@ -13,7 +13,18 @@ const findings: Readonly<Record<Outdated, string>> = {
   forked:
     "holds changes that the cluster has lost, because most voters were started on older copies. The cluster has made " +
     "more changes since, which a restore from this directory would lose",
+  beside:
+    "holds a second store, restored or new, beside a cluster that is still running. That cluster has the newest files " +
+    "and keys, and needs no restore",
+  former:
+    "belongs to a store that has been replaced: a store that was restored from it runs on another of its machines. " +
+    "Files that were only on this disk, and changes that the backup lacked, are missing there",
 };
+
+/** Whether the finding is about another store, which an operator may choose to keep beside this one. */
+export function isAboutAnotherStore(reason: Outdated): boolean {
+  return reason === "beside" || reason === "former";
+}
 
 export const restoreAdvice = 'follow "Restore the cluster" in docs/recovery.md';
 
@@ -41,5 +52,9 @@ function adviceFor(node: NodeId, reason: Outdated): string {
       return `Put the newest directory back. If it is gone, ${restoreAdvice}`;
     case "forked":
       return `To give up the lost changes, ${rejoin}`;
+    case "beside":
+      return `To keep both, start this node with --separate. To return it to that cluster, ${rejoin}`;
+    case "former":
+      return "To copy them out, start this node with --separate. To join that store, start it with an empty directory, and run deposito node add";
   }
 }

@@ -2,7 +2,7 @@
  * The layout of a directory of `deposito server`, and the reading of what is stored there. Commands that run beside a
  * server, such as `healthcheck`, import this file, so it loads none of the node's heavy modules.
  *
- *   DIR/.deposito/server.json      `ServerManifest`. Written last: without it, the directory is blank.
+ *   DIR/.deposito/server.json      `ServerManifest`. Written after the secrets, and before the data.
  *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them;
  *                                  in a lent directory, also the borrower's key
  *   DIR/.deposito/last-start.json  `LastStart`
@@ -53,6 +53,10 @@ const manifestSchema = z.looseObject({
   zone: z.string().optional(),
   /** What the cluster had for this node in the backup that was restored. It overrides `machine` and `zone`. */
   restoredAs: z.object({ machine: z.string(), zone: z.string() }).optional(),
+  /** True from a first start on an empty directory until its store exists. Releases before 0.6 omit it. */
+  mayFound: z.boolean().optional(),
+  /** Set by `--separate`, until the next restore. */
+  isSeparate: z.boolean().optional(),
   /** When this machine founded its cluster on an empty directory. Absent after `--separate`. */
   foundedAtMs: z.int().optional(),
   /** Set once another cluster has shown that its member belongs here (`MemberNotice`). The server then does not start. */

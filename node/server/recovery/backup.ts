@@ -15,6 +15,7 @@ import { baseUrlOf } from "../../base/addresses.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
 import type { NodeConfig } from "../../config/config.ts";
 import { readPemFile } from "../../config/settings-file.ts";
 import { migrateCatalogFormat } from "../../storage/catalog/format-migration.ts";
@@ -56,17 +57,23 @@ export interface SavedBackup {
 
 /** @throws {DepositoError} with advice for the operator; the output file is then unchanged */
 export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
-  await mkdir(dirname(options.out), { recursive: true });
-  let outdated: Outdated | undefined;
-  const { checked: header, sizeBytes } = await replaceFile(
-    options.out,
-    async (consume) => {
-      if (options.offline) outdated = await fromDirectory(options, consume);
-      else await consume(fromNode(options));
-    },
-    (bytes) => readBackup(bytes, async () => options.stop?.throwIfAborted()),
-  );
-  return { header, sizeBytes, isOlderCopy: outdated === "older" || outdated === "needed" };
+  let isOlderCopy = false;
+  const { checked: header, sizeBytes } = await writeBackupFile(options, async (consume) => {
+    if (!options.offline) return await consume(fromNode(options));
+    await withStoredCatalog(options, async ({ bytes, outdated }) => {
+      isOlderCopy = outdated === "older" || outdated === "needed";
+      await consume(bytes);
+    });
+  });
+  return { header, sizeBytes, isOlderCopy };
+}
+
+export async function writeBackupFile(
+  { out, stop }: { readonly out: string; readonly stop?: AbortSignal | undefined },
+  write: Parameters<typeof replaceFile>[1],
+): Promise<{ readonly checked: BackupHeader; readonly sizeBytes: number }> {
+  await mkdir(dirname(out), { recursive: true });
+  return await replaceFile(out, write, (bytes) => readBackup(bytes, async () => stop?.throwIfAborted()));
 }
 
 async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
@@ -118,10 +125,25 @@ function describeError(error: unknown): string {
     : `did not complete the request (${error instanceof Error ? error.message : String(error)})`;
 }
 
-async function fromDirectory(
-  { self, logger, stop }: BackupOptions,
-  consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<Outdated | undefined> {
+export interface StoppedNode {
+  readonly self: Pick<NodeConfig, "id" | "dataDir">;
+  readonly logger: Logger;
+  readonly stop?: AbortSignal | undefined;
+}
+
+/** The catalog of a stopped node, with the rest of its log applied. */
+interface StoredCatalog {
+  readonly view: CatalogView;
+  /** Its backup. */
+  readonly bytes: AsyncIterable<Uint8Array>;
+  readonly outdated: Outdated | undefined;
+}
+
+/** @throws {DepositoError} `data-directory-foreign` if the directory holds no store; `no-catalog` */
+export async function withStoredCatalog(
+  { self, logger, stop }: StoppedNode,
+  work: (catalog: StoredCatalog) => Promise<void>,
+): Promise<void> {
   const directory = await openDataDirectory({
     path: self.dataDir,
     nodeId: self.id,
@@ -150,8 +172,8 @@ async function fromDirectory(
     const upgraded = await migrateCatalogFormat({ catalog, installCatalog, logger, onProgress: throwIfAborted });
     throwIfAborted();
     const { view, committed } = await withLogTail(upgraded, log);
-    await consume(abortable(writeBackup(view, new Date(), committed), throwIfAborted));
-    return directory.outdated;
+    const bytes = abortable(writeBackup(view, new Date(), committed), throwIfAborted);
+    await work({ view, bytes, outdated: directory.outdated });
   } finally {
     await directory.close();
   }

@@ -1,6 +1,5 @@
 /** Backs up or restores a node, whether a configuration file names it or it has a directory of `deposito server`. */
 
-import type { BackupHeader } from "../../backup/format.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { createLogger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
@@ -12,7 +11,7 @@ import { onStopSignal } from "../run-process.ts";
 import { fileSecrets, loadNodeConfig, type NodeSelection } from "../serve.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
 import type { RemoteBackup, RemoteSource } from "./remote-restore.ts";
-import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
+import { type RestoreCommandOptions, type RestoredNode, restoreNode } from "./restore.ts";
 import { backupSourceOf, chooseSecret, restoreServer } from "./server-recovery.ts";
 
 /** The node to back up or restore: one of a configuration file, or that of a directory of `deposito server`. */
@@ -33,11 +32,11 @@ export interface RestoreRequest {
   /** For a server's directory: the other nodes of the new cluster, as typed. */
   readonly with?: readonly string[];
   readonly replace: boolean;
+  readonly warn: (line: string) => void;
 }
 
-export interface Restored {
+export interface Restored extends RestoredNode {
   readonly directory: string;
-  readonly header: BackupHeader;
   /** The other nodes of the configuration file, which must be restored too. */
   readonly others: readonly string[];
   readonly advice: readonly string[];
@@ -80,30 +79,30 @@ export async function restore(options: RecoveryTarget & RestoreRequest): Promise
   await dropRootOrWarn(jobOf(options, typeof options.from === "string" ? options.from : undefined));
   if ("directory" in options) return await restoreServerDirectory(options.directory, options);
   const { config, self } = loadNodeConfig(options);
-  const { replace } = options;
+  const { replace, warn } = options;
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
   const { result, remoteBackup } = await withBackup(options, config.secret, (from, stop) =>
-    restoreNode({ self, from, replace, logger, stop }),
+    restoreNode({ self, from, replace, warn, logger, stop }),
   );
   const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
-  return { directory: self.dataDir, header: result.header, others, advice: [], remoteBackup };
+  return { ...result, directory: self.dataDir, others, advice: [], remoteBackup };
 }
 
 async function restoreServerDirectory(directory: string, options: RecoveryTarget & RestoreRequest): Promise<Restored> {
-  const { replace, with: others = [] } = options;
+  const { replace, warn, with: others = [] } = options;
   process.umask(privateUmask);
   const given = fileSecrets(options.secrets);
   const { secret, generated } = chooseSecret(directory, { ...given, ...process.env });
   // The rows of a backup file stay sealed under the old secret, which the operator may still supply.
   const secrets = typeof options.from === "string" ? given : { ...given, ...generated };
-  const request = { directory, secrets, others, replace, logger: createLogger({}, "warn", process.stderr.fd) };
+  const request = { directory, secrets, others, replace, warn, logger: createLogger({}, "warn", process.stderr.fd) };
   const { result, remoteBackup } = await withBackup(options, secret, (from, stop) =>
     restoreServer({ ...request, from, stop }),
   );
   const isSecretUnstored = remoteBackup !== undefined && Boolean(process.env["DEPOSITO_SECRET"]);
   const secretNote = "start the server with the same DEPOSITO_SECRET, or it cannot open the keys and the remotes";
   const advice = [...result.advice, ...(isSecretUnstored ? [secretNote] : [])];
-  return { directory, header: result.header, others: [], advice, remoteBackup };
+  return { ...result, directory, others: [], advice, remoteBackup };
 }
 
 /** Calls `work` with the backup that the options name. A backup on a remote is sealed again under `secret`. */

@@ -5,46 +5,56 @@
 
 import { type BackupHeader, backupId } from "../../backup/format.ts";
 import { type BackupRow, readBackup } from "../../backup/read.ts";
+import { type Access, BackupSurvey } from "../../backup/survey.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newIncarnation } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
-import { isMembersKey } from "../../catalog/tables/keys.ts";
-import { decodeMembers } from "../../catalog/tables/member-codec.ts";
 import type { NodeConfig } from "../../config/config.ts";
 import { restoreDirectory } from "../../storage/restore-directory.ts";
 import { streamFile } from "../../storage/system/atomic-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
+import { saveNewerMetadata } from "./newer-metadata.ts";
 
 /** Reads and verifies a whole backup, as `readBackup` does. */
 export type ReadRows = (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
 
 export interface RestoreCommandOptions {
   readonly self: Pick<NodeConfig, "id" | "dataDir">;
-  /** The path of the backup file, or a backup elsewhere that has been verified. */
-  readonly from: string | { readonly name: string; readonly header: BackupHeader; readonly read: ReadRows };
+  /** The path of the backup file, or a backup elsewhere. */
+  readonly from: string | { readonly name: string; readonly read: ReadRows };
   /** Allow overwriting the metadata of another cluster in the data directory. */
   readonly replace: boolean;
   readonly logger: Logger;
   /** Aborts the restore like a failure, provided that the directory has not been changed yet. */
   readonly stop?: AbortSignal;
+  /** Tells the operator what the restore is about to replace. */
+  readonly warn?: (line: string) => void;
+  /** Called before the step that makes the restore count. Whatever a start needs with it must be durable by then. */
+  readonly beforeCommit?: (header: BackupHeader, members: readonly MemberRecord[]) => Promise<void>;
 }
 
-/**
- * Restores one node, and returns the header and the members of the backup.
- * @throws {DepositoError} with advice for the operator; the directory is then unchanged
- */
-export async function restoreNode(
-  options: RestoreCommandOptions,
-): Promise<{ readonly header: BackupHeader; readonly members: readonly MemberRecord[] }> {
-  const { self, from, replace, logger, stop } = options;
+export interface RestoredNode {
+  readonly header: BackupHeader;
+  readonly access: Access;
+}
+
+/** @throws {DepositoError} with advice for the operator; the directory then holds the node that it held before */
+export async function restoreNode(options: RestoreCommandOptions): Promise<RestoredNode> {
+  const { self, from, replace, logger, stop, warn = (line) => logger.warn(line) } = options;
   const throwIfAborted = () => stop?.throwIfAborted();
   // Verify the backup before changing anything. It is verified again during the restore, in case the disk is faulty.
-  const { name, header, read } = typeof from === "string" ? await verifyFile(from, throwIfAborted) : from;
+  const { name, read } = typeof from === "string" ? backupFile(from) : from;
+  const survey = new BackupSurvey();
+  const header = await read(async (rows) => {
+    throwIfAborted();
+    survey.add(rows);
+  });
   const firstCreated = await firstMissingAncestor(self.dataDir);
-  let members: readonly MemberRecord[] = [];
+  if (replace && firstCreated === undefined)
+    await saveNewerMetadata(options, { header, lineage: survey.lineage }, warn);
   await restoreDirectory({
     path: self.dataDir,
     nodeId: self.id,
@@ -58,8 +68,6 @@ export async function restoreNode(
     fill: async (write) => {
       const written = await read(async (rows) => {
         throwIfAborted();
-        const row = rows.find(({ key }) => isMembersKey(key));
-        if (row !== undefined) members = decodeMembers(row.value);
         await write(rows);
       });
       throwIfAborted();
@@ -69,12 +77,12 @@ export async function restoreNode(
           "backup-damaged",
           `${name} changed while it was being read; restore again, using the same file for every node`,
         );
+      await options.beforeCommit?.(header, survey.members);
     },
   });
-  return { header, members };
+  return { header, access: survey.access };
 }
 
-async function verifyFile(path: string, throwIfAborted: () => void) {
-  const read: ReadRows = (onRows) => readBackup(streamFile(path), onRows);
-  return { name: path, header: await read(async () => throwIfAborted()), read };
+function backupFile(path: string): { readonly name: string; readonly read: ReadRows } {
+  return { name: path, read: (onRows) => readBackup(streamFile(path), onRows) };
 }

@@ -1,7 +1,6 @@
 /** What `deposito backup DIR` and `deposito restore DIR` need to know and to change in a directory of `deposito server`. */
 
 import { randomBytes } from "node:crypto";
-import type { BackupHeader } from "../../backup/format.ts";
 import { type NodeId, parseNodeId } from "../../base/ids.ts";
 import { type Logger, silentLogger } from "../../base/telemetry/logger.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
@@ -25,7 +24,7 @@ import { refusal } from "../refusal.ts";
 import { parseBindAddress } from "../settings/addresses.ts";
 import type { Variables } from "../settings/variables.ts";
 import type { BackupSource } from "./backup.ts";
-import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
+import { type RestoreCommandOptions, type RestoredNode, restoreNode } from "./restore.ts";
 
 /** `variables` override the stored secrets. @throws {DepositoError} `config-invalid` */
 export function backupSourceOf(directory: string, variables: Variables, offline: boolean): BackupSource {
@@ -47,7 +46,7 @@ export function chooseSecret(directory: string, variables: Variables): { secret:
   return { secret, generated: known ? {} : { DEPOSITO_SECRET: secret } };
 }
 
-export interface ServerRestoreOptions extends Omit<RestoreCommandOptions, "self"> {
+export interface ServerRestoreOptions extends Omit<RestoreCommandOptions, "self" | "beforeCommit"> {
   readonly directory: string;
   /** The other nodes of the new cluster, each as `ID=HOST:PORT` of its peer port; or `all` for those of the backup. */
   readonly others: readonly string[];
@@ -56,13 +55,13 @@ export interface ServerRestoreOptions extends Omit<RestoreCommandOptions, "self"
 }
 
 /**
- * Prepares the directory, which may be blank, to found a new cluster at its next start. Returns the backup's header,
- * and advice for the operator.
+ * Prepares the directory, which may be blank, to found a new cluster at its next start. Also returns advice for the
+ * operator.
  * @throws {DepositoError} as `restoreNode` does
  */
 export async function restoreServer(
   options: ServerRestoreOptions,
-): Promise<{ readonly header: BackupHeader; readonly advice: readonly string[] }> {
+): Promise<RestoredNode & { readonly advice: readonly string[] }> {
   const { directory, logger } = options;
   const layout = serverLayout(directory);
   // An unfinished import would go on in the restored store, and bring back what was deleted or made private.
@@ -78,9 +77,9 @@ export async function restoreServer(
   const id = checkedNodeId(stored?.manifest.nodeId ?? founderId);
   const given = Object.entries(options.secrets).filter(([name]) => name in secretVariables);
   const secrets = { ...readSecrets(layout), ...Object.fromEntries(given) };
-  const { header, others } = await whileLocked(directory, logger, async () => {
-    const { header, members } = await restoreNode({ ...options, self: { id, dataDir: layout.data } });
-    const others = isWithAll && stored !== undefined ? await otherMembers(stored, members, logger) : named;
+  let others = named;
+  const beforeCommit: RestoreCommandOptions["beforeCommit"] = async (header, members) => {
+    if (isWithAll && stored !== undefined) others = await otherMembers(stored, members, logger);
     const own = members.find((member) => member.id === id);
     const founding = {
       cluster: header.clusterName,
@@ -89,13 +88,18 @@ export async function restoreServer(
       disks: [],
       restoredAs: own && { machine: machineOf(own), zone: own.zone },
       needsRootKey: false,
+      mayFound: false,
+      isSeparate: undefined,
       foundedAtMs: undefined,
       formerMember: undefined,
     };
     if (stored === undefined) await writeSecrets(layout, secrets);
     else await writeServerDirectory({ layout, secrets, manifest: { ...stored.manifest, ...founding } });
-    return { header, others };
-  });
+  };
+  const self = { id, dataDir: layout.data };
+  const { header, access } = await whileLocked(directory, logger, () =>
+    restoreNode({ ...options, self, beforeCommit }),
+  );
   const left = header.members.filter((member) => member !== id && !others.some((other) => other.id === member));
   const isFile = typeof options.from === "string";
   const hasNewSecret = isFile && stored === undefined && secrets["DEPOSITO_SECRET"] === undefined;
@@ -110,7 +114,7 @@ export async function restoreServer(
       "start the server with the old DEPOSITO_SECRET, or else with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD. " +
         "Without the old secret, S3 accepts each other key once it has been used with the HTTP API",
   ];
-  return { header, advice: advice.filter((line) => line !== false) };
+  return { header, access, advice: advice.filter((line) => line !== false) };
 }
 
 /** The backup has the addresses at which the members joined. The directory may know where they have moved since. */

@@ -22,6 +22,7 @@
  *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
  *   ├── members             addresses of members that the configuration lacks      (member-addresses-file.ts)
  *   ├── members.new         temporary file for replacing `members`; never read
+ *   ├── replaced/           backups of newer metadata that a restore has replaced  (server/recovery/newer-metadata.ts)
  *   ├── scrub               the progress of the scrub                              (scrub-progress-file.ts)
  *   └── scrub.new           temporary file for replacing `scrub`; never read
  *
@@ -50,6 +51,7 @@ export function layoutOf(root: string) {
     setAside: join(root, "set-aside"),
     uploads: join(root, "uploads"),
     members: join(root, "members"),
+    replaced: join(root, "replaced"),
     counts: join(root, "lock", "counts"),
     scrub: join(root, "scrub"),
     ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),
@@ -81,6 +83,7 @@ const knownNames: readonly string[] = [
   "uploads",
   "members",
   "members.new",
+  "replaced",
   "scrub",
   "scrub.new",
 ];

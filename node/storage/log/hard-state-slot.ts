@@ -90,9 +90,11 @@ export function decodeSlot(
  *   older    it is an older copy, and the other voters are a majority
  *   needed   it is an older copy, and the cluster cannot go on without a restore
  *   forked   it holds changes that the cluster has lost, but the cluster has made more since
+ *   beside   its store was restored or founded at a member's address, beside a cluster that runs
+ *   former   a store that was restored from its store has taken over
  */
 export type Outdated = z.output<typeof outdated>;
-const outdated = z.enum(["clone", "older", "needed", "forked"]);
+const outdated = z.enum(["clone", "older", "needed", "forked", "beside", "former"]);
 
 const nonNegativeInt = z.int().nonnegative();
 const storedHardState = z.strictObject({

@@ -52,6 +52,7 @@ async function metadataPaths(root: string): Promise<string[]> {
   const layout = layoutOf(root);
   return (await readdir(root)).flatMap((name) => {
     const path = join(root, name);
-    return path === layout.lock || path === layout.hardState || classifyName(name).type === "generation" ? [path] : [];
+    const isWritten = [layout.lock, layout.hardState, layout.replaced].includes(path);
+    return isWritten || classifyName(name).type === "generation" ? [path] : [];
   });
 }

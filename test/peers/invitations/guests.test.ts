@@ -7,7 +7,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import type { ClusterId } from "../../../node/base/ids.ts";
 import type { Address } from "../../../node/catalog/model/types.ts";
 import { connect, receive } from "../../../node/peers/invitations/guest-messages.ts";
-import { receiveNotice } from "../../../node/peers/invitations/member-notice.ts";
+import { receiveNotice, type Standing } from "../../../node/peers/invitations/member-notice.ts";
 import { requestRedemption, serveRedemption } from "../../../node/peers/invitations/redemption.ts";
 import { InvitationKeys, presharedKeyOf } from "../../../node/peers/invitations/token.ts";
 import { tlsProtocol } from "../../../node/peers/transport/encryption.ts";
@@ -56,7 +56,7 @@ test("Member notice: a caller that sends nothing is disconnected, and leaves no 
   const accepted = Promise.withResolvers<Socket>();
   const caller = await connect(await listen(accepted.resolve), key, clock);
   const closed = once(caller.resume(), "close");
-  const notice = receiveNotice(await accepted.promise, clock);
+  const notice = receiveNotice(await accepted.promise, {} as Standing, clock);
   clock.advance(5000);
   assert.equal(await notice, undefined);
   await closed;

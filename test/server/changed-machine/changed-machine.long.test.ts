@@ -5,7 +5,7 @@ import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
 import { newClientId, type Sha256 } from "../../../node/base/ids.ts";
-import { sendNotice } from "../../../node/peers/invitations/member-notice.ts";
+import { noticeKeyOfRoot, sendNotice } from "../../../node/peers/invitations/member-notice.ts";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
 import { slowHash } from "../../../node/service/access/chosen-secrets.ts";
 import { node } from "../../storage/support.ts";
@@ -59,7 +59,12 @@ test("Changed machine: only a caller with the root key stops a new store, and --
   const keyId = newClientId();
   const notice = { cluster: "another", node: node("n1"), hasMajority: true };
   const call = (secretHash: Sha256) =>
-    sendNotice({ host: "127.0.0.1", port: server.ports.peer }, { keyId, secretHash }, notice, systemClock);
+    sendNotice(
+      { host: "127.0.0.1", port: server.ports.peer },
+      noticeKeyOfRoot({ keyId, secretHash }),
+      notice,
+      systemClock,
+    );
   const [wrong, right] = [await slowHash(keyId, "another password"), await slowHash(keyId, root.secret)];
 
   await until("the server warns", async () => {

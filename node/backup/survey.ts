@@ -1,0 +1,62 @@
+/** Collects, while a backup is read, what a restore must know or tell: its members, its lineage, and who has access. */
+
+import { decodeFolder } from "../catalog/folders/folder.ts";
+import type { CatalogView, MemberRecord } from "../catalog/model/types.ts";
+import { decodeAccessKey } from "../catalog/tables/access-keys.ts";
+import { table } from "../catalog/tables/key-space.ts";
+import { keyText, parseAccessKeyKey, textAfterClient } from "../catalog/tables/keys.ts";
+import { type Lineage, readLineage } from "../catalog/tables/lineage.ts";
+import { decodePublications, type PublicationSettings } from "../catalog/tables/publications.ts";
+import { readMembers } from "../catalog/tables/read-rows.ts";
+import type { BackupRow } from "./read.ts";
+
+/** The credentials and publications that a restore makes valid. */
+export interface Access {
+  clients: number;
+  /** Without the root key. Service accounts count as keys. */
+  keys: number;
+  users: number;
+  publishedFolders: number;
+  /** The first few of those. */
+  readonly publicNames: string[];
+}
+
+const maxPublicNames = 10;
+
+export class BackupSurvey {
+  readonly access: Access = { clients: 0, keys: 0, users: 0, publishedFolders: 0, publicNames: [] };
+  readonly #rows = new Map<string, Uint8Array>();
+  readonly #view: CatalogView = { get: (key) => this.#rows.get(keyText(key)) };
+
+  /** @throws {DepositoError} `catalog-damaged` */
+  add(rows: readonly BackupRow[]): void {
+    for (const { key, value } of rows) {
+      const [kind] = key;
+      if (kind === table.members || kind === table.ancestors || kind === table.meta)
+        this.#rows.set(keyText(key), value);
+      else if (kind === table.client) this.access.clients += 1;
+      else if (kind === table.accessKey) this.#addKey({ key, value });
+      else if (kind === table.folder) this.#addPublication(decodeFolder(textAfterClient(key), value).publication);
+      else if (kind === table.publications) for (const each of decodePublications(value)) this.#addPublication(each);
+    }
+  }
+
+  get members(): readonly MemberRecord[] {
+    return readMembers(this.#view);
+  }
+
+  get lineage(): Lineage {
+    return readLineage(this.#view);
+  }
+
+  #addKey({ key, value }: BackupRow): void {
+    const { isUser, isRoot } = decodeAccessKey(parseAccessKeyKey(key), value);
+    if (isRoot !== true) this.access[isUser === true ? "users" : "keys"] += 1;
+  }
+
+  #addPublication(publication: PublicationSettings | undefined): void {
+    if (publication === undefined) return;
+    this.access.publishedFolders += 1;
+    if (this.access.publicNames.length < maxPublicNames) this.access.publicNames.push(publication.name);
+  }
+}

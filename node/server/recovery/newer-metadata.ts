@@ -1,0 +1,51 @@
+/** Before a restore replaces metadata that has changes which the backup lacks, says so, and saves it as a backup. */
+
+import { join } from "node:path";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
+import type { BackupHeader } from "../../backup/format.ts";
+import { hasCode } from "../../base/errors.ts";
+import { silentLogger } from "../../base/telemetry/logger.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { type Lineage, readLineage, sharedChanges } from "../../catalog/tables/lineage.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { layoutOf } from "../../storage/disk/layout.ts";
+import { type StoppedNode, withStoredCatalog, writeBackupFile } from "./backup.ts";
+
+export interface ChosenBackup {
+  readonly header: BackupHeader;
+  readonly lineage: Lineage;
+}
+
+/** Only warns of a failure, because the usual reason for a restore is that this metadata is damaged. */
+export async function saveNewerMetadata(
+  { self, stop }: Omit<StoppedNode, "logger">,
+  backup: ChosenBackup,
+  warn: (line: string) => void,
+): Promise<void> {
+  try {
+    await withStoredCatalog({ self, stop, logger: silentLogger }, async ({ view, bytes }) => {
+      const lacking = describeLacking(view, backup);
+      if (lacking === undefined) return;
+      warn(`${self.dataDir} holds newer metadata: ${lacking}. The files that were stored since keep their data`);
+      const out = join(layoutOf(self.dataDir).replaced, `${new Date().toISOString().replaceAll(":", "")}.backup`);
+      await writeBackupFile({ out, stop }, (consume) => consume(bytes));
+      warn(`the newer metadata is saved. To go back to it, restore with --from ${shellQuote(out)} --replace`);
+    });
+  } catch (error) {
+    stop?.throwIfAborted();
+    // The directory holds no store, or the restore is going to refuse it.
+    if (hasCode(error, "data-directory-foreign") || hasCode(error, "data-directory-in-use")) return;
+    warn(`the metadata in ${self.dataDir} may be newer than the backup, and is not saved: ${(error as Error).message}`);
+  }
+}
+
+function describeLacking(stored: CatalogView, { header, lineage }: ChosenBackup): string | undefined {
+  const own = readLineage(stored);
+  const shared = sharedChanges(own, lineage);
+  if (shared === undefined) return "the backup is of another store";
+  const lacking = own[0].changes - shared;
+  if (lacking > 0) return `the backup lacks ${lacking} of its changes`;
+  const { clusterId, applied } = readMeta(stored);
+  const isAhead = clusterId !== header.clusterId || applied.index > header.applied.index;
+  return header.changes === undefined && isAhead ? "the backup may lack some of its changes" : undefined;
+}
