@@ -112,8 +112,6 @@ const featureLevels = {
   users: 5,
   /** The trash and S3's noncurrent versions each have their own period, and a rename passes the gate for periods. */
   separatePeriods: 6,
-  /** A replica that its holder has failed to read does not count until it has been read or renewed. */
-  unreadableReplicas: 6,
   /** A remote's `owner` has a form that earlier releases refuse, and deleting in bulk needs proof of sole ownership. */
   provenOwner: 6,
   /** A restored store records its ancestors, if the releases of all its seeds have this level (`tables/lineage.ts`). */
