@@ -52,10 +52,10 @@ async function startWithRemote() {
     });
   }
   /** Sets what the leader gossips about the remote. */
-  const report = (failure?: string) => {
+  const report = (failure?: string, backupCurrentAt = 0) => {
     const lastError = failure === undefined ? undefined : { at: 1, code: failure, message: `${host} does not answer` };
     const leader = replication.raft().leader ?? assert.fail("no leader");
-    api.cluster.statusOverrides.set(leader, { remotes: [{ id: remoteId, failure, lastError }] });
+    api.cluster.statusOverrides.set(leader, { remotes: [{ id: remoteId, failure, lastError, backupCurrentAt }] });
   };
   report();
   const operator = new OperatorClient({ endpoints: [`http://127.0.0.1:${api.port}`], adminToken });
@@ -136,6 +136,30 @@ test("Remote status: a remote that is down makes its files unsafe, and only oper
 
   report("remote-full");
   assert.deepEqual(await states(), ["cold safe present", "new safe missing", "warm safe present"]);
+});
+
+test("Remote status: the check needs an answer from the remote, and a backup that was current lately", async () => {
+  const { api, run, remoteId, propose, report } = await startWithRemote();
+  const check = async () => {
+    const { code, stdout } = await run(["status", "--check"]);
+    return [code, /\nattic +(.*?) +2 /.exec(stdout)?.[1]];
+  };
+  const overdue = [6, "up, backup overdue"];
+  const nowMs = Date.now();
+  await propose({ type: "set-remote", remoteId, settings: { backupEveryMs: 3_600_000 } });
+  report(undefined, nowMs);
+  assert.deepEqual(await check(), overdue);
+
+  await propose({ type: "note-backup", remoteId, begin: { id: "old", at: nowMs - 3 * 3_600_000 } });
+  await propose({ type: "note-backup", remoteId, finish: { id: "old", sizeBytes: 1 } });
+  assert.deepEqual(await check(), [0, "up"]);
+  report();
+  assert.deepEqual(await check(), overdue);
+
+  report("remote-damaged", nowMs);
+  assert.deepEqual(await check(), [6, "owned by another cluster"]);
+  api.cluster.statusOverrides.set(api.cluster.node(0).replication.raft().leader ?? assert.fail(), { remotes: [] });
+  assert.deepEqual(await check(), [6, "unknown"]);
 });
 
 test("Remote status: a cold file whose object is damaged is lost", async () => {
