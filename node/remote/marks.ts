@@ -11,8 +11,8 @@
  * Two copies that advance at the same moment both see the greater name afterwards.
  *
  * The one that advances first need not be the original. So the other leaves an objection, the empty object
- * `marks/objection-<era>`, which the owner sees in the same listing. An era is the leading digits of a sequence. Each
- * take-over starts a new one, because the operator has then said which cluster counts, and earlier objections are void.
+ * `marks/objection-<era>`, which the owner sees in the same listing. An era is the leading digits of a sequence. An
+ * operator's take-over starts a new one: it says which cluster counts, so earlier objections are void.
  */
 
 import { DepositoError } from "../base/errors.ts";
@@ -75,6 +75,8 @@ const sequenceDigits = 15;
 const markPattern = /^\d{15}-[0-9a-f-]{36}$/;
 /** One mark a second takes 31 years to reach the next era. */
 const marksPerEra = 1e9;
+/** Far enough that the predecessor cannot pass the new mark before it has seen it. */
+const successorStep = 1000;
 const maxAttempts = 5;
 const maxListedPages = 10;
 const noBytes = new Uint8Array(0);
@@ -105,7 +107,7 @@ export async function readMarks({ store, log, signal }: MarkContext): Promise<Ma
     if (listed.at(-1) !== own?.name) await log.barrier();
     if (log.current()?.name === own?.name) return { own, listed, hasObjection: keys.includes(objectionKey(own)) };
   }
-  throw new DepositoError("node-busy", "other nodes are writing the remote's mark: try again");
+  throw busyError();
 }
 
 /** Whether the remote has marks, and the newest is this cluster's. */
@@ -114,7 +116,7 @@ export function hasOwnMark({ clusterId }: MarkContext, { own, listed }: Marks): 
   return newest !== undefined && own?.clusterId === clusterId && [own.name, own.previous].includes(newest);
 }
 
-/** Leaves an objection if a copy has the newest mark, and no operator has said so. @throws the errors of `RemoteStore` */
+/** Leaves an objection if a copy or a successor has the newest mark, and no operator has said so. @throws the errors of `RemoteStore` */
 export async function objectToCopy(context: MarkContext, marks: Marks): Promise<void> {
   const { store, clusterId, signal } = context;
   const { own, listed, hasObjection } = marks;
@@ -158,14 +160,35 @@ export async function advanceMark(
   return await writeMark(context);
 }
 
-/** Writes the first mark of a new era. @throws {DepositoError} like `advanceMark` */
+/**
+ * Writes a restored cluster's first mark. It stays in the era, because a predecessor that seemed dead may only be quiet.
+ * @throws {DepositoError} like `advanceMark`
+ */
+export function succeedMark(context: MarkContext): Promise<void> {
+  return overtake(context, "take-over", (newest) => newest + successorStep);
+}
+
+/** Writes the first mark of a new era, on an operator's word. @throws {DepositoError} like `advanceMark` */
 export async function takeOverMark(context: MarkContext, cause: MarkCause = "take-over"): Promise<void> {
-  const { own, listed } = await readMarks(context);
-  const previous = listed.at(-1);
-  const name = nameOf(context, (Math.max(eraOf(previous), eraOf(own?.name)) + 1) * marksPerEra);
-  await context.log.record({ name, previous, clusterId: context.clusterId }, own, cause);
-  await writeMark(context);
+  await overtake(context, cause, (newest) => (Math.floor(newest / marksPerEra) + 1) * marksPerEra);
   await context.log.noteProof();
+}
+
+async function overtake(context: MarkContext, cause: MarkCause, after: (newest: number) => number): Promise<void> {
+  const { log, clusterId } = context;
+  for (let attempts = 0; attempts < maxAttempts; attempts++) {
+    const { own, listed } = await readMarks(context);
+    const previous = listed.at(-1);
+    const sequence = after(Math.max(sequenceOf(previous), sequenceOf(own?.name)));
+    await log.record({ name: nameOf(context, sequence), previous, clusterId }, own, cause);
+    // Otherwise another check has advanced the mark first, and the log has ignored this one.
+    if (sequenceOf(log.current()?.name) >= sequence) return void (await writeMark(context));
+  }
+  throw busyError();
+}
+
+function busyError(): DepositoError {
+  return new DepositoError("node-busy", "other nodes are writing the remote's mark: try again");
 }
 
 async function writeMark(context: MarkContext): Promise<string> {

@@ -24,6 +24,7 @@ import {
   objectToCopy,
   readMarks,
   requireOwnMark,
+  succeedMark,
   takeOverMark,
 } from "./marks.ts";
 import {
@@ -32,6 +33,7 @@ import {
   findOwner,
   noPreviousOwner,
   type Owner,
+  ownerHasKeys,
   releaseOwner,
   unlessForeign,
 } from "./owner.ts";
@@ -121,12 +123,12 @@ export class OpenRemote {
     const isRecent = this.#options.clock.monotonicMs() - this.#ownedAtMs < maxAgeMs;
     if (isRecent && (this.#excludesOldReleases || !log.excludesOldReleases())) return;
     await this.#check(log, signal, async (context) => {
-      const found = await this.#findRepairableOwner(context);
+      const found = await this.#findOwnerOrObject(context);
       const owner = found === "damaged" ? undefined : found;
       const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
       // The mark comes first. Once `owner` names this cluster, a foreign mark is that of a copy.
       if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId && log.hasMarks())
-        await takeOverMark(context);
+        await succeedMark(context);
       else await this.#advanceMark(context, found);
       // This node may not have applied the entry that raised the level yet.
       await this.#claim(context, found, owner?.excludesOldReleases === true && owner.clusterId === clusterId);
@@ -150,11 +152,18 @@ export class OpenRemote {
     return found;
   }
 
-  /** A damaged `owner` may be another cluster's, unless the newest mark says otherwise. */
-  async #findRepairableOwner(context: MarkContext): Promise<Owner | "damaged" | undefined> {
+  async #findOwnerOrObject(context: MarkContext): Promise<Owner | "damaged" | undefined> {
     try {
       return await this.findOwner(context.signal);
     } catch (error) {
+      // A cluster that was restored from this one's backup has taken it for dead.
+      if (
+        hasCode(error, "remote-foreign") &&
+        context.log.current() !== undefined &&
+        (await ownerHasKeys(this.store, this.keys, context.signal))
+      )
+        await objectToCopy(context, await readMarks(context));
+      // A damaged `owner` may be another cluster's, unless the newest mark says otherwise.
       if (hasCode(error, "remote-damaged") && hasOwnMark(context, await readMarks(context))) return "damaged";
       throw error;
     }

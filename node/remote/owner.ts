@@ -103,6 +103,12 @@ export async function readOwner(store: RemoteStore, recoveryKey: MasterKey, sign
   );
 }
 
+/** Whether the owner has these keys, and so has a past in common with this cluster. */
+export async function ownerHasKeys(store: RemoteStore, keys: Keyring, signal: AbortSignal): Promise<boolean> {
+  const sealed = await fetchOwner(store, signal);
+  return sealed !== undefined && (await decodeOwner(sealed, keys)) !== undefined;
+}
+
 /** Undefined if another cluster owns the remote. */
 export async function unlessForeign<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {

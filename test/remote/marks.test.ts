@@ -66,6 +66,31 @@ test("Marks: a take-over is a proof, voids the objections, and draws no new one"
   assert.deepEqual([original.log.isContested, original.log.isProven, copy.log.isProven], [false, true, false]);
 });
 
+test("Marks: a take-over starts its era even if a check advances the mark meanwhile", async () => {
+  const { store, original } = await start();
+  store.objects.set("marks/objection-0", Buffer.alloc(0));
+  const { log } = original;
+  const record = log.record.bind(log);
+  log.record = async (...args) => {
+    log.record = record;
+    await original.check();
+    await record(...args);
+  };
+  await original.takeOver();
+  log.isContested = false;
+  await original.check();
+  assert.equal(log.isContested, false);
+});
+
+test("Marks: a restored cluster has no proof, and a predecessor that was only quiet objects", async () => {
+  const { id, cluster, original } = await start();
+  const restored = cluster(original.log.copy(), newId(), id);
+  await restored.check();
+  await assert.rejects(original.check(), foreign);
+  await restored.check();
+  assert.deepEqual([restored.log.isProven, restored.log.isContested], [false, true]);
+});
+
 test("Marks: the owner replaces a damaged `owner`, but a copy leaves it and reports that", async () => {
   const { store, keys, id, cluster, original } = await start();
   const copy = cluster(original.log.copy());

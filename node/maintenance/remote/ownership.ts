@@ -4,7 +4,7 @@
  * The newest mark is enough to write. But a copy that starts beside a quiet original gets the newest mark, so deleting
  * needs a proof too. It holds for one Raft term, because a copy starts with an election. The proof is either
  *
- *   - an operator's word: the remote was added or taken over in this term, or
+ *   - an operator's word: `remote add` or `remote set --take-over` has run in this term, or
  *   - that the leader has been the owner for `objectionMs`, in which any running copy checks the marks and objects.
  *
  * After an objection, what was stored until then stays, because the other cluster may need it.

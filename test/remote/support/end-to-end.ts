@@ -60,6 +60,8 @@ export async function testEndToEnd(t: TestContext, settings: RemoteStoreSettings
       assert.ok(!object.includes(secretText) && !object.includes("private-name"), key);
     }
 
+    // After the restart, the removal would otherwise wait for a copy to object.
+    await remotes.set("offsite", { takeOver: true });
     await remotes.remove("offsite");
     await until("the remote is removed", async () => (await remotes.list()).length === 0);
     assert.deepEqual(await keys(), []);

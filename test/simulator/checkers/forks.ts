@@ -3,8 +3,8 @@
  *
  * - A cluster owns a remote while the newest mark there is in its catalog. Until one of the two advances the mark that
  *   they share, both do. So a copy that starts before the original has marked a change may become the owner.
- *   But while the original runs, the copy deletes nothing that was there at the fork, unless it was told to take over.
- * - A cluster that is not the owner may write an objection, unless it was restored.
+ *   But while the original runs, no twin deletes what was there at the fork, until `remote set --take-over`.
+ * - A cluster that is not the owner may write an objection, unless it was restored and never was the owner.
  * - A process may delete for `workMs` after it has listed the marks as the owner, and write for 2 × `probeEveryMs` more.
  *   Requests count when they are sent, however late they arrive. A process that never was the owner has no allowance.
  * - A backup protects its objects from the deletions that are sent `workMs` after it was stored.

@@ -6,7 +6,7 @@
  *   rollback    the same, started later                    is killed      the twin, halfway
  *   restore     one node, from a backup file               runs on        either, halfway
  *   rehearsal   one node, from a remote with --read-only   runs on        nobody
- *   take-over   one node, from a remote with --take-over   runs on        the twin, as it starts
+ *   take-over   one node, from a remote with --take-over   runs on        the twin, as it starts and again halfway
  */
 
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
@@ -76,7 +76,7 @@ export async function forkCluster(world: World, members: readonly NodeId[]): Pro
   const twin = join("the twin", await makeTwin(world, members, kind, random));
   twin.mayOwn = kind !== "restore" && kind !== "rehearsal";
   if (kind === "take-over") for (const { name } of world.buckets) twin.takingOver.add(name);
-  if (kind === "copy")
+  if (kind === "copy" || kind === "take-over")
     for (const { memory } of world.buckets)
       for (const key of memory.objects.keys().filter(isCollectable)) twin.inherited.add(key);
   await timeline.sleep(isIdle ? 0 : random.between(0, 5000));
@@ -92,7 +92,7 @@ export async function forkCluster(world: World, members: readonly NodeId[]): Pro
   await timeline.sleep(idleMs + random.between(3000, 8000));
   const isOriginalKept = kind === "rehearsal" || ((kind === "copy" || kind === "restore") && random.happens(0.4));
   const [kept, other] = isOriginalKept ? [original, twin] : [twin, original];
-  if (kind !== "rehearsal" && kind !== "take-over") await takeOver(world, kept, random);
+  if (kind !== "rehearsal") await takeOver(world, kept, random);
   await timeline.sleep(random.between(8000, 16_000));
   isDone = true;
   await Promise.all(work);
