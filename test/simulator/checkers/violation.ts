@@ -39,6 +39,7 @@ export type CheckName =
   | "LostStaysOut"
   | "MonotonicReads"
   | "Network"
+  | "NewerFilesStay"
   | "NoBug"
   | "NoDoubtfulLeader"
   | "NoDoubtfulVote"

@@ -110,6 +110,7 @@ export class DiskSession implements StorageDisk {
     const { path, file } = this.#file(fd, "write");
     return this.perform("read", () => {
       this.#requireReadable(path);
+      if (file.isUnreadable(position, into.length)) throw systemError("EIO", `read, ${path}`);
       return file.read(into, position);
     });
   }

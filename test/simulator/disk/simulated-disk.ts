@@ -10,7 +10,7 @@ import { DiskSession } from "./disk-session.ts";
 import { FileTree, sizeOf } from "./file-tree.ts";
 import type { DiskObserver, Machine } from "./machine.ts";
 import type { Inode, SimulatedDirectory } from "./simulated-directory.ts";
-import type { SimulatedFile } from "./simulated-file.ts";
+import { type SimulatedFile, sectorBytes } from "./simulated-file.ts";
 import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
 import { keyToString } from "./sorted-rows.ts";
 
@@ -54,6 +54,7 @@ export interface DiskEntry {
 export class SimulatedDisk {
   readonly events = new DiskEvents();
   readonly #machine: Machine;
+  readonly #filesWithBadSector: SimulatedFile[] = [];
   #session: DiskSession | undefined;
   /** Unmounted folders, by path. */
   readonly #unmounted = new Map<string, SimulatedDirectory>();
@@ -117,6 +118,23 @@ export class SimulatedDisk {
   /** Fails reads of paths that contain `path` with `code`, until `restoreReads`. No data is lost. */
   failReads(path: string, code: string): void {
     this.#machine.readFailures.set(path, code);
+  }
+
+  /** Fails reads of the sector with this byte of the file, until `mendSectors`. A file that replaces it is readable. */
+  breakSector(path: string, offsetBytes: number): void {
+    const file = this.#machine.tree.lookup(path);
+    invariant(file?.type === "file", () => `${path} is no file`);
+    file.badSector = Math.floor(offsetBytes / sectorBytes);
+    this.#filesWithBadSector.push(file);
+  }
+
+  touchesBadSector(path: string, offsetBytes: number, lengthBytes: number): boolean {
+    const file = this.#machine.tree.lookup(path);
+    return file?.type === "file" && file.isUnreadable(offsetBytes, lengthBytes);
+  }
+
+  mendSectors(): void {
+    for (const file of this.#filesWithBadSector.splice(0)) file.badSector = undefined;
   }
 
   restoreReads(): void {

@@ -34,6 +34,8 @@ export class SimulatedFile {
   readonly type = "file";
   /** Whether the file may have several hard links. */
   wasLinked = false;
+  /** The number of a sector that fails every read. */
+  badSector: number | undefined;
   #bytes = Buffer.alloc(0);
   #size = 0;
   #layers: UnsyncedLayer[] = [];
@@ -46,6 +48,12 @@ export class SimulatedFile {
   /** A view that is valid until the next change. */
   get bytes(): Buffer {
     return this.#bytes.subarray(0, this.#size);
+  }
+
+  /** Whether these bytes touch the bad sector. */
+  isUnreadable(position: number, lengthBytes: number): boolean {
+    if (this.badSector === undefined) return false;
+    return position < (this.badSector + 1) * sectorBytes && position + lengthBytes > this.badSector * sectorBytes;
   }
 
   read(into: Buffer, position: number): number {

@@ -80,6 +80,27 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "a replica that cannot be read goes on counting",
+    hurtsCopies: true,
+    durationMs: 1000,
+    foundBy: ["SafeIsSafe"],
+    edits: [
+      {
+        file: "maintenance/holder/lost-replica-reporter.ts",
+        from: 'how === "sound" || how === "stopped"',
+        to: 'how === "sound" || how === "unreadable" || how === "stopped"',
+      },
+    ],
+  },
+  {
+    name: "what a restored backup does not know is collected as garbage",
+    hurtsCopies: true,
+    restores: true,
+    durationMs: 2000,
+    foundBy: ["NewerFilesStay"],
+    edits: [{ file: "storage/set-aside.ts", from: "header.writeSequence > upTo", to: "header.writeSequence > 0" }],
+  },
+  {
     name: "a temporarily unreadable segment is treated as empty",
     hurtsCopies: true,
     durationMs: 2000,

@@ -251,6 +251,20 @@ export class SimulatedNode {
     this.#world.trace.record("rot", this.id, blobId);
   }
 
+  /** Makes one sector under this node's intact copy unreadable. Returns false if it has no such copy. */
+  breakSectorOf(blobId: BlobId, random: SeededRandom): boolean {
+    const copy = this.#findIntactCopy(blobId);
+    if (copy === undefined) return false;
+    this.#disk.breakSector(copy.path, copy.offsetBytes + random.int(copy.lengthBytes));
+    this.#world.trace.record("bad sector", this.id, blobId);
+    return true;
+  }
+
+  isOnBadSector(blobId: BlobId): boolean {
+    const copy = this.#findIntactCopy(blobId);
+    return copy !== undefined && this.#disk.touchesBadSector(copy.path, copy.offsetBytes, copy.lengthBytes);
+  }
+
   /** Whether the blob would survive a power cut. Always true for a damaged disk or a deliberately corrupted copy. */
   hasDurably(blobId: BlobId): boolean {
     if (this.isDamaged || this.#rottedBlobs.has(blobId)) return true;

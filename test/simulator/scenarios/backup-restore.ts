@@ -43,9 +43,9 @@ export async function takeBackup(world: World, isDone: () => boolean): Promise<B
  * Kills all nodes and restarts them as a new cluster, with the backup's metadata and the blobs that are now on their
  * disks. Returns the files in the backup.
  */
-export async function restoreCluster(world: World, backup: Backup): Promise<readonly FileRecord[]> {
+export async function restoreCluster(world: World, backup: Backup, label?: string): Promise<readonly FileRecord[]> {
   await stopCluster(world);
-  return await restoreFrom(world, sourceOf(backup));
+  return await restoreFrom(world, sourceOf(backup), label);
 }
 
 /** Kills all nodes, and lets their messages in flight drain. */
@@ -94,9 +94,16 @@ export async function restoreDirectories(
   return files;
 }
 
-/** Starts the stopped nodes as a new cluster with the rows of `source`. Returns the files among them. */
-export async function restoreFrom(world: World, source: BackupSource): Promise<readonly FileRecord[]> {
-  const random = new SeededRandom(world.plan.seed, "restore");
+/**
+ * Starts the stopped nodes as a new cluster with the rows of `source`. Returns the files among them. A further
+ * restore needs another `label`, so that it draws other incarnations.
+ */
+export async function restoreFrom(
+  world: World,
+  source: BackupSource,
+  label = "restore",
+): Promise<readonly FileRecord[]> {
+  const random = new SeededRandom(world.plan.seed, label);
   world.trace.record("restore");
   const files = await restoreDirectories(world.nodes, source, random);
   world.resetForNewCluster(files);

@@ -22,8 +22,10 @@ import { capacityBytes } from "../runtime/simulated-node.ts";
 import type { World } from "../world.ts";
 import { verifyChosenVoters, verifyVoteMoves } from "./automatic-roles.ts";
 import { type Backup, restoreCluster, takeBackup } from "./backup-restore.ts";
+import { verifyBadSector } from "./bad-sector.ts";
 import { depositOverRot, lowerCountAfterRot } from "./bit-rot.ts";
 import { forkCluster } from "./fork.ts";
+import { watchNewerCopies } from "./newer-copies.ts";
 import { maxAppliedIndex, mayOutgrowCatalog, outgrowCatalog } from "./outgrown-catalog.ts";
 import { outgrowDisk } from "./outgrown-disk.ts";
 import { restoreFromRemote, verifyRestoredFromRemote } from "./remote-restore.ts";
@@ -39,6 +41,7 @@ const startTimeoutMs = 30_000;
 const orphansTimeoutMs = 180_000;
 /** A node detects a bad disk during startup, within this time. */
 const lostSettleMs = 3000;
+const newerBackupWithinMs = 3000;
 const noRandomFaults = { frameLoss: 0, frameDuplication: 0, frameReordering: 0, callBreakRate: 0 };
 
 export async function runScenario(world: World): Promise<void> {
@@ -62,9 +65,7 @@ export async function runScenario(world: World): Promise<void> {
   const completedBackup = await backup;
   if (completedBackup !== undefined) {
     workload.verify();
-    const files = await restoreCluster(world, completedBackup);
-    const workloadFiles = files.filter(({ clientId }) => clientId === credentials.clientId);
-    return verifyRestoredCluster(world, workload, workloadFiles);
+    return verifyRestores(world, workload, completedBackup);
   }
   if (world.plan.restores && (await restoreFromRemote(world))) {
     workload.verify();
@@ -86,6 +87,22 @@ async function backUpAndMove(world: World, isDone: () => boolean): Promise<Backu
   const backup = await takeBackup(world, isDone);
   if (backup !== undefined) await moveReplicas(world, isDone);
   return backup;
+}
+
+/** Restores the backup, which must delete nothing newer. Some runs then restore a newer one, which has those files. */
+async function verifyRestores(world: World, workload: Workload, backup: Backup): Promise<void> {
+  const deadlineMs = world.timeline.nowMs + newerBackupWithinMs;
+  const restoresNewer = new SeededRandom(world.plan.seed, "newer backup").happens(0.5);
+  const newer = restoresNewer ? await takeBackup(world, () => world.timeline.nowMs >= deadlineMs) : undefined;
+  const ofWorkload = (files: readonly FileRecord[]) => files.filter(({ clientId }) => clientId === workload.clientId);
+  const newest = world.checks.replicas.files();
+  const files = await restoreCluster(world, backup);
+  const assertNewerCopiesStay = watchNewerCopies(world, newest, files);
+  await verifyRestoredCluster(world, workload, ofWorkload(files));
+  assertNewerCopiesStay();
+  if (newer === undefined) return;
+  await verifyRestoredCluster(world, workload, ofWorkload(await restoreCluster(world, newer, "second restore")));
+  world.coverage.count("newer backups restored");
 }
 
 /** A restored cluster must find every file in the backup whose content is on any disk. */
@@ -362,7 +379,7 @@ async function verifyCatchUpOnFullDisk(world: World, members: readonly NodeId[])
 
 /**
  * An intact copy must remain after lowering the replica count with either copy corrupt, after depositing the same
- * content with all copies corrupt, and after a start with unreadable segments.
+ * content with all copies corrupt, after a start with unreadable segments, and after a bad sector.
  */
 async function verifyIntactCopyKept(world: World, members: readonly NodeId[]): Promise<void> {
   if (!world.plan.hurtsCopies) return;
@@ -372,6 +389,7 @@ async function verifyIntactCopyKept(world: World, members: readonly NodeId[]): P
   await waitUntil(world, "the remaining replica is intact", settleTimeoutMs, isKept, state);
   await depositOverRot(world, members, credentials);
   await verifyUnreadableSegments(world, members, credentials);
+  await verifyBadSector(world, members, credentials);
 }
 
 /** A lost node must never serve again: its peers refuse it, or it fails to start. */
