@@ -12,6 +12,7 @@ import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
 import { declareServerCommand } from "./node/server-command.ts";
+import { refuseEmptyArguments } from "./options/empty-arguments.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
@@ -38,7 +39,7 @@ export async function createProgram(first?: string): Promise<Command> {
     .helpOption(false)
     .allowUnknownOption()
     .action(async (words: readonly string[]) => (await import("./mc/run.ts")).runMc(words));
-  return program;
+  return refuseEmptyArguments(program);
 }
 
 function addNodeCommands(program: Command): void {

@@ -350,7 +350,8 @@ const keySettings = {
     .regex(/^$|\/$/, "must end with /")
     .default("")
     .meta({
-      description: "Limits the key to files whose names start with this prefix; empty for all files",
+      description:
+        "Limits the key to files whose names start with this prefix. For all files send `/` or omit it; an empty text is accepted too",
       example: "photos/",
     }),
   endsAt: time.nullable().default(null).meta({ description: "When the key expires; null for never" }),
