@@ -42,6 +42,8 @@ import { proposeOnce, proposeSetting, type SettingContext } from "../request/pro
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
+import type { LifecycleRule } from "./lifecycle/configuration.ts";
+import { reportedRules } from "./lifecycle/own-rules.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import type { FolderOptions } from "./options.ts";
@@ -104,6 +106,8 @@ export interface RuleOperations {
    * @throws the same errors as `set`
    */
   move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult>;
+  /** The periods in the bucket that its lifecycle configuration did not set; see `lifecycle/own-rules.ts`. */
+  reportedToS3(grant: Grant, bucket: string): readonly LifecycleRule[];
   /** Returns the rules that apply to a file, according to the local catalog. */
   of(file: Pick<FileRecord, "clientId" | "name">): FileRules;
   /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
@@ -161,6 +165,13 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
         replace: (bucket, change) => replaceRules(options, grant, bucket, change, context),
       };
       return moveRules(options, grant, access, request);
+    },
+    reportedToS3(grant, bucket) {
+      const { catalog } = options.replication;
+      // A node of an earlier release would take them into the configuration if they were put back, and shorten periods.
+      if (!hasFeature(readLevel(catalog), "separatePeriods")) return [];
+      const inForce = rulesOf(catalog, { clientId: grant.clientId, name: bucket as FileName });
+      return reportedRules(bucketRules(options, grant, bucket), bucket, inForce);
     },
     of: (file) => rulesOf(options.replication.catalog, file),
     replicasOf(file) {

@@ -59,7 +59,7 @@ export function withoutReported(
     if (asks !== undefined && isDeepStrictEqual(asks, asksById.get(told.ID)) && !expiresMarkers(told)) return false;
     throw new DepositoError(
       "precondition-failed",
-      `the id ${told.ID} is reserved for a folder's own rule, and this bucket has no such rule now: change that with deposito rule set or deposito rule remove, or give the lifecycle rule another id`,
+      `the id ${told.ID} is reserved for a folder's own rule, which S3 can neither add nor change: read the configuration again, use deposito rule set, or give the lifecycle rule another id`,
     );
   });
   return rules.length === 0 ? undefined : { ...configuration, rules };

@@ -90,9 +90,10 @@ test("Own rules: a period from before level 6 stays that of S3 versions only in 
     await service.rules.set(cluster.grant, folder, { keepFormerMs: 30 * dayMs });
   await requestOk("PUT", "/early?versioning", enable);
   await requestOk("PUT", "/listed?lifecycle", { body: lifecycle(noncurrent(5)) });
-  assert.deepEqual(await reported(context, "early"), ["* NoncurrentDays 30"]);
+  assert.equal(await context.status("GET", "/early?lifecycle"), 404, "an older node could be sent the rule back");
 
   await replication.propose({ type: "raise-level", level: 6 });
+  assert.deepEqual(await reported(context, "early"), ["* NoncurrentDays 30"]);
   for (const bucket of ["early", "late", "listed"]) await requestOk("PUT", `/${bucket}?versioning`, enable);
   const days = (name: string) => {
     const { keepFormerMs = 0, keepUndoMs = 0 } = service.rules.of({

@@ -6,18 +6,16 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { dueAt } from "../../../../catalog/folders/rule-actions.ts";
-import type { FileName } from "../../../../catalog/model/names.ts";
 import { ageStartOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { FolderRules } from "../../../../catalog/tables/rules.ts";
 import {
   findConfiguration,
   type LifecycleConfiguration,
-  type LifecycleRule,
   parseConfiguration,
 } from "../../../../service/folders/lifecycle/configuration.ts";
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
-import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
+import { withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -38,7 +36,7 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
   const allRules = bucket === allFilesBucket ? [] : await options.service.rules.list(grant, prefixOf(bucket));
-  const own = bucket === allFilesBucket ? [] : ownRulesOf(options, exchange, allRules);
+  const own = bucket === allFilesBucket ? [] : options.service.rules.reportedToS3(grant, prefixOf(bucket));
   const Rule = [
     ...toS3Rules(allRules, prefixOf(bucket), options.service.remotes.names()),
     ...own.map(({ told }) => told),
@@ -80,15 +78,6 @@ async function requireLifecycleBucket(options: S3Options, exchange: S3Exchange):
   await requireBucket(options, exchange);
 }
 
-function ownRulesOf(
-  { service }: S3Options,
-  { grant, bucket }: S3Exchange,
-  allRules: readonly FolderRules[],
-): readonly LifecycleRule[] {
-  const name = prefixOf(bucket) as FileName;
-  return reportedRules(allRules, name, service.rules.of({ clientId: grant.clientId, name }));
-}
-
 async function changeLifecycle(
   options: S3Options,
   exchange: S3Exchange,
@@ -99,7 +88,7 @@ async function changeLifecycle(
     withConfiguration(
       allRules,
       prefixOf(bucket),
-      configuration && withoutReported(configuration, ownRulesOf(options, exchange, allRules)),
+      configuration && withoutReported(configuration, options.service.rules.reportedToS3(grant, prefixOf(bucket))),
     );
   const context = { ...idempotentBucketContext(exchange, configuration), isLifecycle: true } as const;
   await options.service.rules.replace(grant, prefixOf(bucket), change, context).catch(asBucketStateError);
