@@ -6,7 +6,8 @@ import { actions } from "./base/rights.ts";
 export const right = z
   .strictObject({
     prefix: z.string().meta({
-      description: "The right covers the names that start with this prefix; empty for all files",
+      description:
+        "The right covers the names that start with this prefix. For all files send `/`, which responses give as an empty prefix; that is accepted too",
       example: "photos/",
     }),
     actions: z.array(z.enum(actions)).min(1).max(actions.length).readonly().meta({

@@ -11,7 +11,7 @@ const days = z.number().min(0).max(maxDays);
 const replicas = z.int().min(1);
 const folder = z.string().meta({
   description:
-    "The rules apply to files whose names start with this prefix; empty for all files. It ends with `/` unless it comes from an S3 lifecycle configuration",
+    "The rules apply to files whose names start with this prefix. For all files send `/`, which responses give as an empty prefix; that is accepted too. It ends with `/` unless it comes from an S3 lifecycle configuration",
   example: "backups/",
 });
 

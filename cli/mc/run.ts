@@ -24,6 +24,21 @@ const globalFlags: ParseArgsOptionsConfig = {
   help: { type: "boolean", short: "h" },
 };
 
+/**
+ * Other flags and operands are refused if they are empty, as a variable that is not set makes them. To the server, an
+ * empty user is the caller, with all its rights. An alias without keys is anonymous, and a missing key is generated.
+ */
+const mayBeEmpty = [
+  "[ACCESS_KEY]",
+  "[SECRET_KEY]",
+  "access-key",
+  "secret-key",
+  "name",
+  "description",
+  "region",
+  "config-dir",
+];
+
 const shortWords = new Map([
   ["list", "ls"],
   ["remove", "rm"],
@@ -96,11 +111,14 @@ function parseCall(given: Arguments, name: string, command: McCommand): Omit<Cal
     const needsValue = options[flag.name]?.type === "string";
     if (needsValue !== (flag.value !== undefined))
       throw new McError(`${flag.text} ${needsValue ? "needs a" : "takes no"} value`);
+    if (flag.value === "" && !mayBeEmpty.includes(flag.name)) throw new McError(`the value of ${flag.text} is empty`);
   }
   const operands = given.words.slice(name.split(" ").length);
   const expected = command.usage.split(" ");
   const hasTooMany = operands.length > expected.length && !command.usage.endsWith("...");
   if (hasTooMany || operands.length < expected.filter((word) => !word.startsWith("[")).length) throw new McError(usage);
+  const empty = operands.findIndex((operand, at) => operand === "" && !mayBeEmpty.includes(expected[at] ?? ""));
+  if (empty !== -1) throw new McError(`operand ${empty + 1} is empty; ${usage}`);
   const valueOf = (flag: string) => given.flags.findLast((each) => each.name === flag)?.value;
   const configDir = valueOf("config-dir") || process.env["MC_CONFIG_DIR"] || join(homeFolder(), ".mc");
   return { operands, configDir, valueOf, isSet: (flag) => isOn(given, flag) };

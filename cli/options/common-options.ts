@@ -80,7 +80,12 @@ export const versionOption = [
 
 /** Converts a typed folder to an API prefix: `photos` becomes `photos/`, and `/` the empty prefix (all files). */
 export function toFolderPrefix(text: string): string {
-  return text === "/" || text === "" ? "" : text.replace(/\/?$/, "/");
+  return toPrefix(text.replace(/\/?$/, "/"));
+}
+
+/** Converts the typed beginning of a name to an API prefix. No name begins with `/`, so that stands for all files. */
+export function toPrefix(text: string): string {
+  return text === "/" ? "" : text;
 }
 
 /** Validates a value that will be sent in an HTTP header. */

@@ -30,7 +30,7 @@ export type OptionRules = Readonly<Record<Flag, Restriction | "always">>;
 
 /** In the cluster, a name that ends with `/` is a folder, and `.` is all files. */
 export function isFolderName(name: string): boolean {
-  return name === "" || name === "." || name.endsWith("/");
+  return name === "." || name.endsWith("/");
 }
 
 export const oneFile: OptionScope = {

@@ -34,7 +34,7 @@ export function repeated<T>(parse: (text: string) => T): (text: string, earlier?
   return (text, earlier = []) => [...earlier, parse(text)];
 }
 
-/** An unset shell variable must not stand for all files. */
+/** Refuses what no name begins with. `--allow get=$FOLDER` must not stand for all files if the variable is not set. */
 export function parseFolder(text: string): string {
   if (text === "/" || !/^(?:\/|\.{0,2}(?:\/|$))/.test(text)) return toFolderPrefix(text);
   throw new InvalidArgumentError("Name a folder such as photos or photos/2026, or / for all files.");

@@ -2,6 +2,7 @@
 
 import { isAbsolute } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
+import { toFolderPrefix } from "../options/common-options.ts";
 
 /** The two sides of a sync: a local folder and a prefix in the cluster. */
 export interface SyncRoots {
@@ -14,17 +15,23 @@ export interface SyncRoots {
 
 /** @throws {CommandError} `usage` unless exactly one argument is a local path */
 export function parseSyncRoots(from: string, to: string): SyncRoots {
-  const isUpload = isLocalPath(from);
-  if (isUpload === isLocalPath(to))
+  const isUpload = isIntoCluster(from, to);
+  if (isUpload === undefined)
     throw new CommandError(
       "usage",
       `exactly one of ${from} and ${to} must be a local folder, starting with ./ or /; the other names a folder in the cluster`,
       "deposito sync ./photos photos/ uploads a folder; deposito sync photos/ ./photos downloads it",
     );
   const [folder, name] = isUpload ? [from, to] : [to, from];
-  return { folder, prefix: name === "" || name.endsWith("/") ? name : `${name}/`, isUpload };
+  return { folder, prefix: toFolderPrefix(name), isUpload };
 }
 
-export function isLocalPath(path: string): boolean {
+/** Undefined unless exactly one side is local. Opposite another local path, `/` is all files in the cluster. */
+export function isIntoCluster(from: string, to: string): boolean | undefined {
+  if (isLocalPath(from) !== isLocalPath(to)) return isLocalPath(from);
+  return (from === "/") === (to === "/") ? undefined : to === "/";
+}
+
+function isLocalPath(path: string): boolean {
   return isAbsolute(path) || /^\.\.?([/\\]|$)/.test(path);
 }

@@ -138,7 +138,7 @@ describe("Command line", () => {
       ],
       [2, [], /^Usage: deposito [^]*Exit codes:[^]*in a terminal to open an interactive menu/],
       [1, ["get", ".."], /^error: \.\.: the name has a '\.' or '\.\.' segment\nhint: /],
-      [2, ["ls", "--endpoint", ""], /^error: no node address was given\nhint: /],
+      [2, ["ls", "--endpoint", ""], /^error: the value of --endpoint is empty/],
       [2, ["puts"], /^error: unknown command 'puts'\n.*Did you mean put\?/],
       [
         2,

@@ -39,7 +39,7 @@ export function addKey(program: Command): void {
       )
       .option(
         "--folder <folder>",
-        "limit the key to this folder, such as photos/; repeat it for several",
+        "limit the key to this folder, such as photos/, or / for all files; repeat it for several",
         (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), toFolderPrefix(text)],
       )
       .option("--id <id>", "choose the key's id, 3 or more characters")

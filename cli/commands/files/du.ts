@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderUsage } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
@@ -17,13 +17,13 @@ export function addDu(program: Command): void {
           "Without a folder, also shows how much of the client's quota is used.",
       ),
   ).action((folder: string | undefined, options: CommonOptions) =>
-    inSession(options, (session) => du(session, folder ?? "")),
+    inSession(options, (session) => du(session, folder ?? "/")),
   );
 }
 
 async function du(session: Session, typedFolder: string): Promise<void> {
   const { output, signal } = session;
-  const prefix = /^(\.\/?)?$/.test(typedFolder) ? "" : typedFolder.endsWith("/") ? typedFolder : `${typedFolder}/`;
+  const prefix = /^\.\/?$/.test(typedFolder) ? "" : toFolderPrefix(typedFolder);
   const { folders, ...totals } = await session.client().usage({ prefix, delimiter: "/", signal });
   if (totals.files === 0 && prefix !== "") throw emptyPrefixError(session, prefix);
   const account = prefix === "" ? await session.client().account({ signal }) : undefined;

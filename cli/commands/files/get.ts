@@ -19,6 +19,7 @@ import {
   copyLinksOption,
   integerParser,
   parseByteRange,
+  toPrefix,
   versionOption,
   withCommonOptions,
 } from "../../options/common-options.ts";
@@ -49,7 +50,7 @@ export function addGet(program: Command): void {
       .summary("retrieve files, or everything under a prefix")
       .description(
         "Downloads files into the current folder. A name that ends with / selects everything under it.\n" +
-          "A single . selects all files, so `get .` is the reverse of `put .`.\n" +
+          "A single / or . selects all files, so `get .` is the reverse of `put .`.\n" +
           "A file appears under its name only once it is complete and verified. Identical local files are not downloaded again.",
       )
       .option("-o, --output <path>", "write to this file or folder, or - for standard output")
@@ -85,9 +86,9 @@ async function get(session: Session, names: readonly string[], options: GetOptio
     destinationFor(file, name, options.output, names.length > 1 || isFolder(name), options.copyLinks);
   for (const typedName of names) {
     await session.attempt(typedName, async () => {
-      const name = /^\.\/?$/.test(typedName) ? "" : typedName;
-      if (name !== "" || typedName === "") checkName(name); // an invalid name must not reach the local file system
-      if (/^(\/|\*+)$/.test(name)) await refuseIfMissing(session, name);
+      const name = /^\.\/?$/.test(typedName) ? "" : toPrefix(typedName);
+      if (name !== "") checkName(name); // an invalid name must not reach the local file system
+      if (/^\*+$/.test(name)) await refuseIfMissing(session, name);
       const { names, files, bytes } = isFolder(name)
         ? await scanFolder(session, name)
         : { names: [name], files: 1, bytes: undefined };

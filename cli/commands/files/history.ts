@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { toPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { lockText } from "../../output/lock-text.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
@@ -39,7 +39,7 @@ async function history(session: Session, name: string, deleted: boolean): Promis
   const { output, signal } = session;
   const { versions } = session.client();
   const isFolder = deleted || name.endsWith("/");
-  const prefix = name === "/" ? "" : name;
+  const prefix = toPrefix(name);
   const found = isFolder
     ? versions.list({ prefix, deleted, signal })
     : versions.entries(name, { followMoves: true, signal });

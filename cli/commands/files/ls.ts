@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { toPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { presentReplicas } from "../../remote/replica-status.ts";
 import { isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
@@ -28,7 +28,7 @@ export function addLs(program: Command): void {
       .option("--names", "print only the names, one per line"),
     { "--recursive": "always", "--names": "always" },
   ).action((prefix: string | undefined, options: LsOptions) =>
-    inSession(options, (session) => ls(session, prefix ?? "", options)),
+    inSession(options, (session) => ls(session, toPrefix(prefix ?? "/"), options)),
   );
 }
 

@@ -17,7 +17,7 @@ import { downloadDirection } from "../../sync/download.ts";
 import { compileExcludes, patternRoot } from "../../sync/exclude-patterns.ts";
 import { type FileSelection, listLocalFiles, listRemoteFiles, type SyncPair } from "../../sync/list-files.ts";
 import { pairFiles } from "../../sync/pairs.ts";
-import { isLocalPath, parseSyncRoots, type SyncRoots } from "../../sync/sync-roots.ts";
+import { isIntoCluster, parseSyncRoots, type SyncRoots } from "../../sync/sync-roots.ts";
 import { SyncRun } from "../../sync/sync-run.ts";
 import { uploadDirection } from "../../sync/upload.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
@@ -34,7 +34,7 @@ interface SyncOptions extends CommonOptions, RateOptions, Pick<FileSelection, "c
 
 const intoCluster: OptionScope = {
   description: "a sync into the cluster",
-  includes: ([, to = ""]) => !isLocalPath(to),
+  includes: ([from = "", to = ""]) => isIntoCluster(from, to) !== false,
 };
 
 export function addSync(program: Command): void {
@@ -46,6 +46,7 @@ export function addSync(program: Command): void {
         "Copies the files that differ, with their times and permissions. Start the local path with ./ or /:\n" +
           "  deposito sync ./photos photos/     upload\n" +
           "  deposito sync photos/ ./photos     download\n" +
+          "  deposito sync / ./all              download all files\n" +
           "Files with the same size and time count as unchanged. Files are deleted only with --delete, and never if any file " +
           "could not be read or copied, or if the source folder is empty (for example, because its disk is not mounted).",
       )

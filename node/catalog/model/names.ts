@@ -40,6 +40,14 @@ export function parseFileName(text: string): FileName {
 }
 
 /**
+ * The prefix for a folder that a request gives a rule or a right. No name begins with `/`, so that stands for all files.
+ * The prefix of a listing, a revert or a purge is literal: programs send `/` there, and rely on it matching nothing.
+ */
+export function prefixOfFolder(folder: string): string {
+  return folder === "/" ? "" : folder;
+}
+
+/**
  * Builds a hidden name, which clients can neither use nor list.
  * @throws {DepositoError} `invalid-name`, like `parseFileName`.
  */

@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import { isHidden, maxNameBytes } from "../../catalog/model/names.ts";
+import { isHidden, maxNameBytes, prefixOfFolder } from "../../catalog/model/names.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
@@ -54,7 +54,7 @@ export function markIfPublished(
 
 /** @throws {DepositoError} `invalid-body` */
 export function checkRights(given: readonly Right[]): Rights {
-  const rights = normalizeRights(given);
+  const rights = normalizeRights(given.map((right) => ({ ...right, prefix: prefixOfFolder(right.prefix) })));
   const bytes = rights.reduce((sum, { prefix }) => sum + Buffer.byteLength(prefix), 0);
   if (rights.length > maxRights || bytes > maxRightsBytes)
     throw new DepositoError(

@@ -60,8 +60,7 @@ describe("Command line: which files a name selects", async () => {
     for (const name of [".hidden", "a.txt", "docs/1.txt", "docs/notes/monday"]) writeFileSync(join(home, name), name);
     await client.put("docs/notes", "of yesterday");
     assert.equal((await run(["put", "."], { folder: home })).code, 0);
-    for (const all of ["/", "*"])
-      assert.match((await run(["get", all], { folder: back })).stderr, /hint: deposito get \. retrieves everything/);
+    assert.match((await run(["get", "*"], { folder: back })).stderr, /hint: deposito get \. retrieves everything/);
     const { code, stderr } = await run(["get", "."], { folder: back });
     assert.equal(code, 5);
     assert.match(

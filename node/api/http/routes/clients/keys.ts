@@ -13,7 +13,7 @@ import {
   newKey,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import type { ListedKey } from "../../../../service/access/access-keys.ts";
@@ -110,7 +110,7 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
 function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "otherFolders"> {
   if (body.folders !== undefined && body.folder !== "")
     throw new DepositoError("invalid-body", "give either folder or folders, not both");
-  const [folder = body.folder, ...otherFolders] = body.folders ?? [];
+  const [folder = "", ...otherFolders] = (body.folders ?? [body.folder]).map(prefixOfFolder);
   for (const each of [folder, ...otherFolders]) if (each !== "") parseFileName(each);
   return { folder, otherFolders };
 }

@@ -22,7 +22,7 @@ import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ReplicaCount } from "../../../../base/ids.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
-import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { type FolderRules, type RulesChange, restorableMs, type S3Versions } from "../../../../catalog/tables/rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
 import type { RemoteName } from "../../../../service/remotes/types.ts";
@@ -101,7 +101,13 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange, grant) {
         const { dryRun } = readQuery(exchange, editQuery);
-        const { folder, remote, acceptEarlierExpiry, ...edit } = await readJson(exchange, rulesEdit, config.limits);
+        const {
+          folder: named,
+          remote,
+          acceptEarlierExpiry,
+          ...edit
+        } = await readJson(exchange, rulesEdit, config.limits);
+        const folder = prefixOfFolder(named);
         // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
         // rule. Such a prefix need not be a valid name.
         if (folder.endsWith("/")) parseFileName(folder);
