@@ -36,7 +36,7 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, manifes
     forked: `To give up the lost changes, ${rejoin()}`,
     // A restore into a blank directory does not know which member this machine was.
     beside: `To keep both, start this server with --separate. To return the machine to that cluster, ${rejoin("ID")}. \`deposito status\` there shows its ID as down`,
-    former: `To copy them out, start this server with --separate. To add the machine to that store, run ${reset}, and ${join}`,
+    former: `Keep this directory until \`deposito status --check\` passes there. To copy files out, or to keep this store instead, start it with --separate. To add the machine to that store afterwards, run ${reset}, and ${join}`,
   }[error.reason];
   return new DepositoError(error.code, `${error.finding}. ${advice}. ${manual}`, { cause: error });
 }
@@ -86,10 +86,10 @@ export function foundingRefusal(
   }
   const empty = hasManifest ? `deposito reset ${shellQuote(layout.root)}` : `rm -r ${shellQuote(layout.state)}`;
   return refusal(
-    `${layout.data} has lost its node, or a restore into it has not finished, so no new store is created there. Put the ` +
-      `folder back. If other machines of the cluster run, run \`${empty}\`, then ${invitedLine}, and then ` +
-      `\`deposito node remove ${hasManifest ? manifest.nodeId : "ID"} --wait\` as an operator. Otherwise run deposito restore, ` +
-      `or empty the directory in the same way to begin a new store. ${manual}`,
+    `${layout.data} has lost its node, or a restore into it has not finished, so no new store is created there. Put ` +
+      "its files back, or run deposito restore, which keeps the file data that is left. If other machines of the cluster " +
+      `run, run \`deposito node remove ${hasManifest ? manifest.nodeId : "ID"} --wait\` as an operator instead. When that has ` +
+      `finished, run \`${empty}\` here, which deletes everything, and then ${invitedLine}. ${manual}`,
   );
 }
 

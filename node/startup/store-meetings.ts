@@ -17,6 +17,7 @@ import {
   isOriginal,
   isSameStore,
   type Meeting,
+  needsBarrier,
 } from "../consensus/membership/succession.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import type { Gossip } from "../consensus/types.ts";
@@ -69,6 +70,8 @@ export class StoreMeetings {
   readonly #rootKeyNotices: RootKeyNotices;
   readonly #inFlight = new Set<NodeId>();
   #hasServed = false;
+  /** Keeps the node `starting` while a barrier has yet to show whether it must stop, because a barrier may fail. */
+  #isInDoubt = false;
   #isClosed = false;
   #hasWarnedOfOriginal = false;
   #quietTicks = 0;
@@ -173,17 +176,22 @@ export class StoreMeetings {
     const notice = await receiveNotice(socket, mine, environment.clock);
     if (notice === undefined || notice.isLost === true) return;
     const role = notice.incarnation === this.#self.incarnation ? "member" : "stranger";
-    if (notice.standing !== undefined) await this.#decide({ mine, theirs: notice.standing, role }, notice);
-    // Release 0.5 sends no standing, and means only a blank store.
-    else if (mine.origin === "blank" && notice.cluster !== config.cluster) fatal(new FormerMemberError(notice));
+    if (notice.standing !== undefined) return await this.#decide({ mine, theirs: notice.standing, role }, notice);
+    // Release 0.5 sends no standing, so only a new store can tell that the caller is not of its own.
+    if (mine.origin === "blank" && notice.cluster !== config.cluster) fatal(new FormerMemberError(notice));
+    if (mine.origin === "restored" && role === "stranger") this.#noteRival({ mine, theirs: mine, role }, notice);
   }
 
   async #decide(exchanged: Meeting, notice: MemberNotice): Promise<void> {
     const { fatal } = this.#context;
     const isSame = isSameStore(exchanged.mine, exchanged.theirs);
-    if (isSame) await this.#replicated.barrier();
+    const isUncertain = needsBarrier(exchanged);
+    if (!isSame) this.#isInDoubt = isUncertain;
+    if (isUncertain) await this.#replicated.barrier();
     if (this.#isClosed) return;
-    const meeting = isSame ? { ...exchanged, mine: this.#standing() } : exchanged;
+    // The answer may have come late, after this store has begun to serve.
+    const meeting = { ...exchanged, mine: { ...this.#standing(), state: exchanged.mine.state } };
+    if (meeting.mine.origin !== exchanged.mine.origin) return;
     const succession = compareStores(meeting);
     if (succession === "rivals") this.#noteRival(meeting, notice);
     if (succession !== "superseded") return;
@@ -205,7 +213,7 @@ export class StoreMeetings {
     const atMs = environment.clock.monotonicMs();
     // Only a node that has the proof itself passes it on. Otherwise two nodes would keep each other's alert alive.
     this.#rival = { alert, isSameStore: role === "caller" && isSameStore(mine, theirs), atMs };
-    if (mine.origin !== "restored") return;
+    if (mine.origin !== "restored" || theirs.isSeparate) return;
     this.#quietTicks = 0;
     late.waitReason = alert;
   }
@@ -213,6 +221,7 @@ export class StoreMeetings {
   #standing(): Standing {
     const { catalog, meta } = this.#replicated;
     const lineage = readLineage(catalog, meta);
+    const { voters } = this.#replicated.configuration();
     const [own, parent = own] = lineage;
     const isUnused = this.#isRestored && !this.#hasServed && own.changes === parent.changes;
     // Not readiness, which outlasts a lost leader by some seconds.
@@ -221,8 +230,9 @@ export class StoreMeetings {
     return {
       lineage,
       applied: meta.applied.index,
-      state: this.#hasServed ? state : "starting",
+      state: this.#hasServed && !this.#isInDoubt ? state : "starting",
       origin: isUnused ? "restored" : this.#isBlank ? "blank" : undefined,
+      hasSpreadVoters: hasSeveralMachines(this.#replicated.members().filter(({ id }) => voters.includes(id))),
       isSeparate: this.#context.succession?.isSeparate === true,
       hasRival: this.alert !== undefined && this.#rival?.isSameStore === true,
     };

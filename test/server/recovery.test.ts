@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
@@ -34,5 +35,10 @@ test("Server recovery: the commands back up a running server and restore it, by 
   assert.match(restored.stdout, /public again.*clients: 1;.*keys: 1;.*users: 0;.*published folders: 1 \(site\)/s);
   assert.deepEqual(await server.buckets(), ["files", "site"]);
   assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
+  await server.stop();
+  writeFileSync(join(server.directory, ".deposito/data/hard-state"), "");
+  const warnings: string[] = [];
+  await restoreServer({ ...request, replace: true, warn: (line) => void warnings.push(line) });
+  assert.match(warnings.join(), /may be newer than the backup, and is not saved: .*hard-state is damaged/);
   assert.equal((await runDeposito(["backup", "--node", "n1", "--out", file], {})).code, 2);
 });

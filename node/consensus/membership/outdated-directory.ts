@@ -55,6 +55,6 @@ function adviceFor(node: NodeId, reason: Outdated): string {
     case "beside":
       return `To keep both, start this node with --separate. To return it to that cluster, ${rejoin}`;
     case "former":
-      return "To copy them out, start this node with --separate. To join that store, start it with an empty directory, and run deposito node add";
+      return "Keep this directory until deposito status --check passes there. To copy files out, or to keep this store instead, start this node with --separate. To join that store afterwards, start it with an empty directory, and run deposito node add";
   }
 }

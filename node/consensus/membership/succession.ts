@@ -10,7 +10,7 @@ import type { Standing } from "../../peers/invitations/member-notice.ts";
 export type Succession = "same-store" | "superseded" | "supersedes" | "rivals";
 
 export interface Meeting {
-  /** If both have the same cluster id, it must be from after a read barrier that began when `theirs` had arrived. */
+  /** If `needsBarrier`, its changes must be from after a read barrier that began when `theirs` had arrived. */
   readonly mine: Standing;
   readonly theirs: Standing;
   /** `member`: this node was called, and has the incarnation that the caller expects. `stranger`: it has another. */
@@ -23,6 +23,15 @@ export function compareStores({ mine, theirs, role }: Meeting): Succession {
   const loser = mine.isSeparate || theirs.isSeparate ? undefined : loserOf(original, newcomer);
   if (loser === undefined) return "rivals";
   return loser === mine ? "superseded" : "supersedes";
+}
+
+/** Whether the result depends on changes that this node's store has committed, and this node may not have applied. */
+export function needsBarrier(meeting: Meeting): boolean {
+  const { mine, theirs } = meeting;
+  return (
+    isSameStore(mine, theirs) ||
+    (isOriginal(meeting) && mine.hasSpreadVoters && compareStores(meeting) === "superseded")
+  );
 }
 
 export function isSameStore(one: Standing, other: Standing): boolean {
@@ -43,12 +52,13 @@ function loserOf(original: Standing, newcomer: Standing): Standing | undefined {
   if (newcomer.origin === "restored") return original.state === "working" ? newcomer : undefined;
   const shared = sharedChanges(original.lineage, newcomer.lineage);
   const [originalWrote, newcomerWrote] = [original, newcomer].map(({ lineage }) => lineage[0].changes > (shared ?? 0));
-  // The restore was made while this node was gone, so the operator has given up whatever only this node has.
-  if (original.state === "starting" && shared !== undefined) return original;
-  // A node without a majority may not know all of its store's changes.
-  if (original.state !== "working" || originalWrote === newcomerWrote) return undefined;
-  if (originalWrote) return newcomer;
-  return shared === undefined ? undefined : original;
+  // An original that works never stops: the newcomer may have its metadata, and none of its bytes.
+  const isReturning = original.state === "starting" && shared !== undefined;
+  // The loss of the only machine that votes is what a restore is for.
+  if (isReturning && !original.hasSpreadVoters) return original;
+  if (originalWrote === newcomerWrote) return undefined;
+  if (originalWrote) return original.state === "working" ? newcomer : undefined;
+  return isReturning ? original : undefined;
 }
 
 /**

@@ -28,6 +28,8 @@ const standingSchema = z.object({
   state: z.enum(["starting", "working", "stalled"]).catch("stalled"),
   /** Set while the store is new: one machine founded it lately on an empty directory, or it has not served since its restore. */
   origin: z.enum(["blank", "restored"]).optional().catch(undefined),
+  /** The voters are on several machines, so the store survives the loss of one. */
+  hasSpreadVoters: z.boolean(),
   /** The operator keeps the store, whichever other there is. */
   isSeparate: z.boolean(),
   /** The sender has found a second history of its own store. */

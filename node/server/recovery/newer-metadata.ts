@@ -8,7 +8,9 @@ import { silentLogger } from "../../base/telemetry/logger.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type Lineage, readLineage, sharedChanges } from "../../catalog/tables/lineage.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { layoutOf } from "../../storage/disk/layout.ts";
+import { listDirectory } from "../../storage/disk/directories.ts";
+import { classifyName, layoutOf } from "../../storage/disk/layout.ts";
+import { systemDisk } from "../../storage/system/system-disk.ts";
 import { type StoppedNode, withStoredCatalog, writeBackupFile } from "./backup.ts";
 
 export interface ChosenBackup {
@@ -29,14 +31,21 @@ export async function saveNewerMetadata(
       warn(`${self.dataDir} holds newer metadata: ${lacking}. The files that were stored since keep their data`);
       const out = join(layoutOf(self.dataDir).replaced, `${new Date().toISOString().replaceAll(":", "")}.backup`);
       await writeBackupFile({ out, stop }, (consume) => consume(bytes));
-      warn(`the newer metadata is saved. To go back to it, restore with --from ${shellQuote(out)} --replace`);
+      warn(
+        `the newer metadata is saved. To go back to it, restore every node again, in the same way, with --from ${shellQuote(out)}`,
+      );
     });
   } catch (error) {
     stop?.throwIfAborted();
-    // The directory holds no store, or the restore is going to refuse it.
-    if (hasCode(error, "data-directory-foreign") || hasCode(error, "data-directory-in-use")) return;
+    // The restore is going to refuse a directory that is in use. One without a log has never been a store's.
+    if (hasCode(error, "data-directory-in-use") || !(await hasLog(self.dataDir))) return;
     warn(`the metadata in ${self.dataDir} may be newer than the backup, and is not saved: ${(error as Error).message}`);
   }
+}
+
+async function hasLog(dataDir: string): Promise<boolean> {
+  const kinds = (await listDirectory(systemDisk, dataDir).catch(() => [])).map(classifyName);
+  return kinds.some((kind) => kind.type === "generation" && kind.of === "log");
 }
 
 function describeLacking(stored: CatalogView, { header, lineage }: ChosenBackup): string | undefined {

@@ -9,7 +9,15 @@ import { id } from "../../catalog/support/fixture.ts";
 function store(lineage: readonly (readonly [number, number])[], more: Partial<Standing> = {}): Standing {
   const [own, ...ancestors] = lineage.map(([number, changes]) => ({ clusterId: id<ClusterId>(number), changes }));
   assert.ok(own);
-  return { lineage: [own, ...ancestors], applied: 100, state: "working", isSeparate: false, hasRival: false, ...more };
+  return {
+    lineage: [own, ...ancestors],
+    applied: 100,
+    state: "working",
+    hasSpreadVoters: false,
+    isSeparate: false,
+    hasRival: false,
+    ...more,
+  };
 }
 
 // The backup of store 1 was made after 10 changes.
@@ -24,6 +32,7 @@ const restored = (changes: number, more?: Partial<Standing>, number = 2) =>
   );
 const unused = { origin: "restored", state: "starting" } as const;
 const starting = { state: "starting" } as const;
+const spread = { ...starting, hasSpreadVoters: true } as const;
 const stalled = { state: "stalled" } as const;
 
 const meetings: readonly (readonly [
@@ -41,7 +50,10 @@ const meetings: readonly (readonly [
   ["the dead voter, after a quiet restore", original(10, starting), restored(10), "caller"],
   ["the dead voter of a store that was itself restored", restored(15, starting), restored(11, {}, 3), "caller"],
   ["two that serve, of which the original has taken writes", original(12), restored(10), "called"],
-  ["two that serve, of which the restored one has taken writes", original(10), restored(11), "caller"],
+  ["two that serve, of which the restored one has taken writes", original(10), restored(11), "none"],
+  ["several dead voters, after a restore that has taken writes", original(10, spread), restored(11), "caller"],
+  ["several voters that restart beside their rival", original(12, spread), restored(11), "none"],
+  ["several voters that start with newer changes than a quiet restore", original(12, spread), restored(10), "none"],
   ["two that serve, and have both taken writes", original(12), restored(11), "none"],
   ["two that serve, and have taken no write", original(10), restored(10), "none"],
   ["a node without a majority, which may lag", original(10, stalled), restored(11), "none"],

@@ -88,6 +88,32 @@ describe("Changed machine", { concurrency: 4 }, () => {
       await site.healthy();
     });
 
+  for (const writer of ["original", "restored"])
+    test(`2 of 3 machines return after the third was restored, and only the ${writer} store has new writes`, async (t) => {
+      const { site, servers } = await siteOf(t, 3);
+      const [third, ...others] = servers;
+      const backup = await backUp(site, third);
+      if (writer === "original") await site.deposit();
+      await site.healthy();
+      for (const server of servers) await server.stop();
+      await restore(site, third, backup, "--replace");
+      await site.start(third);
+      const write = () => site.send("PUT", third, "/v1/files/docs/late", { body: "x" });
+      await until("the restored store serves", async () => (await site.send("GET", third, "/readyz")).ok);
+      if (writer === "restored") assert.ok((await write()).ok);
+
+      await Promise.all(others.map((server) => site.start(server)));
+
+      if (writer === "restored") {
+        await until("the old store loses its majority", () =>
+          others.some(({ failure }) => /replaced/.test(failure ?? "")),
+        );
+        return assert.ok((await write()).ok);
+      }
+      assert.match(await refusalOf(third), /holds a second store/);
+      for (const server of others) await until("the original serves", () => site.serves(server));
+    });
+
   test("a restored store waits while a node of the old one runs", async (t) => {
     const { site, servers } = await siteOf(t, 2);
     const [voter, other] = servers;
