@@ -124,6 +124,16 @@ test("A cluster that lost the metadata on a majority of its nodes is restored fr
     assert.ok(again.version > late.version, "versions are not reused");
   });
 
+  await t.test("their replicas are set aside until an operator prunes them", async () => {
+    const blobsSetAside = async () => (await cluster.status())?.nodes.map(({ setAside }) => setAside?.blobs).join();
+    await cluster.eventually("each node has counted", async () => (await blobsSetAside()) === "1,1,1" || undefined);
+    const operator = { ...cluster.secrets, DEPOSITO_ENDPOINTS: cluster.node("n1").api };
+    const pruned = await runDeposito(["node", "prune", "n1", "n2", "--force"], operator);
+    assert.equal(pruned.code, 0, pruned.stderr);
+    const isOnlyOnThird = async () => (await cluster.replicasOnDisk(late.sha256)).join() === "n3" || undefined;
+    await cluster.eventually("the pruned nodes have deleted theirs", isOnlyOnThird);
+  });
+
   await t.test("the restored cluster survives a node being killed and restarted", async () => {
     const leader = await cluster.waitForLeader();
     await leader.kill();
