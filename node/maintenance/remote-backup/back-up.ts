@@ -54,15 +54,20 @@ export async function backUp(options: BackupOptions, remoteId: RemoteId, signal:
   const job = { ...options, remoteId, signal, remote: await openOwned(options, remoteId, signal) };
   // Failed attempts must not pile up. Only those that can never finish are deleted: any other may replace older ones.
   await expire(job, overtakenBackups(record.backups));
+  const tolerate = (error: unknown) => {
+    signal.throwIfAborted();
+    logger.warn({ remote: record.name, err: asExpectedError(error) }, "old backups stay until the next one is made");
+  };
+  // Those that had to stay for a copy may have filled the list, which then takes no new backup.
+  await expireSuperseded(job).catch(tolerate);
   const id = random.uuid();
   await note(job, { begin: { id, at: clock.wallMs() } });
   const backup = await writeMakingRoom(job, id);
   await note(job, { finish: backup });
   logger.info({ remote: record.name, backup: id, sizeBytes: backup.sizeBytes }, "backed up the metadata to a remote");
-  await expireSuperseded(job).catch((error: unknown) => {
-    signal.throwIfAborted();
-    logger.warn({ remote: record.name, err: asExpectedError(error) }, "old backups stay until the next one is made");
-  });
+  await openOwned(job, remoteId, signal)
+    .then(() => expireSuperseded(job))
+    .catch(tolerate);
   return backup;
 }
 
@@ -137,7 +142,6 @@ async function writeMakingRoom(job: Job, id: string): Promise<FinishedBackup> {
 
 /** Keeps the newest finished backups, and those that were begun after them. Unknown ones stay too. */
 async function expireSuperseded(job: Job): Promise<void> {
-  await openOwned(job, job.remoteId, job.signal);
   const record = activeRemote(job, job.remoteId);
   const { backups } = record;
   const kept = new Set<RemoteBackup>(retainedBackups(record));

@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
 import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
-import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import { maxRemoteBackups, type RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { openOwned } from "../../../node/maintenance/remote/ownership.ts";
 import { readBackupObject, writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { BackupSchedule } from "../../../node/maintenance/remote-backup/schedule.ts";
@@ -73,6 +73,22 @@ test("Remote backup: a cluster that has lost the remote to another writes and de
   await assert.rejects(backUp(), { code: "remote-foreign" });
 
   assert.deepEqual(store.objects, before);
+});
+
+test("Remote backup: superseded ones expire first, so that a full list does not end all backups", async (t) => {
+  const { options, record, backUp } = await clusterWithRemote(t, { keepBackups: 1 });
+  const note = { type: "note-backup", remoteId: record().id } as const;
+  await Promise.all(
+    Array.from({ length: maxRemoteBackups }, (_, at) => `old-${at}`).flatMap((id) => [
+      options.replication.propose({ ...note, begin: { id, at: 0 } }),
+      options.replication.propose({ ...note, finish: { id, sizeBytes: 1 } }),
+    ]),
+  );
+  assert.equal(record().backups.length, maxRemoteBackups);
+
+  const next = await backUp();
+
+  assert.deepEqual(listed(record()), [next]);
 });
 
 test("Remote backup: a large one goes in parts", async (t) => {
