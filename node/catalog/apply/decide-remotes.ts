@@ -62,13 +62,7 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "note-unknown":
       return noteUnknown(draft, index, remote, command);
     case "note-owner":
-      putRemote(draft, remote.id, {
-        ...remote,
-        isForeign: command.isForeign || undefined,
-        provenInTerm: command.provenInTerm ?? remote.provenInTerm,
-        contestedAt: remote.contestedAt ?? (command.isContested && index),
-      });
-      return { type: "done" };
+      return noteOwner(draft, index, remote, command);
     case "note-scrub":
       putRemote(draft, remote.id, { ...remote, scrub: command.position });
       return { type: "done" };
@@ -106,6 +100,19 @@ function markRemote(
   // The previous owner may have written backups to every remote.
   if (cause === "take-over")
     for (const each of readRemotes(draft)) putRemote(draft, each.id, { ...each, doubtedAt: index, heldUpTo: index });
+  return { type: "done" };
+}
+
+function noteOwner(
+  draft: Draft,
+  index: LogIndex,
+  remote: RemoteRecord,
+  { isForeign, isContested, provenInTerm = remote.provenInTerm }: CommandOf<"note-owner">,
+): Outcome {
+  // Each term may be a new copy's. Its original finds an objection there already, which must then speak for it too.
+  const movesUp = remote.contestedAt === undefined ? isContested : provenInTerm !== remote.provenInTerm;
+  const contestedAt = movesUp ? index : remote.contestedAt;
+  putRemote(draft, remote.id, { ...remote, isForeign: isForeign || undefined, provenInTerm, contestedAt });
   return { type: "done" };
 }
 

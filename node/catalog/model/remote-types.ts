@@ -126,7 +126,7 @@ export interface RemoteEvidence {
   readonly scrub?: ScrubPosition | undefined;
   /** The last Raft term in which the cluster proved that it is the only owner. A copy starts with a later one. */
   readonly provenInTerm?: number | undefined;
-  /** The log entry that found a copy's objection. What was stored up to it stays, until a take-over. */
+  /** The log entry that found a copy's objection, or the last proof since. What was stored up to it stays, until a take-over. */
   readonly contestedAt?: LogIndex | undefined;
 }
 

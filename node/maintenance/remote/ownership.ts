@@ -7,7 +7,7 @@
  *   - an operator's word: `remote add` or `remote set --take-over` has run in this term, or
  *   - that the leader has been the owner for `objectionMs`, in which any running copy checks the marks and objects.
  *
- * After an objection, what was stored until then stays, because the other cluster may need it.
+ * After an objection, what was stored until then, or until the last proof, stays: the other cluster may need it.
  */
 
 import { DepositoError } from "../../base/errors.ts";

@@ -1,5 +1,6 @@
 /** Starts and cancels the removal of a remote, and reports what it takes. The leader carries it out. */
 
+import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
 import { decodeFolder } from "../../catalog/folders/folder.ts";
@@ -11,6 +12,7 @@ import { textAfterClient } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import { needsProof } from "../../maintenance/remote/ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
@@ -26,6 +28,11 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   const record = isDryRun ? findRemote(replication.catalog, name) : readRemoteByName(replication.catalog, name);
   // Without a record, only the retry of a removal that has finished gets a response.
   const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record);
+  if (record?.state === "active" && !acceptLoss && !needsProof(options))
+    throw new DepositoError(
+      "node-mismatch",
+      `below cluster level 6, the cluster cannot make sure that no copy of it uses ${record.name}, and so does not empty it: upgrade every node, and then run deposito node raise-level`,
+    );
   if (isDryRun) return removal;
   await changeOnce(replication, request, ["remove-remote", name, acceptLoss], () => {
     const { id: remoteId, state } = findRemote(replication.catalog, name);

@@ -99,7 +99,7 @@ export interface RemoteOperations {
     change: RemoteChange,
     context?: MembershipContext,
   ): Promise<RemoteSummary & { readonly rotation?: KeyRotation; readonly keptBackups?: number | undefined }>;
-  /** Starts to drain the remote, or gives it up. The leader does the rest. */
+  /** Starts to drain the remote, or gives it up. The leader does the rest. @throws `node-mismatch` */
   remove(name: string, request?: RemovalRequest): Promise<Removal>;
   cancelRemoval(name: string, context?: MembershipContext): Promise<RemoteSummary>;
   /** Checks the replicas after the cursor `after`, for a few seconds. */

@@ -62,6 +62,33 @@ test("Copies: after an election, a removal and a prune wait until a copy has had
   assert.deepEqual([...far.store.objects.keys()], []);
 });
 
+test("Copies: an objection that stands counts anew in each term, since the original cannot repeat it", async (t) => {
+  const far = await startCopy(t);
+  await far.checkByOriginal();
+  await far.cluster.until(() => far.record()?.provenInTerm === 2, "the wait is over");
+  await far.put("far/later", 100);
+  await far.untilUploaded();
+  await far.backUp();
+  const shared = far.stored();
+
+  const raft = far.replication.raft.bind(far.replication);
+  t.mock.method(far.replication, "raft", () => ({ ...raft(), term: term(3) }));
+  await far.cluster.until(() => far.record()?.provenInTerm === 3, "a second copy has waited");
+  await far.remove("far/later");
+  await far.backUp();
+  await far.pass(3000);
+
+  assert.deepEqual(far.stored().slice(0, -1), shared);
+});
+
+test("Copies: below level 6, where none can be ruled out, a remote can be given up but not emptied", async (t) => {
+  const far = await startWithRemote(t, { level: 5 });
+  const { remotes } = far.service;
+  for (const isDryRun of [true, false]) await assert.rejects(remotes.remove("offsite", { isDryRun }), /raise-level/);
+  assert.equal(far.record()?.state, "active");
+  assert.equal((await remotes.remove("offsite", { acceptLoss: true })).state, "removed");
+});
+
 test("Copies: once the original has objected, only what was stored since is deleted, until a take-over", async (t) => {
   const far = await startCopy(t);
   const { remotes } = far.service;

@@ -183,7 +183,7 @@ function removeRoutes({ service }: ApiOptions): readonly Route[] {
           200: jsonResponse("With `dryRun`: what the removal would need or lose", remoteRemoval),
           202: jsonResponse("The change is committed; `GET /v1/cluster/remotes` shows its progress", remoteRemoval),
         },
-        problems: ["remote-unknown", "precondition-failed", "invalid-header"],
+        problems: ["remote-unknown", "node-mismatch", "precondition-failed", "invalid-header"],
       },
       async handle(exchange) {
         const query = readQuery(exchange, removeQuery);
