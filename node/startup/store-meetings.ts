@@ -70,8 +70,8 @@ export class StoreMeetings {
   readonly #rootKeyNotices: RootKeyNotices;
   readonly #inFlight = new Set<NodeId>();
   #hasServed = false;
-  /** Keeps the node `starting` while a barrier has yet to show whether it must stop, because a barrier may fail. */
-  #isInDoubt = false;
+  /** Keeps the node `starting` for the next meeting, in case the barrier fails that would show whether it must stop. */
+  #inDoubtUntilMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
   #hasWarnedOfOriginal = false;
   #quietTicks = 0;
@@ -183,10 +183,10 @@ export class StoreMeetings {
   }
 
   async #decide(exchanged: Meeting, notice: MemberNotice): Promise<void> {
-    const { fatal } = this.#context;
+    const { fatal, environment } = this.#context;
     const isSame = isSameStore(exchanged.mine, exchanged.theirs);
     const isUncertain = needsBarrier(exchanged);
-    if (!isSame) this.#isInDoubt = isUncertain;
+    if (isUncertain && !isSame) this.#inDoubtUntilMs = environment.clock.monotonicMs() + alertMs;
     if (isUncertain) await this.#replicated.barrier();
     if (this.#isClosed) return;
     // The answer may have come late, after this store has begun to serve.
@@ -221,6 +221,7 @@ export class StoreMeetings {
   #standing(): Standing {
     const { catalog, meta } = this.#replicated;
     const lineage = readLineage(catalog, meta);
+    const isInDoubt = this.#context.environment.clock.monotonicMs() < this.#inDoubtUntilMs;
     const { voters } = this.#replicated.configuration();
     const [own, parent = own] = lineage;
     const isUnused = this.#isRestored && !this.#hasServed && own.changes === parent.changes;
@@ -230,7 +231,7 @@ export class StoreMeetings {
     return {
       lineage,
       applied: meta.applied.index,
-      state: this.#hasServed && !this.#isInDoubt ? state : "starting",
+      state: this.#hasServed && !isInDoubt ? state : "starting",
       origin: isUnused ? "restored" : this.#isBlank ? "blank" : undefined,
       hasSpreadVoters: hasSeveralMachines(this.#replicated.members().filter(({ id }) => voters.includes(id))),
       isSeparate: this.#context.succession?.isSeparate === true,
