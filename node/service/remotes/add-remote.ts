@@ -59,7 +59,8 @@ export async function addRemote(
       withDeadline(options, (signal) => takeOwnership(options, record.id, signal, "change")),
     );
   } catch (error) {
-    if (await undo(options, record)) throw error;
+    // If only the log was slow, the leader claims the prefix, and may have written a backup that needs this key.
+    if (asExpectedError(error).code === "remote-unusable" && (await undo(options, record))) throw error;
   }
   // A retry has skipped the trial. It needs the warning too, but it needs the recovery key whatever the store does.
   deletion ??= await tryStore(options, { address, credentials }, async (_store, _signal, seen) => seen).catch(

@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
 import { term } from "../../../node/base/ids.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { MemoryMarkLog } from "../../remote/support/ownership.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
-import { signal, startWithRemote } from "./support/remote-cluster.ts";
+import { offsite, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 const objectionMs = 6000;
 
@@ -79,6 +80,16 @@ test("Copies: an objection that stands counts anew in each term, since the origi
   await far.pass(3000);
 
   assert.deepEqual(far.stored().slice(0, -1), shared);
+});
+
+test("Copies: a new remote stays if only its proof times out, since the leader may have written there", async (t) => {
+  const { service, replication } = await startWithRemote(t);
+  const propose = replication.propose.bind(replication);
+  t.mock.method(replication, "propose", (...args: Parameters<typeof propose>) =>
+    args[0].type === "note-owner" ? Promise.reject(new DepositoError("no-quorum", "timed out")) : propose(...args),
+  );
+  const { record } = await service.remotes.add({ ...offsite, name: "other", bucket: "other" });
+  assert.equal((await service.remotes.list()).at(-1)?.record.id, record.id);
 });
 
 test("Copies: below level 6, where none can be ruled out, a remote can be given up but not emptied", async (t) => {
