@@ -13,14 +13,20 @@ export interface SyncRoots {
   readonly isUpload: boolean;
 }
 
-/** @throws {CommandError} `usage` unless exactly one argument is a local path */
-export function parseSyncRoots(from: string, to: string): SyncRoots {
+/** @throws {CommandError} `usage` unless exactly one argument is a local path, and `/` as a destination is confirmed */
+export function parseSyncRoots(from: string, to: string, isAllFilesMeant = false): SyncRoots {
   const isUpload = isIntoCluster(from, to);
   if (isUpload === undefined)
     throw new CommandError(
       "usage",
       `exactly one of ${from} and ${to} must be a local folder, starting with ./ or /; the other names a folder in the cluster`,
       "deposito sync ./photos photos/ uploads a folder; deposito sync photos/ ./photos downloads it",
+    );
+  if (isUpload && to === "/" && !isAllFilesMeant)
+    throw new CommandError(
+      "usage",
+      'the destination / is all your files, which is also what "$NAME/" gives if the variable is not set',
+      "name a folder such as photos/, or add --all-files",
     );
   const [folder, name] = isUpload ? [from, to] : [to, from];
   return { folder, prefix: toFolderPrefix(name), isUpload };

@@ -3,12 +3,13 @@
  * of the steps; `cli/sync/` implements them.
  */
 
-import { type Command, InvalidArgumentError } from "commander";
+import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { copyLinksOption, integerParser, withCommonOptions } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
+import { repeated } from "../../options/right-options.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
@@ -27,6 +28,7 @@ interface SyncOptions extends CommonOptions, RateOptions, Pick<FileSelection, "c
   readonly delete?: boolean;
   readonly maxDelete?: number;
   readonly dryRun?: boolean;
+  readonly allFiles?: boolean;
   readonly checksum?: boolean;
   readonly replicas?: number;
   readonly parallel?: number;
@@ -35,6 +37,11 @@ interface SyncOptions extends CommonOptions, RateOptions, Pick<FileSelection, "c
 const intoCluster: OptionScope = {
   description: "a sync into the cluster",
   includes: ([from = "", to = ""]) => isIntoCluster(from, to) !== false,
+};
+
+const intoAllFiles: OptionScope = {
+  description: "the destination / in the cluster",
+  includes: ([from = "", to = ""]) => to === "/" && isIntoCluster(from, to) === true,
 };
 
 export function addSync(program: Command): void {
@@ -60,9 +67,10 @@ export function addSync(program: Command): void {
       .option(
         "--exclude <pattern>",
         "skip matching files and folders, such as '*.{tmp,bak}', cache/ or ./notes; may be repeated",
-        collectPattern,
+        repeated(String),
         [],
       )
+      .option("--all-files", "confirm that the destination / is meant: all your files in the cluster")
       .option("-c, --checksum", "compare contents instead of sizes and times")
       .option("-r, --replicas <count>", "the number of replicas of each file", integerParser(1))
       .option(...copyLinksOption)
@@ -74,6 +82,7 @@ export function addSync(program: Command): void {
       "--delete": "always",
       "--max-delete": { needs: ["--delete"] },
       "--exclude": "always",
+      "--all-files": { only: intoAllFiles },
       "--checksum": "always",
       "--replicas": { only: intoCluster },
       "--copy-links": { conflicts: ["--skip-links"] },
@@ -86,14 +95,8 @@ export function addSync(program: Command): void {
   );
 }
 
-function collectPattern(pattern: string, previous: readonly string[]): readonly string[] {
-  if (pattern === "An empty pattern would exclude everything.")
-    throw new InvalidArgumentError("It would leave out everything.");
-  return [...previous, pattern];
-}
-
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
-  const roots = parseSyncRoots(from, to);
+  const roots = parseSyncRoots(from, to, options.allFiles);
   const { copyLinks, skipLinks, dryRun = false } = options;
   const isExcluded = await compileExcludes(options.exclude, patternRoot(roots));
   const selection: FileSelection = { isExcluded, copyLinks, skipLinks, dryRun };

@@ -80,11 +80,13 @@ test("Empty arguments: / selects all files instead", async (t) => {
   assert.equal((await run(["du", "/"])).stdout, (await run(["du"])).stdout);
   mkdirSync(join(folder, "up"));
   writeFileSync(join(folder, "up/b"), "more");
-  for (const line of ["get / --output got", "sync ./up / --replicas 1", "sync / ./down"])
+  for (const line of ["get / --output got", "sync ./up / --all-files --replicas 1", "sync / ./down"])
     assert.equal((await run(line.split(" "), { folder })).code, 0, line);
   assert.deepEqual(
     ["got/docs/a", "down/docs/a", "down/b"].map((path) => readFileSync(join(folder, path), "utf8")),
     ["text", "text", "more"],
   );
-  assert.equal((await run(["sync", "/", "/", "--dry-run"])).code, 2);
+  // `"$BUCKET/"` with a variable that is not set must not empty all buckets.
+  for (const line of ["sync ./up / --delete", "sync ./up docs/ --all-files", "sync / / --dry-run"])
+    assert.equal((await run(line.split(" "), { folder })).code, 2, line);
 });
