@@ -23,7 +23,7 @@ const rules = {
   deleteAfterDays: days.meta({ description: "Delete files after this many days without a change; 0 means never" }),
   keepVersionsDays: days.meta({
     description:
-      "How many days a replaced or deleted file can still be restored; 0 keeps no versions. It sets the period of the trash and, if the bucket already has S3 versioning, that of its noncurrent versions",
+      "How many days a replaced or deleted file can still be restored; 0 keeps no versions. While S3 versioning is enabled, this is the period of noncurrent S3 versions, and otherwise that of the trash. Null removes both",
   }),
   endUploadsAfterDays: days.meta({
     description: "Abort S3 multipart uploads that are still unfinished after this many days; 0 means never",
@@ -53,6 +53,10 @@ export const folderRules = z
       description:
         "With S3 versioning, the period of the trash if it differs from `keepVersionsDays`. The trash then holds what was replaced or deleted while versioning was off. Only in `buckets` of `GET /v1/rules`",
     }),
+    s3VersionsDays: days.optional().meta({
+      description:
+        "While S3 versioning is suspended, the period of noncurrent S3 versions if it differs from `keepVersionsDays`. Only in `buckets` of `GET /v1/rules`",
+    }),
     lock: z
       .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
       .optional()
@@ -69,10 +73,10 @@ export const allRules = z
   .object({
     folders: z.array(folderRules).meta({
       description:
-        "Without `versioned`, `lock` and `trashDays`, so that sending an entry back to `PATCH` never turns on a lock",
+        "Without `versioned`, `lock`, `trashDays` and `s3VersionsDays`, so that sending an entry back to `PATCH` never turns on a lock",
     }),
     buckets: z
-      .array(folderRules.pick({ folder: true, versioned: true, lock: true, trashDays: true }))
+      .array(folderRules.pick({ folder: true, versioned: true, lock: true, trashDays: true, s3VersionsDays: true }))
       .optional()
       .meta({
         description: "Those of `folders` that have S3 versioning or a lock. Omitted by older nodes",

@@ -3,6 +3,7 @@
 export const englishBuckets = {
   withTrash: (time: string) => `keeps deleted and replaced files for ${time}`,
   noTrash: "no trash",
+  besidesVersions: (trash: string, versions: string) => `${trash} (S3 versions: ${versions})`,
   besidesTrash: (versions: string, trash: string) => `${versions} (trash: ${trash})`,
   noTrashHint: (name: string) =>
     `Deleted and replaced files are gone at once. To keep them: deposito mb ${name} --trash`,
@@ -17,6 +18,7 @@ export const englishBuckets = {
 export const portugueseBuckets: typeof englishBuckets = {
   withTrash: (time) => `guarda arquivos apagados e substituídos por ${time}`,
   noTrash: "sem lixeira",
+  besidesVersions: (trash, versions) => `${trash} (versões do S3: ${versions})`,
   besidesTrash: (versions, trash) => `${versions} (lixeira: ${trash})`,
   noTrashHint: (name) => `Arquivos apagados e substituídos somem na hora. Para guardá-los: deposito mb ${name} --trash`,
   invalidName: (name) =>

@@ -38,7 +38,7 @@ export const rulesEn = {
   kinds: {
     keepVersionsDays: {
       title: "History",
-      help: "How long you can restore a file after it was replaced or deleted. If the bucket has S3 versioning, this also sets how long its S3 versions are kept.",
+      help: "How long you can restore a file after it was replaced or deleted. While S3 versioning is enabled, this is how long S3 versions are kept.",
       set: "Keep replaced and deleted files for",
     },
     deleteAfterDays: {

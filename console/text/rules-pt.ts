@@ -39,7 +39,7 @@ export const rulesPt: RulesText = {
   kinds: {
     keepVersionsDays: {
       title: "Histórico",
-      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído. Se o bucket tem versionamento do S3, isto também define por quanto tempo as versões do S3 são mantidas.",
+      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído. Com o versionamento do S3 ativado, é o tempo pelo qual as versões do S3 são mantidas.",
       set: "Manter arquivos substituídos e excluídos por",
     },
     deleteAfterDays: {

@@ -6,7 +6,7 @@ import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import { Difference, s3Listing, text, texts, uploadListing } from "./listings.ts";
 import type { Model } from "./model.ts";
 import { checkPast } from "./past.ts";
-import { ageKinds, foreverDays, restorableDays, ruleFor, ruleOf } from "./periods.ts";
+import { ageKinds, foreverDays, restorableDays, ruleFor, ruleOf, versionDays } from "./periods.ts";
 import { idOf, iso, lifecycleElements, typeOf } from "./requests.ts";
 import type { Response, Server } from "./server.ts";
 import {
@@ -337,7 +337,7 @@ export class Comparison {
         const periods = ageKinds.flatMap((kind): readonly (readonly [string, number])[] => {
           if (state.lifecycle[folder]?.[kind] !== undefined) return [];
           if (kind === "keepVersionsDays") {
-            const days = state.s3Days[folder] ?? foreverDays;
+            const days = versionDays(state, folder) ?? foreverDays;
             return days < foreverDays ? [[kind, Math.max(1, days)]] : [];
           }
           const days = (folder === `${bucket}/` ? ruleFor : ruleOf)(state, folder, kind);

@@ -1,5 +1,5 @@
 /** The operations of the reference model: what each step changes, or why it is refused. */
-import { actionsOf, ageKinds, keepPeriods, refusalOfPeriods, restorableDays } from "./periods.ts";
+import { actionsOf, ageKinds, isEnabled, keepPeriods, refusalOfPeriods } from "./periods.ts";
 import { rename } from "./rename.ts";
 import { type RevertResponse, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
 import { authorize, seesBucket } from "./rights.ts";
@@ -389,14 +389,12 @@ export class Model extends Store {
   /** A rule that is set or removed later takes the place of the lifecycle configuration's action of its kind. */
   #setRules({ folder, rules }: Step<"rule">): void {
     const { state } = this;
-    const { status, versioned } = folder === "" ? {} : this.bucket(folder);
-    const { keepVersionsDays, ...others } = rules;
-    // Without versioning enabled, the reported period is the trash's, and setting it again concerns no other.
-    const isRepeated = status !== "Enabled" && keepVersionsDays === restorableDays(state, folder);
-    state.rules[folder] = { ...state.rules[folder], ...rules };
-    if (keepVersionsDays !== undefined && versioned && !isRepeated)
-      state.s3Days[folder] = keepVersionsDays ?? undefined;
-    this.#override(folder, isRepeated ? others : rules);
+    const { keepVersionsDays: days, ...others } = rules;
+    // A period is that of S3 versions while versioning is enabled, and otherwise the trash's. Removing it removes both.
+    const isOfS3 = days === null || (days !== undefined && isEnabled(state, folder));
+    state.rules[folder] = { ...state.rules[folder], ...(isOfS3 && days !== null ? others : rules) };
+    if (isOfS3) state.s3Days[folder] = days ?? undefined;
+    this.#override(folder, isOfS3 ? rules : others);
   }
 
   #override(folder: Folder, rules: Ages): void {

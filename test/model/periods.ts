@@ -25,6 +25,8 @@ export interface Aging {
 }
 
 const around = (path: string) => folders.filter((folder) => path.startsWith(folder));
+export const isEnabled = ({ buckets }: Settings, folder: Folder): boolean =>
+  folder !== "" && buckets[bucketOf(folder)].status === "Enabled";
 const isS3 = ({ s3, isOfS3 }: Aging) => s3 !== undefined || isOfS3 === true;
 
 /** The rule that is in force for the folder itself. */
@@ -62,13 +64,18 @@ export function s3DaysOf({ lifecycle, s3Days }: Settings, folder: Folder): numbe
   return lifecycle[folder]?.keepVersionsDays ?? s3Days[folder];
 }
 
+/** The period that the folder gives its S3 versions: its own, or its trash's if that is the longer one. */
+export function versionDays(settings: Settings, folder: Folder): number | undefined {
+  if (folder === "" || settings.buckets[bucketOf(folder)].versioned !== true) return undefined;
+  const { folder: ruled, days } = periodOf(settings, folder, true);
+  return ruled === folder || days === settings.rules[folder].keepVersionsDays ? days : undefined;
+}
+
 /** The folder's `keepVersionsDays` in the HTTP API: the period that it gives a file that is deleted now. */
 export function restorableDays(settings: Settings, folder: Folder): number | undefined {
-  const ofS3 = s3DaysOf(settings, folder);
-  if (folder !== "" && settings.buckets[bucketOf(folder)].status === "Enabled")
-    return ofS3 ?? (folder === `${bucketOf(folder)}/` ? foreverDays : undefined);
-  const ofTrash = settings.rules[folder].keepVersionsDays ?? undefined;
-  return ofTrash === undefined ? ofS3 : Math.max(ofTrash, ofS3 ?? 0);
+  if (isEnabled(settings, folder)) return versionDays(settings, folder);
+  const lengthened = settings.s3Days[folder] === undefined ? settings.lifecycle[folder]?.keepVersionsDays : undefined;
+  return settings.rules[folder].keepVersionsDays ?? lengthened ?? undefined;
 }
 
 /** The period that the settings give S3's versions or the undo history under a path, and the folder that sets it. */
@@ -77,11 +84,16 @@ function periodOf(settings: Settings, path: string, isOfS3: boolean): { folder: 
     // Rules above a bucket do not apply to its versions.
     const folder =
       around(path).findLast((each) => s3DaysOf(settings, each) !== undefined) ?? (`${bucketOf(path)}/` as const);
-    return { folder, days: s3DaysOf(settings, folder) ?? foreverDays };
+    // A folder further inside inherits no period that is shorter than its trash's.
+    const inner = around(path).filter((each) => each.length > folder.length);
+    const trashes = inner.map((each) => settings.rules[each].keepVersionsDays ?? 0);
+    return { folder, days: Math.max(s3DaysOf(settings, folder) ?? foreverDays, ...trashes) };
   }
-  // A lifecycle configuration can only lengthen the undo history.
+  // A lifecycle configuration can only lengthen the undo history, in a folder that has no period of its own.
   const folder = ruledBy({ ...settings, lifecycle: {} }, path, "keepVersionsDays");
-  const inside = around(path).filter((each) => each.startsWith(folder));
+  const inside = around(path).filter(
+    (each) => each.startsWith(folder) && (settings.rules[each].keepVersionsDays ?? settings.s3Days[each]) === undefined,
+  );
   const lengthened = inside.map((each) => settings.lifecycle[each]?.keepVersionsDays ?? 0);
   return { folder, days: Math.max(settings.rules[folder].keepVersionsDays ?? 0, ...lengthened) };
 }
@@ -111,8 +123,7 @@ export function refusalOfPeriods(step: Step, before: Settings, after: Settings):
       if (age(after) < age(before) && !isAccepted && !sets(step, ruledBy(after, folder, kind), kind))
         return "earlier expiry";
     }
-    const isEnabled = folder !== "" && after.buckets[bucketOf(folder)].status === "Enabled";
-    if (isEnabled && periodOf(after, folder, true).days === 0) return "versioning without versions";
+    if (isEnabled(after, folder) && periodOf(after, folder, true).days === 0) return "versioning without versions";
   }
   return undefined;
 }
@@ -121,9 +132,9 @@ export function refusalOfPeriods(step: Step, before: Settings, after: Settings):
 export function keepPeriods(step: Step, before: Settings, after: Settings, noncurrent: readonly Aging[]): void {
   for (const entry of noncurrent) {
     const names = (folder: Folder, isOfS3: boolean) =>
-      sets(step, folder, "keepVersionsDays") && (isOfS3 || step.operation === "rule");
-    const isSet = (folder: Folder, isOfS3: boolean) => !isOfS3 || periodOf(after, folder, true).folder === folder;
-    const kept = (entry.kept ?? []).filter((each) => !(names(each.folder, each.isS3) && isSet(each.folder, each.isS3)));
+      sets(step, folder, "keepVersionsDays") &&
+      (step.operation === "rule" ? isOfS3 === isEnabled(after, folder) : isOfS3);
+    const kept = (entry.kept ?? []).filter((each) => !names(each.folder, each.isS3));
     const isOfS3 = isS3(entry);
     let outerDays = 0;
     for (const folder of around(entry.name).filter((each) => each !== "" || !isOfS3)) {

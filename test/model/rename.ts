@@ -1,7 +1,7 @@
 /** What becomes of the rules of a renamed folder in the reference model. */
 import { isDeepStrictEqual } from "node:util";
-import { ruleFor, ruleOf, type Settings } from "./periods.ts";
-import { bucketOf, type Folder, folders, names, type Rules, type Step } from "./steps.ts";
+import { keepMs, restorableDays, ruleFor, ruleOf, type Settings, s3DaysOf } from "./periods.ts";
+import { bucketOf, dayMs, type Folder, folders, names, type Rules, type Step } from "./steps.ts";
 import type { Store } from "./store.ts";
 
 type Moving = Rules & { readonly s3Days?: number | undefined };
@@ -46,6 +46,23 @@ function movingRules(settings: Settings, { from, into }: Step<"rename">): Map<Fo
   const renamed = (folder: Folder) => (into + folder.slice(from.length)) as Folder;
   const areVersioned = [from, into].every((folder) => settings.buckets[bucketOf(folder)].versioned);
   const enclosing = folders.findLast((folder) => into.startsWith(folder) && folder !== into) ?? "";
+  const trashOf = (folder: Folder) => settings.rules[folder].keepVersionsDays ?? undefined;
+  const versionsAtNewName = (folder: Folder) => {
+    let takingOver = enclosing === "" ? undefined : keepMs(settings, { name: enclosing, s3: "id" }) / dayMs;
+    for (const each of source.filter((outer) => folder.startsWith(outer)))
+      takingOver = settings.s3Days[each] ?? (takingOver && Math.max(takingOver, trashOf(each) ?? 0));
+    const days = s3DaysOf(settings, folder);
+    return days !== undefined && Number(takingOver) < days ? days : settings.s3Days[folder];
+  };
+  // Without S3 versions, the trash keeps files for as long as they could be restored. A bucket's default is no period.
+  const trashAtNewName = (folder: Folder) => {
+    if ((trashOf(folder) ?? settings.s3Days[folder]) === undefined) return undefined;
+    const isDefault = folder === `${bucketOf(folder)}/` && s3DaysOf(settings, folder) === undefined;
+    const days = [trashOf(folder), isDefault ? undefined : restorableDays(settings, folder)].filter(
+      (each) => each !== undefined,
+    );
+    return days.length === 0 ? undefined : Math.max(...days);
+  };
   const moving = rulesOf(source, (folder) => {
     const inForce = (["deleteAfterDays", "endUploadsAfterDays"] as const).flatMap((kind) => {
       const own = source
@@ -55,11 +72,8 @@ function movingRules(settings: Settings, { from, into }: Step<"rename">): Map<Fo
       const days = ruleOf(settings, folder, kind);
       return days !== undefined && (takingOver || Infinity) < (days || Infinity) ? [[kind, days]] : [];
     });
-    return {
-      ...settings.rules[folder],
-      ...Object.fromEntries(inForce),
-      s3Days: areVersioned ? settings.s3Days[folder] : undefined,
-    };
+    const periods = areVersioned ? { s3Days: versionsAtNewName(folder) } : { keepVersionsDays: trashAtNewName(folder) };
+    return { ...settings.rules[folder], ...Object.fromEntries(inForce), ...periods };
   });
   return new Map([...moving].map(([folder, rules]) => [renamed(folder), rules]));
 }

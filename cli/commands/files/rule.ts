@@ -84,7 +84,7 @@ export function addRule(program: Command): void {
       )
       .option(
         "--versions <time>",
-        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. Also sets the period of S3 versions, if the bucket already has versioning",
+        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. This is the period of S3 versions while versioning is enabled, and otherwise that of the trash",
         validateDuration,
       )
       .option(
@@ -263,35 +263,28 @@ function lockText(lock: FolderRulesJson["lock"]): string {
 function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
   const { columns, replicasAfterAge } = output.texts;
   const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
+  const versions = ({ keepVersionsDays, trashDays, s3VersionsDays }: Partial<FolderRulesJson>) => {
+    const { besidesTrash, besidesVersions } = output.texts.buckets;
+    if (trashDays !== undefined) return besidesTrash(age(keepVersionsDays), age(trashDays));
+    return s3VersionsDays === undefined
+      ? age(keepVersionsDays)
+      : besidesVersions(age(keepVersionsDays), age(s3VersionsDays));
+  };
   const ifRemotes = (cell: string) => (folders.some(({ remote }) => remote !== undefined) ? [cell] : []);
   const ifLocks = (cell: string) => (folders.some(({ lock }) => lock !== undefined) ? [cell] : []);
   const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
   return output.table(
     [...head, ...ifRemotes(output.texts.remotes.column), ...ifLocks(columns.lock)],
-    folders.map(
-      ({
-        folder,
-        replicas,
-        later,
-        deleteAfterDays,
-        keepVersionsDays,
-        trashDays,
-        endUploadsAfterDays,
-        remote,
-        lock,
-      }) => [
-        folder || "/",
-        String(replicas ?? "-"),
-        later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
-        age(deleteAfterDays),
-        trashDays === undefined
-          ? age(keepVersionsDays)
-          : output.texts.buckets.besidesTrash(age(keepVersionsDays), age(trashDays)),
-        age(endUploadsAfterDays),
-        ...ifRemotes(remote ?? "-"),
-        ...ifLocks(lockText(lock)),
-      ],
-    ),
+    folders.map(({ folder, replicas, later, deleteAfterDays, endUploadsAfterDays, remote, lock, ...periods }) => [
+      folder || "/",
+      String(replicas ?? "-"),
+      later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
+      age(deleteAfterDays),
+      versions(periods),
+      age(endUploadsAfterDays),
+      ...ifRemotes(remote ?? "-"),
+      ...ifLocks(lockText(lock)),
+    ]),
   );
 }
 

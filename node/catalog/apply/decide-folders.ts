@@ -4,6 +4,7 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
+import type { OrNull } from "../codec/optional-fields.ts";
 import type { Command, CommandOf } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
@@ -84,11 +85,12 @@ function keptPeriodsAfter(
   if (!hasFeature(draft.cluster.level, "guardedPeriods")) return undefined;
   const after = [...new Map([...before, ...changed].map((row) => [row.prefix, row])).values()];
   const kept = readKeptPeriods(draft, command.clientId);
-  return guardPeriods({ index, before: rulesIn(before), after: rulesIn(after), kept }, periodRequestOf(command));
+  return guardPeriods({ index, before: rulesIn(before), after: rulesIn(after), kept }, periodRequestOf(draft, command));
 }
 
-function periodRequestOf(command: FolderCommand): PeriodRequest {
-  if (command.type === "set-rules") return requestOfChange(command.folder, command, command.acceptsEarlierExpiry);
+function periodRequestOf(draft: Draft, command: FolderCommand): PeriodRequest {
+  if (command.type === "set-rules")
+    return requestOfChange(command.folder, changeOf(draft, command), command.acceptsEarlierExpiry);
   if (command.type === "set-bucket-rules") return requestOfReplacement(command);
   // A bucket is deleted only when it has no files that could expire.
   return requestOfReplacement({ acceptsEarlierExpiry: command.type === "delete-bucket" || undefined });
@@ -117,12 +119,18 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
   }
 }
 
+/** What the command stores in its folder's row. */
+function changeOf(draft: Draft, command: CommandOf<"set-rules">): OrNull<Rules> {
+  const { type: _, clientId, folder, provenBy: __, storesResponse: ___, ...fields } = command;
+  const { at: ____, acceptsEarlierExpiry: _____, ...change } = fields;
+  const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => readFolder(draft, clientId, prefix)?.rules);
+  return storedChange(draft.cluster.level, before, change, bucket);
+}
+
 function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">): Decision {
-  const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, ...fields } = command;
-  const { at: ______, acceptsEarlierExpiry: _______, ...change } = fields;
+  const change = changeOf(draft, command);
   const members = readMembers(draft);
-  const bucket = readFolder(draft, command.clientId, bucketOf(command.folder))?.rules;
-  const rules = applyPatch<Rules>(before.rules, storedChange(draft.cluster.level, before.rules, change, bucket));
+  const rules = applyPatch<Rules>(before.rules, change);
   const remote = remoteByRule(draft, { remote: rules?.remote ?? inheritedRemote(draft, command) });
   const startsVersioning = before.rules?.s3Versions === undefined && rules?.s3Versions !== undefined;
   const dated = startsVersioning && hasFeature(draft.cluster.level, "separatePeriods") && { versionedAt: command.at };

@@ -13,8 +13,8 @@ const trashRetention: Retention = (folder) => folder?.rules && trashPeriodMs(fol
 
 /** The trash's period does not apply to the versions of a bucket that has S3 versioning. */
 function retentionIn(bucket: Folder | undefined): Retention {
-  const isVersioned = bucket?.rules?.s3Versions !== undefined;
-  return (folder) => folder?.rules?.keepFormerMs ?? (isVersioned ? undefined : folder?.rules?.trashMs);
+  if (bucket?.rules?.s3Versions !== undefined) return (folder) => folder?.rules?.keepFormerMs;
+  return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.keepFormerMs : trashRetention(folder));
 }
 
 function bucketAround(folders: readonly Folder[], name: string): Folder | undefined {
@@ -61,7 +61,11 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
   };
   const bucket = bucketOf(changed[0]?.prefix ?? "");
   const [oldRetentionMsOf, retentionMsOf] = [retentionIn(old.get(bucket)), retentionIn(after.get(bucket))];
-  const retentionChanged = changed.filter((row) => retentionMsOf(row) !== oldRetentionMsOf(old.get(row.prefix)));
+  const retentionChanged = changed.filter((row) => {
+    const oldRow = old.get(row.prefix);
+    const hasOtherTrash = retentionMsOf(row) !== undefined && row.rules?.trashMs !== oldRow?.rules?.trashMs;
+    return hasOtherTrash || retentionMsOf(row) !== oldRetentionMsOf(oldRow);
+  });
   for (const folder of retentionChanged)
     setHistorySince(
       folder,

@@ -10,10 +10,11 @@
  * with the new one (`service/folders/move-rules.ts`).
  */
 import type { LogIndex } from "../../base/ids.ts";
+import type { OrNull } from "../codec/optional-fields.ts";
 import { maxProposalBytes } from "../model/limits.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { Refusal } from "../model/types.ts";
-import { type FileRules, type FolderRules, inheritRules, type Rules, type RulesChange } from "../tables/rules.ts";
+import { type FileRules, type FolderRules, inheritRules, type Rules } from "../tables/rules.ts";
 import {
   encodeKeptPeriods,
   type HistoryPart,
@@ -46,10 +47,13 @@ export interface RulesTransition extends RulesChanged {
   readonly kept: readonly KeptPeriod[];
 }
 
-/** A request that changes the rules of one folder names the periods that it sets. */
-export function requestOfChange(folder: string, change: RulesChange, acceptsEarlierExpiry?: true): PeriodRequest {
+/** A request that changes the rules of one folder names the periods that it stores; see `storedChange`. */
+export function requestOfChange(folder: string, change: OrNull<Rules>, acceptsEarlierExpiry?: true): PeriodRequest {
   return {
-    names: (after, period) => after.folder === folder && typeof change[ruleKindOf(period)] === "number",
+    names(after, period) {
+      const kind = period === "undo" && after.trashMs !== undefined ? "trashMs" : ruleKindOf(period);
+      return after.folder === folder && typeof change[kind] === "number";
+    },
     acceptsEarlierExpiry,
     enablesVersioning: change.s3Versions === "enabled",
   };
@@ -75,7 +79,7 @@ export function guardPeriods(transition: RulesTransition, request: PeriodRequest
     const refusal = refuseEarlierExpiry(folder, request) ?? refuseVersioningWithoutVersions(folder, request);
     if (refusal !== undefined) return refusal;
     for (const part of historyParts) {
-      if (setsPeriod(folder.row, part) && folder.isNamed[part]) dropped.add(`${part} ${folder.prefix}`);
+      if (folder.row !== undefined && request.names(folder.row, part)) dropped.add(`${part} ${folder.prefix}`);
       if (!folder.isNamed[part]) added.push(...periodsToKeep(transition, folder, part));
     }
   }
@@ -128,12 +132,16 @@ function earlierKinds({ before, after, isNamed }: FolderComparison): readonly Ag
   return ageKinds.filter((kind) => isNamed[kind] !== true && ageLimitMs(after, kind) < ageLimitMs(before, kind));
 }
 
-/** Where files or unfinished uploads would expire earlier through a change that names no period. */
+/** Where files, unfinished uploads or new S3 versions would expire earlier through a change that names no period. */
 export function* earlierExpiries(
   transition: RulesChanged,
-): Generator<{ readonly folder: string; readonly kind: AgeKind }, void> {
-  for (const folder of compareFolders(transition, requestOfReplacement({})))
-    for (const kind of earlierKinds(folder)) yield { folder: folder.prefix, kind };
+): Generator<{ readonly folder: string; readonly kind: AgeKind | "keepFormerMs" }, void> {
+  for (const comparison of compareFolders(transition, requestOfReplacement({}))) {
+    const { prefix: folder, before, after } = comparison;
+    for (const kind of earlierKinds(comparison)) yield { folder, kind };
+    if ((after.keepFormerMs ?? Number.POSITIVE_INFINITY) < (before.keepFormerMs ?? 0))
+      yield { folder, kind: "keepFormerMs" };
+  }
 }
 
 function refuseEarlierExpiry(folder: FolderComparison, { acceptsEarlierExpiry }: PeriodRequest): Refusal | undefined {

@@ -37,8 +37,11 @@ export interface Rules {
   readonly removeAfterMs?: number | undefined;
   /** How long S3's noncurrent versions are kept; 0 means not at all. Before level 6 it was the trash's period too. */
   readonly keepFormerMs?: number | undefined;
-  /** How long the trash (the undo history) keeps a replaced or deleted file. Read it with `trashPeriodMs`. */
-  readonly trashMs?: number | undefined;
+  /**
+   * How long the trash (the undo history) keeps a replaced or deleted file; `inherited` in a row that sets only
+   * `keepFormerMs`. Read it with `trashPeriodMs`.
+   */
+  readonly trashMs?: number | "inherited" | undefined;
   /**
    * The S3 versioning state, set once versioning has been enabled. While it is enabled, each deposit is a separate
    * version; see `FileRecord.s3Version`.
@@ -72,7 +75,7 @@ export type S3Versions = (typeof s3Versions)[number];
 export interface FileRules extends Omit<Rules, "own" | "trashMs"> {
   /**
    * How long the undo history (the versions that S3 does not list) is kept; `keepFormerMs` is the period of the others.
-   * Versioning does not change it, and a period for S3 versions can only lengthen it.
+   * Versioning does not change it, and a lifecycle configuration can only lengthen it.
    */
   readonly keepUndoMs?: number | undefined;
 }
@@ -118,7 +121,12 @@ const ownFields = new OptionalFields(
 export const ruleFields = new OptionalFields<Rules>({
   ...definitions,
   own: { number: 15, level: 5, write: (own) => ownFields.list(own), read: (value) => ownFields.readList(value) },
-  trashMs: { number: 17, level: 6, ...integer },
+  trashMs: {
+    number: 17,
+    level: 6,
+    write: (ms) => (ms === "inherited" ? null : ms),
+    read: (value) => (value === null ? "inherited" : integer.read(value)),
+  },
 });
 
 const decodeCache = new DecodeCache<readonly FolderRules[]>();
@@ -140,27 +148,33 @@ export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRu
 /** The effective rules in a folder, given those of the folder that contains it. */
 export function inheritRules(outer: FileRules, row: FolderRules | undefined): FileRules {
   if (row === undefined) return outer;
-  const { folder: _, own: __, trashMs: ___, ...inForce } = row;
+  const { folder: _, own: __, trashMs, ...inForce } = row;
   const undoMs = trashPeriodMs(row) ?? outer.keepUndoMs;
   const { keepFormerMs } = row;
-  const keepUndoMs =
-    keepFormerMs === undefined || keepsVersionsForever(row) ? undoMs : Math.max(keepFormerMs, undoMs ?? 0);
-  return keepUndoMs === undefined ? { ...outer, ...inForce } : { ...outer, ...inForce, keepUndoMs };
+  const isSeparate = trashMs !== undefined || keepFormerMs === undefined || keepsVersionsForever(row);
+  const keepUndoMs = isSeparate ? undoMs : Math.max(keepFormerMs, undoMs ?? 0);
+  // Enabling versioning must not shorten the time for which the files of a folder with a trash can be restored.
+  const outlasts = typeof trashMs === "number" && trashMs > (outer.keepFormerMs ?? trashMs);
+  const inherited = outlasts ? { ...outer, keepFormerMs: trashMs } : outer;
+  return keepUndoMs === undefined ? { ...inherited, ...inForce } : { ...inherited, ...inForce, keepUndoMs };
 }
 
 /** The period that the folder gives its trash. A row from before level 6 has one period for both kinds of version. */
 export function trashPeriodMs(rules: Rules): number | undefined {
-  return rules.trashMs ?? ownPeriodMs(rules);
+  return rules.trashMs === "inherited" ? undefined : (rules.trashMs ?? ownPeriodMs(rules));
 }
 
-/**
- * The period that the folder gives a file that is replaced or deleted now, which the HTTP API calls `keepVersionsDays`.
- * `versioning` is the state of its bucket.
- */
-export function restorableMs(rules: Rules, versioning: S3Versions | undefined): number | undefined {
-  if (versioning === "enabled") return rules.keepFormerMs;
-  const ofS3Ms = keepsVersionsForever(rules) ? undefined : rules.keepFormerMs;
-  return rules.trashMs === undefined ? (ofS3Ms ?? ownPeriodMs(rules)) : Math.max(rules.trashMs, ofS3Ms ?? 0);
+/** The period that the folder gives its S3 versions. `inForce` is its effective rules. */
+export function versionsPeriodMs(rules: Rules, inForce: FileRules): number | undefined {
+  if (inForce.s3Versions === undefined) return undefined;
+  return rules.keepFormerMs ?? (rules.trashMs === inForce.keepFormerMs ? inForce.keepFormerMs : undefined);
+}
+
+/** The period that the folder gives a file that is replaced or deleted now: `keepVersionsDays` in the HTTP API. */
+export function restorableMs(rules: Rules, inForce: FileRules): number | undefined {
+  if (inForce.s3Versions === "enabled") return versionsPeriodMs(rules, inForce);
+  const isSeparate = rules.trashMs !== undefined || keepsVersionsForever(rules);
+  return isSeparate ? trashPeriodMs(rules) : rules.keepFormerMs;
 }
 
 /** The `keepFormerMs` that was set for the folder itself, and not by S3's versioning or lifecycle. */
@@ -174,7 +188,10 @@ export function keepsVersionsForever({ s3Versions, keepFormerMs }: Rules): boole
   return s3Versions !== undefined && keepFormerMs === foreverMs;
 }
 
-/** What a request's change does to a folder's row at this level. `bucket` is the rules of its bucket. */
+/**
+ * What a request's change does to a folder's row at this level. `bucket` is the rules of its bucket. A request sets the
+ * period that `restorableMs` reports, and removes both.
+ */
 export function storedChange(
   clusterLevel: number,
   before: Rules | undefined,
@@ -182,16 +199,14 @@ export function storedChange(
   bucket: Rules | undefined,
 ): OrNull<Rules> {
   if (!hasFeature(clusterLevel, "guardedPeriods")) return change;
-  const { keepFormerMs: trashMs } = change;
-  if (trashMs === undefined || !hasFeature(clusterLevel, "separatePeriods"))
-    return withOwnRules(before, change, bucket);
-  // The period is always the trash's. It reaches S3 versions only if the bucket has them now, so that enabling
-  // versioning later keeps them. A program that sends back what it has read must not set a second period.
-  const versioning = change.s3Versions ?? bucket?.s3Versions;
-  const isRepeated = trashMs === restorableMs(before ?? {}, versioning) && versioning !== "enabled";
-  const isOfBoth = versioning !== undefined || trashMs === before?.keepFormerMs;
-  const keepFormerMs = isRepeated ? undefined : isOfBoth ? trashMs : null;
-  return { ...withOwnRules(before, { ...change, keepFormerMs }, bucket), trashMs };
+  const { keepFormerMs: periodMs, ...others } = change;
+  const stored = withOwnRules(before, change, bucket);
+  const hasOneForBoth = before?.trashMs === undefined && ownPeriodMs(before ?? {}) !== undefined;
+  if (periodMs === undefined || hasOneForBoth || !hasFeature(clusterLevel, "separatePeriods")) return stored;
+  if (periodMs === null) return { ...stored, trashMs: null };
+  if ((change.s3Versions ?? bucket?.s3Versions) !== "enabled")
+    return { ...withOwnRules(before, others, bucket), trashMs: periodMs };
+  return before?.trashMs === undefined ? { ...stored, trashMs: "inherited" } : stored;
 }
 
 /** Extends a change of a folder's own rules by what it means for `Rules.own`. `bucket` is the rules of its bucket. */

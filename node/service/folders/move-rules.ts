@@ -19,9 +19,11 @@ import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
+  keepsVersionsForever,
   ownPeriodMs,
   patchRules,
   type Rules,
+  restorableMs,
   rulesFor,
   trashPeriodMs,
 } from "../../catalog/tables/rules.ts";
@@ -78,13 +80,7 @@ export async function moveRules(
   if (!grant.may("configure", bucketOf(from)) || !grant.may("configure", bucketOf(to)))
     return { outcome: "stayed", reason: "restricted-key" };
   const { own, configured } = separateLifecycle(all, [bucketOf(from), bucketOf(to)]);
-  const isVersioned = (folder: string) => rulesFor(all, bucketOf(folder)).s3Versions !== undefined;
-  const renamed = (rules: readonly FolderRules[]) =>
-    rules.flatMap((row) => (row.folder.startsWith(from) ? { ...row, folder: to + row.folder.slice(from.length) } : []));
-  const moving = withoutEarlierExpiry(portableRules(catalog, renamed(own), isVersioned(from) && isVersioned(to)), {
-    inForce: renamed(all),
-    enclosing: all.filter(({ folder }) => to.startsWith(folder) && folder !== to),
-  });
+  const moving = rulesAtNewName(catalog, { all, own }, request);
   if (moving.length === 0) return { outcome: "stayed", reason: "s3-settings" };
   // Such a key may be refused a count that changes with age, which a dry run could not find out.
   if (!grant.hasFullAccess && moving.some(({ later }) => later !== undefined))
@@ -92,7 +88,7 @@ export async function moveRules(
   for (const { folder } of moving) if (folder.endsWith("/")) parseFileName(folder);
   const isAtDestination = (folder: string) => folder.startsWith(to) && !folder.startsWith(from);
   const atDestination = (rules: readonly FolderRules[]) =>
-    portableRules(catalog, rules, isVersioned(to)).filter(({ folder }) => isAtDestination(folder));
+    portableRules(catalog, rules, isVersioned(all, to)).filter(({ folder }) => isAtDestination(folder));
   if (configured.values().some(isAtDestination)) return { outcome: "stayed", reason: "destination-has-rules" };
   const keepsPeriods = hasFeature(readLevel(catalog), "guardedPeriods");
 
@@ -134,31 +130,62 @@ export async function moveRules(
   return { outcome: "copied", reason: others.length < source.length ? "s3-settings" : "source-has-versions" };
 }
 
+function isVersioned(all: readonly FolderRules[], folder: string): boolean {
+  return rulesFor(all, bucketOf(folder)).s3Versions !== undefined;
+}
+
 /**
  * A lifecycle configuration stays behind, so a rule that it overrides would take over at the new name. Where the gate
- * finds that files or uploads would expire earlier that way, the new name gets the period that is in force instead.
+ * finds that something would expire earlier that way, the new name gets the period that is in force instead. `own` is
+ * the rules as they would be without the configuration.
  */
-function withoutEarlierExpiry(
-  moving: readonly FolderRules[],
-  { inForce, enclosing }: { readonly inForce: readonly FolderRules[]; readonly enclosing: readonly FolderRules[] },
+function rulesAtNewName(
+  view: CatalogView,
+  { all, own }: { readonly all: readonly FolderRules[]; readonly own: readonly FolderRules[] },
+  { from, to }: RulesMoveRequest,
 ): readonly FolderRules[] {
-  const byFolder = new Map(inForce.map((row) => [row.folder, row]));
-  return earlierExpiries({ before: [...enclosing, ...inForce], after: [...enclosing, ...moving] }).reduce(
-    (rules, { folder, kind }) => patchRules(rules, folder, { [kind]: byFolder.get(folder)?.[kind] }),
-    moving,
-  );
+  const renamed = (rules: readonly FolderRules[]) =>
+    rules.flatMap((row) => (row.folder.startsWith(from) ? { ...row, folder: to + row.folder.slice(from.length) } : []));
+  const inForce = new Map(renamed(all).map((row) => [row.folder, row]));
+  const areVersioned = isVersioned(all, from) && isVersioned(all, to);
+  const hasOnlyTrash = !areVersioned && hasFeature(readLevel(view), "separatePeriods");
+  // The trash then takes the place of the S3 versions, and keeps files for as long as they could be restored.
+  const withTrash = (row: FolderRules): FolderRules => {
+    const old = inForce.get(row.folder) ?? row;
+    if ((trashPeriodMs(row) ?? ownPeriodMs(row)) === undefined) return row;
+    const oldMs = restorableMs(old, rulesFor(all, from + row.folder.slice(to.length)));
+    const isDefault = keepsVersionsForever(old) && ownPeriodMs(old) === undefined;
+    const periods = [trashPeriodMs(row), isDefault ? undefined : oldMs].filter((ms) => ms !== undefined);
+    return periods.length === 0 ? row : { ...row, trashMs: Math.max(...periods) };
+  };
+  const moving = portableRules(view, hasOnlyTrash ? renamed(own).map(withTrash) : renamed(own), areVersioned);
+  // The period of all files does not reach S3 versions.
+  const enclosing = all
+    .filter(({ folder }) => to.startsWith(folder) && folder !== to)
+    .map((row) => (row.folder === "" && areVersioned ? { ...row, keepFormerMs: undefined } : row));
+  const transition = { before: [...enclosing, ...inForce.values()], after: [...enclosing, ...moving] };
+  return earlierExpiries(transition).reduce((rules, { folder, kind }) => {
+    const old = inForce.get(folder);
+    if (old?.[kind] === undefined) return rules;
+    if (kind !== "keepFormerMs") return patchRules(rules, folder, { [kind]: old[kind] });
+    if (hasOnlyTrash || keepsVersionsForever(old)) return rules;
+    const trashMs = rules.find((row) => row.folder === folder)?.trashMs ?? "inherited";
+    return portableRules(view, patchRules(rules, folder, { keepFormerMs: old.keepFormerMs, trashMs }), true);
+  }, moving);
 }
 
 /**
  * The rules that any folder can have, which excludes a bucket's versioning and lock. A period for S3 versions goes only
  * from one versioned bucket to another, except below level 6, where it is the trash's too.
  */
-function portableRules(view: CatalogView, rows: readonly FolderRules[], isVersioned: boolean): readonly FolderRules[] {
+function portableRules(view: CatalogView, rows: readonly FolderRules[], hasVersions: boolean): readonly FolderRules[] {
   const isSeparate = hasFeature(readLevel(view), "separatePeriods");
   return rows.flatMap((row) => {
     const { folder, replicas, later, removeAfterMs, endUploadsMs } = row;
-    const keepFormerMs = isVersioned || !isSeparate ? ownPeriodMs(row) : undefined;
-    const trashMs = isSeparate ? trashPeriodMs(row) : undefined;
+    const keepFormerMs = hasVersions || !isSeparate ? ownPeriodMs(row) : undefined;
+    const trashMs: Rules["trashMs"] = isSeparate
+      ? (trashPeriodMs(row) ?? (keepFormerMs === undefined ? undefined : "inherited"))
+      : undefined;
     // No new rule may name a remote that is being removed.
     const remote: Rules["remote"] = row.remote && (remoteByRule(view, row) === undefined ? "none" : row.remote);
     const rules = { replicas, later, removeAfterMs, keepFormerMs, trashMs, endUploadsMs, remote };

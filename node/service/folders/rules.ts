@@ -15,7 +15,14 @@ import {
   requestOfChange,
   requestOfReplacement,
 } from "../../catalog/folders/periods.ts";
-import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
+import {
+  allFolders,
+  foldersAround,
+  foldersIn,
+  readFolder,
+  rulesIn,
+  rulesOf,
+} from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { compareNames, type FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -42,8 +49,6 @@ import { proposeOnce, proposeSetting, type SettingContext } from "../request/pro
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
-import type { LifecycleRule } from "./lifecycle/configuration.ts";
-import { reportedRules } from "./lifecycle/own-rules.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import type { FolderOptions } from "./options.ts";
@@ -106,8 +111,8 @@ export interface RuleOperations {
    * @throws the same errors as `set`
    */
   move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult>;
-  /** The periods in the bucket that its lifecycle configuration did not set; see `lifecycle/own-rules.ts`. */
-  reportedToS3(grant: Grant, bucket: string): readonly LifecycleRule[];
+  /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. There are none below level 6. */
+  reportableToS3(grant: Grant, bucket: string): readonly FolderRules[];
   /** Returns the rules that apply to a file, according to the local catalog. */
   of(file: Pick<FileRecord, "clientId" | "name">): FileRules;
   /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
@@ -166,12 +171,11 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       };
       return moveRules(options, grant, access, request);
     },
-    reportedToS3(grant, bucket) {
+    reportableToS3(grant, bucket) {
       const { catalog } = options.replication;
       // A node of an earlier release would take them into the configuration if they were put back, and shorten periods.
       if (!hasFeature(readLevel(catalog), "separatePeriods")) return [];
-      const inForce = rulesOf(catalog, { clientId: grant.clientId, name: bucket as FileName });
-      return reportedRules(bucketRules(options, grant, bucket), bucket, inForce);
+      return rulesIn(foldersAround(catalog, grant.clientId, bucket));
     },
     of: (file) => rulesOf(options.replication.catalog, file),
     replicasOf(file) {
@@ -207,10 +211,16 @@ function withChange(
   folder: string,
   change: RulesChange,
 ): readonly FolderRules[] {
+  const { rows, stored } = prepareChange(options, rules, folder, change);
+  return patchRules(rows, folder, stored);
+}
+
+/** The rules that `decide` finds, and what it stores in the folder's row. */
+function prepareChange(options: FolderOptions, rules: readonly FolderRules[], folder: string, change: RulesChange) {
   const level = readLevel(options.replication.catalog);
   const rows = change.s3Versions === undefined ? rules : withSeparateTrash(level, rules, folder);
   const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => rows.find((row) => row.folder === prefix));
-  return patchRules(rows, folder, storedChange(level, before, change, bucket));
+  return { rows, stored: storedChange(level, before, change, bucket) };
 }
 
 /**
@@ -242,7 +252,11 @@ async function checkChange(
     );
   parseCount(change.replicas ?? undefined, members, remote);
   parseCount(change.later?.replicas, members, remote);
-  const request = requestOfChange(folder, change, acceptsEarlierExpiry);
+  const request = requestOfChange(
+    folder,
+    prepareChange(options, enclosing, folder, change).stored,
+    acceptsEarlierExpiry,
+  );
   const patch: BucketRulesChange = (rules) => withChange(options, rules, folder, change);
   return (await buildRulesCommand(options, grant, bucket, patch, request)).kept;
 }

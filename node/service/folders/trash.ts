@@ -4,9 +4,9 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import {
   type FileRules,
   type FolderRules,
+  inheritRules,
   ownPeriodMs,
   patchRules,
-  trashPeriodMs,
   withOwnRules,
 } from "../../catalog/tables/rules.ts";
 import { configuredActions, dayMs } from "./lifecycle/folder-rules.ts";
@@ -59,7 +59,7 @@ export function withSeparateTrash(
   return rules.map((row) => {
     if (!row.folder.startsWith(bucket) || ownPeriodMs(row) === undefined) return row;
     const { keepFormerMs, own: { keepFormerMs: _, ...own } = {}, ...others } = row;
-    const separated = { ...others, trashMs: trashPeriodMs(row) };
+    const separated = { ...others, trashMs: row.trashMs ?? inheritRules({}, row).keepUndoMs };
     if (configured.get(row.folder)?.keepFormerMs !== undefined)
       return { ...separated, keepFormerMs, own: { ...own, keepFormerMs: null } };
     return Object.keys(own).length === 0 ? separated : { ...separated, own };

@@ -71,7 +71,7 @@ test("Periods: 36,500 days are a period like any other, before and after version
   const [forever, enabled] = [{ keepFormerMs: foreverMs }, { s3Versions: "enabled" }] as const;
   for (const [changes, expected] of [
     [[forever, enabled], foreverMs],
-    [[enabled, forever, { s3Versions: "suspended" }], foreverMs],
+    [[enabled, { s3Versions: "suspended" }, forever], foreverMs],
     [[enabled], 7],
   ] as const) {
     const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 7 }), "b/a");
@@ -87,20 +87,43 @@ test("Periods: versioning and a period of 0 for its versions are refused in eith
       trySet(setRules(new TestCatalog(), "b/", enabled), folder, { keepFormerMs: 0 }),
       "precondition-failed",
     );
-    const suspended = setRules(new TestCatalog(), "b/", { s3Versions: "suspended" });
-    assert.equal(trySet(setRules(suspended, folder, { keepFormerMs: 0 }), "b/", enabled), "precondition-failed");
+    const suspended = setRules(new TestCatalog({ ...founding([n1, n2, n3]), level: 5 }), "b/", {
+      s3Versions: "suspended",
+    });
+    setRules(suspended, folder, { keepFormerMs: 0 }).apply({ type: "raise-level", level: 6 });
+    assert.equal(trySet(suspended, "b/", enabled), "precondition-failed");
+    setRules(setRules(suspended, folder, { keepFormerMs: 1 }), "b/", enabled);
   }
 });
 
-test("Periods: a period reaches S3 versions only if it is set while the bucket has versioning", () => {
+test("Periods: a request sets the period of S3 versions while versioning is enabled, and otherwise the trash's", () => {
   for (const folder of ["b/", "b/d/"]) {
     const catalog = trash(setRules(new TestCatalog(), folder, { keepFormerMs: 30 }), "b/d/a");
     trash(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/d/a");
     assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 30]);
-    setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), folder, { keepFormerMs: 30 });
-    assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 30], "repeating the reported period changes nothing");
-    assert.deepEqual(periodsOf(setRules(catalog, folder, { keepFormerMs: 7 }), "b/d/a"), [7, 7]);
+    setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), folder, { keepFormerMs: 20 });
+    assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 20]);
+    setRules(setRules(catalog, "b/", { s3Versions: "enabled" }), folder, { keepFormerMs: 7 });
+    assert.deepEqual(periodsOf(catalog, "b/d/a"), [7, 20]);
   }
+});
+
+test("Periods: setting one period leaves the other alone, whether that is inherited or kept", () => {
+  const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 30 }), "b/d/a");
+  setRules(setRules(catalog, "b/", { s3Versions: "enabled", keepFormerMs: 1 }), "b/d/", { keepFormerMs: 90 });
+  setRules(trash(catalog, "b/d/a"), "b/d/", { keepFormerMs: null });
+  assert.deepEqual(periodsOf(catalog, "b/d/a"), [90, 30]);
+  setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/d/", { keepFormerMs: 2 });
+  assert.deepEqual(periodsOf(catalog, "b/d/a"), [90, 2]);
+});
+
+test("Periods: a folder's S3 versions inherit no period that is shorter than its trash's", () => {
+  const catalog = setRules(new TestCatalog(), "b/keep/", { keepFormerMs: 365 });
+  setRules(catalog, "b/", { s3Versions: "enabled", keepFormerMs: 1 });
+  assert.deepEqual(
+    ["b/keep/a", "b/a"].map((name) => periodsOf(trash(catalog, name), name)),
+    [[365], [1]],
+  );
 });
 
 test("Periods: the history from before versioning is complete only as far back as the trash reaches", () => {

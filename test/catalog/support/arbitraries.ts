@@ -320,7 +320,7 @@ const anyKeptPeriod = record({
 const anyFolderRules = fc.array(
   withOptional<Pick<FolderRules, "folder">, Rules>(
     { folder: anyText },
-    { ...anyRules, own: anyOwnRules, trashMs: anyInteger },
+    { ...anyRules, own: anyOwnRules, trashMs: fc.oneof(anyInteger, fc.constant("inherited" as const)) },
   ),
   {
     maxLength: 3,

@@ -8,10 +8,10 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../../base/errors.ts";
-import { type FolderRules, foreverMs, type Rules } from "../../../catalog/tables/rules.ts";
+import { type FolderRules, foreverMs, rulesFor, versionsPeriodMs } from "../../../catalog/tables/rules.ts";
 import { durationKinds } from "./combine-rules.ts";
-import { expiresMarkers, type LifecycleConfiguration, type LifecycleRule } from "./configuration.ts";
-import { configuredActions, dayMs, toS3Rule } from "./folder-rules.ts";
+import { expiresMarkers, findConfiguration, type LifecycleConfiguration, type LifecycleRule } from "./configuration.ts";
+import { configuredActions, dayMs, toS3Rule, withConfiguration } from "./folder-rules.ts";
 
 const reservedId = "deposito-rule-";
 /** As in `deposito rule set`. */
@@ -19,48 +19,83 @@ const kindNames = { removeAfterMs: "delete", keepFormerMs: "versions", endUpload
 
 const periodText = (ms: number): string => (ms % dayMs === 0 ? `${ms / dayMs}d` : `${ms / 1000}s`);
 
-/** `inForce` is the effective rules of the bucket's own folder. */
-export function reportedRules(
-  storedRules: readonly FolderRules[],
-  bucket: string,
-  inForce: Rules,
-): readonly LifecycleRule[] {
-  const configured = configuredActions(storedRules, bucket);
-  const rows = [{ ...inForce, folder: bucket }, ...storedRules.filter(({ folder }) => folder !== bucket)];
-  return rows.flatMap((row) => {
+interface Period {
+  readonly kind: (typeof durationKinds)[number];
+  readonly periodMs: number;
+}
+
+/** `rules` are those of the bucket and of all files. */
+export function reportedRules(rules: readonly FolderRules[], bucket: string): readonly LifecycleRule[] {
+  return periodsByFolder(rules, bucket).map(({ folder, periods }) => ruleOf(bucket, folder, periods));
+}
+
+function periodsByFolder(rules: readonly FolderRules[], bucket: string) {
+  const configured = configuredActions(rules, bucket);
+  const inside = rules.filter(({ folder }) => folder.startsWith(bucket) && folder !== bucket);
+  return [{ ...rulesFor(rules, bucket), folder: bucket }, ...inside].flatMap((row) => {
     const { folder } = row;
-    const periods = durationKinds.flatMap((kind) => {
-      const periodMs = row[kind];
+    const periods = durationKinds.flatMap((kind): Period | [] => {
+      const isOfVersions = kind === "keepFormerMs";
+      const periodMs = isOfVersions ? versionsPeriodMs(row, rulesFor(rules, folder)) : row[kind];
       if (periodMs === undefined || configured.get(folder)?.[kind] !== undefined) return [];
-      const expires = kind === "keepFormerMs" ? inForce.s3Versions !== undefined && periodMs < foreverMs : periodMs > 0;
-      return expires ? { kind, periodMs } : [];
+      return (isOfVersions ? periodMs < foreverMs : periodMs > 0) ? { kind, periodMs } : [];
     });
-    if (periods.length === 0) return [];
-    // Rounded down, as S3 also acts up to a day late. S3 has no period below a day, so the id has the exact ones.
-    const inDays = periods.map(({ kind, periodMs }) => [kind, Math.max(1, Math.floor(periodMs / dayMs)) * dayMs]);
-    const asks: FolderRules = { folder, ...Object.fromEntries(inDays) };
-    const exact = periods.map(({ kind, periodMs }) => `${kindNames[kind]}-${periodText(periodMs)}`);
-    const ID = `${reservedId}${exact.join("-")}-${hash("sha256", folder.slice(bucket.length)).slice(0, 12)}`;
-    return { told: { ...toS3Rule(asks, bucket, []), ID }, asks };
+    return periods.length === 0 ? [] : { folder, periods };
   });
 }
 
+function ruleOf(bucket: string, folder: string, periods: readonly Period[]): LifecycleRule {
+  // Rounded down, as S3 also acts up to a day late. S3 has no period below a day, so the id has the exact ones.
+  const inDays = periods.map(({ kind, periodMs }) => [kind, Math.max(1, Math.floor(periodMs / dayMs)) * dayMs]);
+  const asks: FolderRules = { folder, ...Object.fromEntries(inDays) };
+  const exact = periods.map(({ kind, periodMs }) => `${kindNames[kind]}-${periodText(periodMs)}`);
+  const ID = `${reservedId}${exact.join("-")}-${hash("sha256", folder.slice(bucket.length)).slice(0, 12)}`;
+  return { told: { ...toS3Rule(asks, bucket, []), ID }, asks };
+}
+
+/** What may have been reported of the own rules, under the present configuration or another that overrides some. */
+function repeatableRules(rules: readonly FolderRules[], bucket: string): readonly LifecycleRule[] {
+  return [rules, withConfiguration(rules, bucket, undefined)]
+    .flatMap((each) => periodsByFolder(each, bucket))
+    .flatMap(({ folder, periods }) =>
+      periods
+        .reduce<readonly Period[][]>(
+          (subsets, period) => subsets.flatMap((subset) => [subset, [...subset, period]]),
+          [[]],
+        )
+        .flatMap((subset) => (subset.length === 0 ? [] : ruleOf(bucket, folder, subset))),
+    );
+}
+
 /**
- * The configuration without the `reported` rules that it repeats; undefined if it has no others.
- * @throws {DepositoError} `precondition-failed` if another rule has a reserved id
+ * The configuration without the reported rules that it repeats; undefined if it has no others.
+ * @throws {DepositoError} `precondition-failed` if it alters a reported rule, or only asks to remove one
  */
 export function withoutReported(
   configuration: LifecycleConfiguration,
-  reported: readonly LifecycleRule[],
+  rules: readonly FolderRules[],
+  bucket: string,
 ): LifecycleConfiguration | undefined {
-  const asksById = new Map(reported.map(({ told, asks }) => [told.ID, asks]));
-  const rules = configuration.rules.filter(({ told, asks }) => {
-    if (!told.ID.startsWith(reservedId)) return true;
-    if (asks !== undefined && isDeepStrictEqual(asks, asksById.get(told.ID)) && !expiresMarkers(told)) return false;
+  const isReserved = ({ told }: LifecycleRule) => told.ID.startsWith(reservedId);
+  const repeated = configuration.rules.filter(isReserved);
+  // A program that puts its own configuration knows nothing of the reported rules, and does not ask to remove them.
+  if (repeated.length === 0) return configuration;
+  const asksById = new Map(repeatableRules(rules, bucket).map(({ told, asks }) => [told.ID, asks]));
+  for (const { told, asks } of repeated)
+    if (asks === undefined || !isDeepStrictEqual(asks, asksById.get(told.ID)) || expiresMarkers(told))
+      throw new DepositoError(
+        "precondition-failed",
+        `the id ${told.ID} is reserved for a folder's own rule, which S3 can neither add nor change: read the configuration again, use deposito rule set, or give the lifecycle rule another id`,
+      );
+  const others = configuration.rules.filter((rule) => !isReserved(rule));
+  const effectOf = (list: readonly LifecycleRule[] = []) =>
+    list.map(({ told, asks }) => JSON.stringify([told.ID, asks])).toSorted();
+  const repeatedFolders = new Set(repeated.map(({ asks }) => asks?.folder));
+  const omitted = periodsByFolder(rules, bucket).find(({ folder }) => !repeatedFolders.has(folder));
+  if (omitted !== undefined && isDeepStrictEqual(effectOf(others), effectOf(findConfiguration(rules, bucket)?.rules)))
     throw new DepositoError(
       "precondition-failed",
-      `the id ${told.ID} is reserved for a folder's own rule, which S3 can neither add nor change: read the configuration again, use deposito rule set, or give the lifecycle rule another id`,
+      `S3 cannot remove a folder's own rule: run deposito rule remove for ${omitted.folder}, or for / if the bucket inherits it`,
     );
-  });
-  return rules.length === 0 ? undefined : { ...configuration, rules };
+  return others.length === 0 ? undefined : { ...configuration, rules: others };
 }

@@ -83,6 +83,26 @@ test("Own rules: a reported rule that was edited, or has changed since it was re
   assert.equal(await put(body), 409);
 });
 
+test("Own rules: leaving out one of several reported rules is refused, and a program's own configuration is not", async () => {
+  const context = await openRuled();
+  const own = { body: lifecycle(noncurrent(5)) };
+  for (const _ of ["first", "repeated"]) await context.requestOk("PUT", "/docs?lifecycle", own);
+  const rules = (await documentOf(context, "docs")).split(/(?=<Rule>)/);
+  const body = rules.filter((rule) => !rule.includes("long/")).join("");
+  await assert.rejects(
+    context.requestOk("PUT", "/docs?lifecycle", { body }),
+    /409.*deposito rule remove.*docs\/long\//s,
+  );
+});
+
+test("Own rules: a document whose own rule overrides a reported one can be put twice", async () => {
+  const context = await openRuled();
+  const added =
+    "<Rule><ID>x</ID><Filter></Filter><Status>Enabled</Status><Expiration><Days>900</Days></Expiration></Rule>";
+  const body = (await documentOf(context, "docs")).replace("<Rule>", `${added}<Rule>`);
+  for (const _ of ["first", "repeated"]) await context.requestOk("PUT", "/docs?lifecycle", { body });
+});
+
 test("Own rules: a period from before level 6 stays that of S3 versions only in a bucket that had versioning", async () => {
   const context = await openBuckets(5);
   const { service, cluster, replication, requestOk } = context;

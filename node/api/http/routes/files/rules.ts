@@ -23,7 +23,15 @@ import { DepositoError } from "../../../../base/errors.ts";
 import type { ReplicaCount } from "../../../../base/ids.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
-import { type FolderRules, type RulesChange, restorableMs, type S3Versions } from "../../../../catalog/tables/rules.ts";
+import {
+  type FileRules,
+  type FolderRules,
+  foreverMs,
+  type RulesChange,
+  restorableMs,
+  trashPeriodMs,
+  versionsPeriodMs,
+} from "../../../../catalog/tables/rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
 import type { RemoteName } from "../../../../service/remotes/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
@@ -41,10 +49,10 @@ const dayMs = 86_400_000;
 /** `GET` and `PATCH /v1/rules`; `POST /v1/rule-moves`. */
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
-  const versioningOf = ({ clientId }: Grant, { folder }: FolderRules) =>
-    service.rules.of({ clientId, name: bucketOf(folder) as FileName }).s3Versions;
+  const inForceOf = ({ clientId }: Grant, { folder }: FolderRules) =>
+    service.rules.of({ clientId, name: folder as FileName });
   const rulesJson = (grant: Grant, rules: FolderRules) =>
-    folderRulesJson(rules, versioningOf(grant, rules), service.remotes.names());
+    folderRulesJson(rules, inForceOf(grant, rules), service.remotes.names());
   return [
     {
       method: "get",
@@ -62,9 +70,13 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const visible = await service.rules.visibleTo(grant);
         const buckets = visible
-          .map((rules) => ({ ...bucketJson(rules), ...trashJson(rules, versioningOf(grant, rules)) }))
+          .map((rules) => ({ ...bucketJson(rules), ...otherPeriodJson(rules, inForceOf(grant, rules)) }))
           .filter(hasFields);
-        const described = new Set(buckets.flatMap(({ folder, trashDays }) => (trashDays === undefined ? [] : folder)));
+        const described = new Set(
+          buckets.flatMap(({ folder, trashDays, s3VersionsDays }) =>
+            (trashDays ?? s3VersionsDays) === undefined ? [] : folder,
+          ),
+        );
         // Omit folders that have only S3 bucket settings; the S3 API reports those.
         const json: AllRules = {
           folders: visible
@@ -200,13 +212,13 @@ function msOf<T extends number | null | undefined>(days: T): T {
 
 function folderRulesJson(
   { folder, ...rules }: FolderRules,
-  versioning: S3Versions | undefined,
+  inForce: FileRules,
   remotes: readonly RemoteName[],
 ): FolderRulesJson {
   // A rule that names a removed remote acts like `none`.
   const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
   const { replicas, later, removeAfterMs, endUploadsMs } = rules;
-  const keepFormerMs = restorableMs(rules, versioning);
+  const keepFormerMs = restorableMs(rules, inForce);
   return {
     folder,
     ...(replicas && { replicas }),
@@ -230,11 +242,18 @@ function bucketJson({ folder, s3Versions, hasLocks, retention }: FolderRules): F
   };
 }
 
-/** With S3 versioning, `keepVersionsDays` does not tell how long the trash keeps what it has. */
-function trashJson(rules: FolderRules, versioning: S3Versions | undefined): Pick<FolderRulesJson, "trashDays"> {
-  const { trashMs } = rules;
-  const isHidden = versioning === "enabled" && trashMs !== undefined && trashMs !== rules.keepFormerMs;
-  return isHidden ? { trashDays: trashMs / dayMs } : {};
+/** In a bucket with S3 versioning, the folder's period that `keepVersionsDays` does not show, if it differs. */
+function otherPeriodJson(
+  rules: FolderRules,
+  inForce: FileRules,
+): Pick<FolderRulesJson, "trashDays" | "s3VersionsDays"> {
+  const [trashMs, versionsMs = foreverMs] = [trashPeriodMs(rules), versionsPeriodMs(rules, inForce)];
+  const shownMs = restorableMs(rules, inForce);
+  if (inForce.s3Versions === "enabled")
+    return rules.trashMs === undefined || trashMs === undefined || trashMs === shownMs
+      ? {}
+      : { trashDays: trashMs / dayMs };
+  return versionsMs === foreverMs || versionsMs === shownMs ? {} : { s3VersionsDays: versionsMs / dayMs };
 }
 
 function planJson({ removed, expiresEarlier, ...plan }: ChangePlan): RulesPlanJson {

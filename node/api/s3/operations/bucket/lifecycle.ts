@@ -15,7 +15,7 @@ import {
   parseConfiguration,
 } from "../../../../service/folders/lifecycle/configuration.ts";
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
-import { withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
+import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -36,7 +36,10 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
   const allRules = bucket === allFilesBucket ? [] : await options.service.rules.list(grant, prefixOf(bucket));
-  const own = bucket === allFilesBucket ? [] : options.service.rules.reportedToS3(grant, prefixOf(bucket));
+  const own =
+    bucket === allFilesBucket
+      ? []
+      : reportedRules(options.service.rules.reportableToS3(grant, prefixOf(bucket)), prefixOf(bucket));
   const Rule = [
     ...toS3Rules(allRules, prefixOf(bucket), options.service.remotes.names()),
     ...own.map(({ told }) => told),
@@ -88,7 +91,8 @@ async function changeLifecycle(
     withConfiguration(
       allRules,
       prefixOf(bucket),
-      configuration && withoutReported(configuration, options.service.rules.reportedToS3(grant, prefixOf(bucket))),
+      configuration &&
+        withoutReported(configuration, options.service.rules.reportableToS3(grant, prefixOf(bucket)), prefixOf(bucket)),
     );
   const context = { ...idempotentBucketContext(exchange, configuration), isLifecycle: true } as const;
   await options.service.rules.replace(grant, prefixOf(bucket), change, context).catch(asBucketStateError);

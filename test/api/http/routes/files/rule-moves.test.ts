@@ -171,6 +171,21 @@ test("Rule moves: a rule that the lifecycle configuration overrides does not tak
   }
 });
 
+test("Rule moves: an overridden period for S3 versions does not take over either, and becomes a trash without versioning", async () => {
+  const { client, rules, s3, keptDays } = await setUp();
+  for (const folder of ["src/", "dst/"]) await rules.set({ folder, lock: {} });
+  await rules.set({ folder: "src/a/", keepVersionsDays: 1 });
+  const action = "<NoncurrentVersionExpiration><NoncurrentDays>365</NoncurrentDays></NoncurrentVersionExpiration>";
+  const rule = `<Rule><Status>Enabled</Status><Filter><Prefix>a/</Prefix></Filter>${action}</Rule>`;
+  await s3.request("PUT", "/src?lifecycle", { body: `<LifecycleConfiguration>${rule}</LifecycleConfiguration>` });
+  for (const to of ["dst/a/", "plain/"]) {
+    for (const _ of ["before the files", "after them"])
+      assert.equal((await rules.move("src/a/", to)).outcome, "copied");
+    for (const text of ["one", "two"]) await client.put(`${to}file`, text);
+    assert.deepEqual(await keptDays(`${to}file`), [365], to);
+  }
+});
+
 test("Rule moves: rules stay if both names together would have too many", async () => {
   const { cluster, rules } = await setUp();
   const many = Array.from({ length: 501 }, (_, at) => ({ folder: `users/${1000 + at}/`, keepFormerMs: dayMs }));
