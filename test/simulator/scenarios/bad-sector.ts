@@ -61,6 +61,8 @@ export async function verifyBadSector(
   }
   await waitUntil(world, `${name} has its replicas again`, settleTimeoutMs, async () => {
     const { replicas, countsBadSector } = await inspect();
+    // A small replica may be renewed in the rest of the same sector, which only another read shows.
+    if (countsBadSector) await client.call(find, victim.id);
     return replicas >= present.length && !countsBadSector;
   });
   victim.disk.mendSectors();
