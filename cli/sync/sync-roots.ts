@@ -13,8 +13,12 @@ export interface SyncRoots {
   readonly isUpload: boolean;
 }
 
-/** @throws {CommandError} `usage` unless exactly one argument is a local path, and `/` as a destination is confirmed */
-export function parseSyncRoots(from: string, to: string, isAllFilesMeant = false): SyncRoots {
+/** @throws {CommandError} `usage` unless exactly one argument is a local path, and `/` is confirmed where it can cost files */
+export function parseSyncRoots(
+  from: string,
+  to: string,
+  flags: { readonly allFiles?: boolean; readonly delete?: boolean } = {},
+): SyncRoots {
   const isUpload = isIntoCluster(from, to);
   if (isUpload === undefined)
     throw new CommandError(
@@ -22,13 +26,19 @@ export function parseSyncRoots(from: string, to: string, isAllFilesMeant = false
       `exactly one of ${from} and ${to} must be a local folder, starting with ./ or /; the other names a folder in the cluster`,
       "deposito sync ./photos photos/ uploads a folder; deposito sync photos/ ./photos downloads it",
     );
-  if (isUpload && to === "/" && !isAllFilesMeant)
+  const [folder, name] = isUpload ? [from, to] : [to, from];
+  if (name === "/" && (isUpload || flags.delete === true) && flags.allFiles !== true)
     throw new CommandError(
       "usage",
-      'the destination / is all your files, which is also what "$NAME/" gives if the variable is not set',
+      '/ is all your files, which is also what "$NAME/" gives if the variable is not set',
       "name a folder such as photos/, or add --all-files",
     );
-  const [folder, name] = isUpload ? [from, to] : [to, from];
+  if (folder === "/" && !isUpload && flags.delete === true)
+    throw new CommandError(
+      "usage",
+      '--delete would empty this machine\'s root folder, which is also what "$NAME/" gives if the variable is not set',
+      "name another local folder",
+    );
   return { folder, prefix: toFolderPrefix(name), isUpload };
 }
 

@@ -40,8 +40,8 @@ const intoCluster: OptionScope = {
 };
 
 const intoAllFiles: OptionScope = {
-  description: "the destination / in the cluster",
-  includes: ([from = "", to = ""]) => to === "/" && isIntoCluster(from, to) === true,
+  description: "a sync with / in the cluster",
+  includes: ([from = "", to = ""]) => (isIntoCluster(from, to) === true ? to : from) === "/",
 };
 
 export function addSync(program: Command): void {
@@ -70,7 +70,7 @@ export function addSync(program: Command): void {
         repeated(String),
         [],
       )
-      .option("--all-files", "confirm that the destination / is meant: all your files in the cluster")
+      .option("--all-files", "confirm that / means all your files in the cluster, as the destination or with --delete")
       .option("-c, --checksum", "compare contents instead of sizes and times")
       .option("-r, --replicas <count>", "the number of replicas of each file", integerParser(1))
       .option(...copyLinksOption)
@@ -96,7 +96,7 @@ export function addSync(program: Command): void {
 }
 
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
-  const roots = parseSyncRoots(from, to, options.allFiles);
+  const roots = parseSyncRoots(from, to, options);
   const { copyLinks, skipLinks, dryRun = false } = options;
   const isExcluded = await compileExcludes(options.exclude, patternRoot(roots));
   const selection: FileSelection = { isExcluded, copyLinks, skipLinks, dryRun };

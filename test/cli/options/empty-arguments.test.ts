@@ -87,6 +87,12 @@ test("Empty arguments: / selects all files instead", async (t) => {
     ["text", "text", "more"],
   );
   // `"$BUCKET/"` with a variable that is not set must not empty all buckets.
-  for (const line of ["sync ./up / --delete", "sync ./up docs/ --all-files", "sync / / --dry-run"])
+  for (const line of [
+    "sync ./up / --delete",
+    "sync / ./down --delete",
+    "sync docs/ / --delete --dry-run",
+    "sync ./up docs/ --all-files",
+    "sync / / --dry-run",
+  ])
     assert.equal((await run(line.split(" "), { folder })).code, 2, line);
 });
