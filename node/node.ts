@@ -365,7 +365,12 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   });
   resources.defer(() => space.close());
   const freeBytes = () => space.bytes();
-  const setAside = await SetAside.open({ ...storeOptions, blobs, isRestored: directory.restored !== undefined });
+  const setAside = await SetAside.open({
+    ...storeOptions,
+    blobs,
+    nowMs: clock.wallMs(),
+    isRestored: directory.restored !== undefined,
+  });
   const holder = new BlobHolder({
     self: nodeConfig.id,
     blobs,

@@ -96,6 +96,7 @@ function describeAccess({ header, access }: Pick<node.Restored, "header" | "acce
     `  keys: ${keys}; deposito key ls`,
     `  users: ${users}; deposito user ls`,
     `  published folders: ${publishedFolders}${names}; deposito publish`,
+    "folder rules and locks are as they were too, so expiry pauses for 7 days after the start. Review deposito rule ls",
   ];
 }
 

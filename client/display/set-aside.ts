@@ -8,6 +8,8 @@ const en = {
   onNode: (node: string, blobs: string) => `Set aside on ${node}: ${blobs} that the restored backup does not know.`,
   nextStep: (nodes: string) =>
     `Restore a newer backup to get their files back, or delete them with deposito node prune ${nodes}`,
+  paused: (day: string, nodes: string) =>
+    `After the restore, expiry and the other folder rules pause until ${day}. Review deposito rule ls; deposito node prune ${nodes} ends the pause.`,
 };
 
 const pt: typeof en = {
@@ -15,19 +17,28 @@ const pt: typeof en = {
   onNode: (node, blobs) => `Postos de lado em ${node}: ${blobs} que o backup restaurado não conhece.`,
   nextStep: (nodes) =>
     `Restaure um backup mais recente para recuperar seus arquivos, ou apague-os com deposito node prune ${nodes}`,
+  paused: (day, nodes) =>
+    `Após a restauração, a expiração e as outras regras das pastas ficam suspensas até ${day}. Revise deposito rule ls; deposito node prune ${nodes} encerra a pausa.`,
 };
 
 export const setAsideLabels = { en, pt };
 
-/** A line for each of these nodes that has such blobs, and then the next step. */
+/** A line for each of these nodes that has such blobs, and then the next step. Before them, a line if rules pause. */
 export function setAsideLines(
-  nodes: readonly Pick<ClusterNodeJson, "id" | "setAside">[],
+  nodes: readonly Pick<ClusterNodeJson, "id" | "setAside" | "rulesResumeAt">[],
   labels: typeof en,
   locale: string,
 ): readonly string[] {
   const found = nodes.flatMap(({ id, setAside }) => (setAside === undefined ? [] : { id, ...setAside }));
-  if (found.length === 0) return [];
+  const pausing = nodes.filter(({ rulesResumeAt }) => rulesResumeAt !== undefined);
+  const lastDay = pausing
+    .map(({ rulesResumeAt = "" }) => rulesResumeAt.slice(0, 10))
+    .sort()
+    .at(-1);
+  const paused = lastDay === undefined ? [] : [labels.paused(lastDay, pausing.map(({ id }) => id).join(" "))];
+  if (found.length === 0) return paused;
   return [
+    ...paused,
     ...found.map(({ id, blobs, bytes }) => labels.onNode(id, labels.blobs(blobs, sizeText(bytes, locale)))),
     labels.nextStep(found.map(({ id }) => id).join(" ")),
   ];

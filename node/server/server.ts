@@ -13,7 +13,7 @@ export type { RecoveryTarget, Restored } from "./recovery/recover.ts";
 export type { RemoteBackup, RemoteSource } from "./recovery/remote-restore.ts";
 export { refusal } from "./refusal.ts";
 export type { Terminal } from "./run-process.ts";
-export type { NodeSelection, ServeOptions } from "./serve.ts";
+export type { ServeOptions } from "./serve.ts";
 export { parseBindAddress } from "./settings/addresses.ts";
 export { readRootKey } from "./settings/root-key.ts";
 export type { ServerSettings } from "./settings/server-settings.ts";

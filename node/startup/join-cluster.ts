@@ -238,6 +238,7 @@ function buildLocalStatus(
   const { term, last, applied, lostAcks } = replicated.raft();
   const { meta } = replicated;
   const freeBytes = disk.freeBytes();
+  const { rulesResumeAtMs = 0 } = disk.setAside;
   const remotes = late.remotes?.states() ?? [];
   const trustedPrograms = late.trustedPrograms?.() ?? [];
   const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(nodeConfig.id));
@@ -259,6 +260,7 @@ function buildLocalStatus(
     isCounted,
     isCompared: late.isCompared,
     setAside: disk.setAside.tally,
+    ...(rulesResumeAtMs > environment.clock.wallMs() && { rulesResumeAtMs }),
     freeBytes,
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,
     checkpoint: replicated.checkpoints.latest,

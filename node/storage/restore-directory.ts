@@ -85,7 +85,7 @@ function refuseToReplace(
   throw new DepositoError(
     "data-directory-foreign",
     `${path} holds the metadata of ${state === undefined ? "a node" : `cluster ${state.clusterId}`}, which would be ` +
-      "deleted. Pass --replace to confirm; the blobs are kept either way",
+      "replaced. Pass --replace to confirm; file data is kept, and newer metadata is saved as a backup",
   );
 }
 

@@ -1,7 +1,8 @@
 /**
  * The file `set-aside`: which blobs were already on this disk when its catalog was last restored from a backup. The
  * backup may be older than they are, so it proves nothing that the catalog does not know them, and a newer backup may
- * need them. Garbage collection keeps and counts them until an operator prunes them.
+ * need them. Garbage collection keeps and counts them until an operator prunes them. The backup may also have rules
+ * that were removed since, so the file says until when folder rules pause.
  *
  *   write sequence   0 ─────────────── upTo ───────────────►
  *   unknown blobs        set aside      │      orphans
@@ -29,16 +30,20 @@ const fileSchema = z.object({
   incarnation: z.string(),
   upTo: z.int().min(0).transform(writeSequence),
   tally: blobTally.optional(),
+  rulesResumeAtMs: z.int().optional(),
 });
 type Stored = z.output<typeof fileSchema>;
 
 const parallelHeaderReads = 8;
+/** Long enough to review the rules. It ends, because nobody may be watching a store whose rules keep it from filling. */
+const rulesPauseMs = 7 * 86_400_000;
 
 export interface SetAsideOptions {
   readonly dataDir: string;
   readonly incarnation: Incarnation;
   /** Whether the catalog came from a backup. It must be true at the first opening after a restore. */
   readonly isRestored: boolean;
+  readonly nowMs: number;
   readonly blobs: Pick<BlobStore, "headerOf" | "separateEarlierBlobs">;
   readonly disk: StorageDisk;
   readonly logger: Logger;
@@ -60,7 +65,7 @@ export class SetAside {
    * @throws {DepositoError} `storage-failed`, `storage-unreadable`, `not-enough-space`
    */
   static async open(options: SetAsideOptions): Promise<SetAside> {
-    const { dataDir, incarnation, isRestored, blobs, disk, logger } = options;
+    const { dataDir, incarnation, isRestored, nowMs, blobs, disk, logger } = options;
     const path = layoutOf(dataDir).setAside;
     const found = await readCheckedJson(disk, path, fileSchema).catch((error: unknown) => {
       logger.warn({ path, error: String(error) }, "the file is unusable; setting aside every blob that no file uses");
@@ -68,7 +73,8 @@ export class SetAside {
     });
     if (found !== "unusable" && found?.incarnation === incarnation) return new SetAside(options, found);
     if (found === undefined && !isRestored) return new SetAside(options, { incarnation, ...nothing });
-    const stored = { incarnation, upTo: await blobs.separateEarlierBlobs() };
+    const pause = isRestored && { rulesResumeAtMs: Math.round(nowMs) + rulesPauseMs };
+    const stored = { incarnation, upTo: await blobs.separateEarlierBlobs(), ...pause };
     await writeCheckedJson(disk, path, stored).catch((cause: unknown) => {
       throw new DepositoError("storage-failed", `cannot write ${path}: ${String(cause)}`, { cause });
     });
@@ -83,6 +89,11 @@ export class SetAside {
   /** What was set aside at the last count. Undefined until the first count after a restore. */
   get tally(): BlobTally | undefined {
     return this.#stored.tally;
+  }
+
+  /** Undefined without a restore, and after a prune. */
+  get rulesResumeAtMs(): number | undefined {
+    return this.#stored.rulesResumeAtMs;
   }
 
   /**
@@ -117,7 +128,7 @@ export class SetAside {
     if (!isSame && this.upTo > 0) await this.#save({ tally });
   }
 
-  /** Makes the blobs ordinary orphans. */
+  /** Makes the blobs ordinary orphans, and ends the pause of the rules. */
   release(): Promise<void> {
     return this.#save(nothing);
   }
@@ -134,7 +145,7 @@ export class SetAside {
   }
 }
 
-const nothing = { upTo: writeSequence(0), tally: noBlobs };
+const nothing = { upTo: writeSequence(0), tally: noBlobs, rulesResumeAtMs: undefined };
 
 export function addTallies(one: BlobTally, other: BlobTally): BlobTally {
   return { blobs: one.blobs + other.blobs, bytes: one.bytes + other.bytes };

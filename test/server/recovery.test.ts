@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { systemClock } from "../../node/base/clock.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
-import { restoreServer } from "../../node/server/recovery/server-recovery.ts";
+import { saveBackup } from "../../node/server/recovery/backup.ts";
+import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
 import { useCheapScrypt } from "../support/cheap-scrypt.ts";
-import { runDeposito } from "../support/run-deposito.ts";
+import { environmentOf, runCommand, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import { InProcessServer, rootVariables } from "./in-process-server.ts";
+import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
 useCheapScrypt();
 
@@ -41,4 +43,27 @@ test("Server recovery: the commands back up a running server and restore it, by 
   await restoreServer({ ...request, replace: true, warn: (line) => void warnings.push(line) });
   assert.match(warnings.join(), /may be newer than the backup, and is not saved: .*hard-state is damaged/);
   assert.equal((await runDeposito(["backup", "--node", "n1", "--out", file], {})).code, 2);
+});
+
+test("Server recovery: a period that the backup brings back deletes nothing before the operator prunes", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files" });
+  const run = (line: string) =>
+    runCommand(line.split(" "), environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret }));
+  await server.s3("PUT", "/files/a", { body: "bytes" });
+  await run("rule set files/ --after 1d delete");
+  const file = join(temporaryFolder(t), "backup");
+  await saveBackup({ ...backupSourceOf(server.directory, {}, false), out: file, offline: false, logger: silentLogger });
+  await server.stop();
+  const request = { directory: server.directory, from: file, others: [], secrets: {}, logger: silentLogger };
+  await restoreServer({ ...request, replace: true });
+  server.environment = { ...server.environment, clock: { ...systemClock, wallMs: () => Date.now() + 2 * 86_400_000 } };
+
+  await server.start();
+
+  const isListed = async () => (await run("stat files/a")).code === 0;
+  assert.ok(await isListed());
+  assert.match((await run("status")).stdout, /rules pause until .*node prune n1/s);
+  await server.until("the node is pruned", async () => (await run("node prune n1")).code === 0);
+  await server.until("the file expires", async () => !(await isListed()));
 });

@@ -23,7 +23,7 @@ async function directoryWithBlobs(t: TestContext) {
   await linked.append(large.info, async () => undefined);
   await linked.commit(large.info, linked.finish());
   const open = (blobs: BlobStore, incarnation: Incarnation, isRestored: boolean) =>
-    SetAside.open({ dataDir, incarnation, isRestored, blobs, disk, logger: silentLogger });
+    SetAside.open({ dataDir, incarnation, isRestored, nowMs: 0, blobs, disk, logger: silentLogger });
   const start = async (incarnation: Incarnation, isRestored: boolean) => {
     const blobs = await harness.reopen();
     return { blobs, setAside: await open(blobs, incarnation, isRestored) };

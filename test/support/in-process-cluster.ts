@@ -377,7 +377,15 @@ export class InProcessCluster implements TestNetwork {
       metrics,
     });
     const { isRestored = false } = this.#options;
-    const setAside = await SetAside.open({ dataDir, incarnation: newIncarnation(), isRestored, blobs, disk, logger });
+    const setAside = await SetAside.open({
+      dataDir,
+      incarnation: newIncarnation(),
+      isRestored,
+      nowMs: this.clock.wallMs(),
+      blobs,
+      disk,
+      logger,
+    });
     this.#setAside.set(id, setAside);
     const jobs = new Jobs({ clock, logger, onFatal });
     const service = createService({

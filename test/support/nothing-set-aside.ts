@@ -6,6 +6,7 @@ import type { GarbageCollectorOptions } from "../../node/maintenance/holder/garb
 import { noBlobs } from "../../node/storage/set-aside.ts";
 
 export const nothingSetAside: GarbageCollectorOptions["setAside"] = {
+  rulesResumeAtMs: undefined,
   upTo: writeSequence(0),
   tally: noBlobs,
   divide: () => assert.fail("no header needs to be read"),

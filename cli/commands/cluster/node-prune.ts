@@ -19,7 +19,8 @@ export function addNodePrune(node: Command): void {
     .summary("delete what a restore has set aside on nodes")
     .description(
       "Deletes the file data on these nodes that the restored backup does not know. It may be the only copy of files " +
-        "that were written after the backup, which a newer backup would bring back.",
+        "that were written after the backup, which a newer backup would bring back. Also ends the pause of " +
+        "the folder rules that a restore begins.",
     )
     .option("--dry-run", "only show what would be deleted")
     .option("-f, --force", "skip the confirmation");
@@ -40,7 +41,7 @@ async function prune(session: Session, ids: readonly string[], { dryRun = false,
     if (!(await confirm(session, [...lines, texts.confirm].join("\n")))) return;
   }
   for (const plan of plans) {
-    const result = dryRun || plan.blobs === 0 ? plan : await operator.pruneNode(plan.id, { signal });
+    const result = dryRun ? plan : await operator.pruneNode(plan.id, { signal });
     output.result({ ...result, dryRun }, describe(session, result, dryRun));
   }
 }

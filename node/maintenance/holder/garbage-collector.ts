@@ -102,7 +102,7 @@ export class GarbageCollector {
   async prune(isDryRun: boolean): Promise<BlobTally | undefined> {
     const { setAside, logger } = this.#options;
     const { tally, upTo } = setAside;
-    if (isDryRun || tally === undefined || tally.blobs === 0) return tally;
+    if (isDryRun || tally === undefined || (tally.blobs === 0 && setAside.rulesResumeAtMs === undefined)) return tally;
     logger.warn(tally, "an operator has pruned the blobs that were set aside");
     await setAside.release();
     // No deposit from before the restore can be in flight.

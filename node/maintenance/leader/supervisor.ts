@@ -76,15 +76,21 @@ function createScans(options: SupervisorOptions): Scans {
   const withClusterClock = { ...options, clock: clusterClock(options) };
   const placement = new PlacementScanner(options);
   const migration = new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) });
+  // A restored backup may have periods that were removed since, and lack locks that were set.
+  const isPaused = () =>
+    options.cluster
+      .members()
+      .some(({ id }) => (options.gossipOf(id)?.status.rulesResumeAtMs ?? 0) > options.clock.wallMs());
+  const unlessPaused = (step: ScanStep) => async () => !isPaused() && (await step());
   return {
     placement,
     steps: [
       ["placement", () => placement.step()],
       ["count-growth", new CountGrowth(withClusterClock).step],
       ["migration", migration.step],
-      ["version-expiry", new VersionExpiry(withClusterClock).step],
+      ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
       ["remote-assignment", new RemoteAssignment(options).step],
-      ["lifecycle", new LifecycleScanner(withClusterClock).step],
+      ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],
     ],
   };
 }

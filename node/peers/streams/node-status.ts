@@ -122,6 +122,8 @@ const status = z.object({
   isCompared: z.boolean().optional(),
   /** The blobs that a restore has set aside. Omitted until they are counted, and by older nodes. */
   setAside: lenient(blobTally).optional(),
+  /** Set while the sender's restore pauses the folder rules. */
+  rulesResumeAtMs: lenient(nonNegativeInt).optional(),
   freeBytes: nonNegativeInt,
   /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */
   takesBytes: z.boolean(),

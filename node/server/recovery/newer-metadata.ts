@@ -32,7 +32,7 @@ export async function saveNewerMetadata(
       const out = join(layoutOf(self.dataDir).replaced, `${new Date().toISOString().replaceAll(":", "")}.backup`);
       await writeBackupFile({ out, stop }, (consume) => consume(bytes));
       warn(
-        `the newer metadata is saved. To go back to it, restore every node again, in the same way, with --from ${shellQuote(out)}`,
+        `the newer metadata is saved. To go back to it, repeat this restore, on every node, with --from ${shellQuote(out)}`,
       );
     });
   } catch (error) {

@@ -202,6 +202,7 @@ function nodeJson(
     files: status?.files ?? null,
     bytes: status?.bytes ?? null,
     ...(status?.setAside !== undefined && status.setAside.blobs > 0 && { setAside: status.setAside }),
+    ...(status?.rulesResumeAtMs !== undefined && { rulesResumeAt: isoTime(status.rulesResumeAtMs) }),
     freeBytes: status?.freeBytes ?? null,
     takesBytes: status?.takesBytes ?? null,
     scrub: status?.scrub === undefined ? null : scrubJson(status.scrub),
