@@ -116,6 +116,12 @@ const featureLevels = {
   provenOwner: 6,
   /** A restored store records its ancestors, if the releases of all its seeds have this level (`tables/lineage.ts`). */
   lineage: 6,
+  /** Policies count as written, a bucket policy binds signed requests, and the coordinator alone judges a user's rights. */
+  exactPolicies: 6,
+  /** Groups, keys without the right to administer, and service accounts that users make or that belong to a key. */
+  accounts: 6,
+  /** A deposit says itself that its key may not replace a file. */
+  addOnlyDeposits: 6,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

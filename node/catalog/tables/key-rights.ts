@@ -30,9 +30,18 @@ export function readRights(view: CatalogView, key: AccessKey): Rights | undefine
 
 /** What a user may do while enabled. */
 export function readUserRights(view: CatalogView, user: AccessKey): Rights {
-  if (user.hasPublishedPassword) return noRights;
-  const attached = (user.policies ?? []).map((name) => readPolicyRights(view, user.clientId, name) ?? noRights);
+  const policies = attachedPolicies(view, user);
+  if (policies === undefined) return noRights;
+  const attached = policies.map(({ name }) => readPolicyRights(view, user.clientId, name) ?? noRights);
   return cached(user, attached, () => normalizeRights([user.rights ?? noRights, ...attached].flat()));
+}
+
+/** The policies that apply to a user. Undefined if the user has no rights at all, not even its own. */
+export function attachedPolicies(
+  _view: CatalogView,
+  user: AccessKey,
+): readonly { readonly name: string }[] | undefined {
+  return user.hasPublishedPassword ? undefined : (user.policies ?? []).map((name) => ({ name }));
 }
 
 function cached(key: AccessKey, sources: readonly Rights[], compute: () => Rights): Rights {
