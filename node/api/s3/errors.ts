@@ -1,7 +1,7 @@
 /** S3 error codes with their HTTP statuses, the `S3Error` class, and the mapping from service errors to S3 errors. */
 
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
-import { addOnlyMessage } from "../../service/request/permissions.ts";
+import { ConditionError } from "../../catalog/commands/refusal-error.ts";
 
 /** The HTTP status of each S3 error code that this API returns. SDKs retry on a status of 500 or above. */
 const statusByCode = {
@@ -153,7 +153,8 @@ export function toS3Error(error: unknown): S3Error | undefined {
   if (!(error instanceof DepositoError)) return undefined;
   const code = s3CodeByErrorCode[error.code];
   // The service's message quotes the ETag of the HTTP API, which differs from the S3 ETag.
-  const isCondition = code === "PreconditionFailed" && error.message !== addOnlyMessage;
+  const isAddOnly = error instanceof ConditionError && error.condition === "add-only";
+  const isCondition = code === "PreconditionFailed" && !isAddOnly;
   const message = isCondition ? preconditionFailedMessage : error.message;
   return code === undefined ? undefined : new S3Error(code, message);
 }

@@ -11,7 +11,7 @@ import { mergeMetadata, pickMetadata, pickReplicaCount, type StoredMetadata } fr
 import { hasFeature } from "../model/level.ts";
 import { expiryTime, isLocked } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
-import { refuseByFile } from "../model/preconditions.ts";
+import { refuseByFile, refuseReplacing } from "../model/preconditions.ts";
 import { originOf, updateRecord } from "../model/record-updates.ts";
 import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { isRetrievable } from "../placement/holders.ts";
@@ -70,7 +70,8 @@ function decideFile(draft: Draft, context: FileContext, deposit: Deposit): Outco
     refuseByUpload(draft, deposit) ??
     refuseImport(draft, target) ??
     refuseByCount(deposit.replicas, cluster.members, remoteByRule(draft, target.rules)) ??
-    refuseByFile(deposit.preconditions, current, cluster.level);
+    refuseByFile(deposit.preconditions, current, cluster.level) ??
+    (deposit.isAddOnly && current && refuseReplacing());
   if (refusal !== undefined) return refusal;
   const isSame =
     current !== undefined &&

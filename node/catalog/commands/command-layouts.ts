@@ -223,6 +223,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       aclAsOf: { number: 10, level: 5, ...logIndex },
       aclOf: { number: 11, level: 5, ...blobId },
       imported: { number: 12, level: 5, ...imported },
+      isAddOnly: { number: 13, level: 6, ...flag },
     },
   },
   edit: {

@@ -201,6 +201,8 @@ export type Command =
        * already ended, because its object may have been replaced since.
        */
       readonly completes?: CompletedUpload | undefined;
+      /** The deposit is refused if a file has the name. */
+      readonly isAddOnly?: true | undefined;
       /** Read as "preserves noncurrent versions": the deposit is refused if it needs an eviction to make space. */
       readonly keepsNoncurrent?: true | undefined;
       /**

@@ -1,15 +1,31 @@
 /** Converts a command's refusal, which is replicated data, into the error that the client receives. */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { Outcome } from "../model/types.ts";
+import { type ConditionHeader, failedConditionOf } from "../model/preconditions.ts";
+import type { Refusal } from "../model/types.ts";
+
+/** The file is not as a change requires: by a header of the request, or because the key may only add files. */
+export class ConditionError extends DepositoError {
+  readonly condition: ConditionHeader | "add-only";
+
+  constructor(condition: ConditionError["condition"], message: string) {
+    super("precondition-failed", message);
+    this.condition = condition;
+  }
+}
 
 /**
  * The error for a refusal by `decide`. Some commands are refused only because they took too long: they are too old for
  * duplicate detection, or their copies are too few or may have been garbage-collected. Such a command had no effect, so
  * the client can retry.
  */
-export function refusalError({ code, detail }: Extract<Outcome, { readonly type: "refused" }>): DepositoError {
+export function refusalError(refusal: Refusal): DepositoError {
+  const { code, detail } = refusal;
+  const header = failedConditionOf(refusal);
+  if (header !== undefined) return new ConditionError(header, detail);
   switch (code) {
+    case "file-exists":
+      return new ConditionError("add-only", detail);
     case "precondition-failed":
     case "file-not-found":
     case "replicas-out-of-range":

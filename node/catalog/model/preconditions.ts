@@ -9,6 +9,9 @@ import type { Match, Preconditions } from "../commands/command-types.ts";
 import { hasFeature } from "./level.ts";
 import type { FileRecord, Outcome, Refusal, RefusalCode } from "./types.ts";
 
+const conditionHeaders = ["If-Match", "If-None-Match"] as const;
+export type ConditionHeader = (typeof conditionHeaders)[number];
+
 /** A file's content tag: its SHA-256, quoted as in the `ETag` header. */
 export function fileTag(sha256: Sha256): string {
   return `"${sha256}"`;
@@ -61,10 +64,25 @@ export function refuseByPreconditions(
   const holds = (match: Match) => matches(match, tag) || matches(match, alias);
   const currentState = tag === undefined ? "nothing stands there" : `what stands there has the tag ${tag}`;
   if (ifMatch !== undefined && !holds(ifMatch))
-    return refuse("precondition-failed", `If-Match does not hold: ${currentState}`);
+    return refuse("precondition-failed", conditionDetail("If-Match", currentState));
   if (ifNoneMatch !== undefined && holds(withoutWeakPrefix(ifNoneMatch)))
-    return refuse("precondition-failed", `If-None-Match does not hold: ${currentState}`);
+    return refuse("precondition-failed", conditionDetail("If-None-Match", currentState));
   return undefined;
+}
+
+/** The header that a refusal is about. A stored refusal has no field for it, but its detail has a fixed form. */
+export function failedConditionOf({ code, detail }: Refusal): ConditionHeader | undefined {
+  if (code !== "precondition-failed") return undefined;
+  return conditionHeaders.find((header) => detail.startsWith(conditionDetail(header, "")));
+}
+
+function conditionDetail(header: ConditionHeader, currentState: string): string {
+  return `${header} does not hold: ${currentState}`;
+}
+
+/** Refuses an add-only deposit whose name is in use. */
+export function refuseReplacing(): Refusal {
+  return refuse("file-exists", "a file with this name exists, and this key only adds new files");
 }
 
 export function refuse(code: RefusalCode, detail: string): Refusal {

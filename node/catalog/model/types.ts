@@ -352,6 +352,7 @@ export type RefusalCode =
   | Extract<ErrorCode, "forbidden" | "no-quorum">
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
+  | "file-exists" // an add-only deposit found its name in use
   | "behind-fence" // a copy may have been garbage-collected already: deposit again
   | "too-few-copies" // the replica count was raised during the upload: deposit again
   | "expired"; // the proposal is too old for a duplicate to be detected: propose it again

@@ -5,7 +5,6 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
@@ -114,7 +113,7 @@ export async function commitIdentical(
   try {
     const command = deposit.command({ blobId: undefined, sha256, sizeBytes, copies: [], ranking });
     const outcome = await proposeChange(replication, command, deposit.request, deposit.consistency);
-    if (outcome.type === "refused") throw refusalError(outcome);
+    if (outcome.type === "refused") throw deposit.errorOf(outcome);
     return outcome.type === "bytes-needed" ? undefined : resultOf(outcome);
   } finally {
     release();
@@ -154,7 +153,8 @@ function rankAfterFailures(
  * while the old ones may be damaged.
  */
 function blobToRenew(deposit: PendingDeposit, { blob }: DurableCopies): BlobId | undefined {
-  if (deposit.request.preconditions.ifNoneMatch?.type === "any") return undefined;
+  const { isAddOnly, preconditions } = deposit.request;
+  if (isAddOnly === true || preconditions.ifNoneMatch?.type === "any") return undefined;
   const stored = deposit.current()?.blob;
   return stored?.sha256 === blob.sha256 && stored.sizeBytes === blob.sizeBytes ? stored.blobId : undefined;
 }
@@ -200,7 +200,7 @@ async function handleRefusal(
   // garbage collection. The client gets the code `not-enough-nodes` although no node is missing. The error's message
   // says that the cluster was too slow, and asks the client to retry.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
-  throw refusalError(refusal);
+  throw deposit.errorOf(refusal);
 }
 
 /** Adds the nodes that the plan lacks. A default count grows with each node that joins during the upload. */

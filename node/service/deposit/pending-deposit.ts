@@ -13,8 +13,8 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { fileAttributes, withoutUnsupported } from "../../catalog/model/attributes.ts";
 import { type Feature, hasFeature } from "../../catalog/model/level.ts";
-import { fileTag, refuseByFile } from "../../catalog/model/preconditions.ts";
-import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import { failedConditionOf, fileTag, refuseByFile, refuseReplacing } from "../../catalog/model/preconditions.ts";
+import type { FileAttributes, FileRecord, Refusal } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { maxDefaultCount, writeQuorum } from "../../catalog/placement/replica-count.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -73,6 +73,7 @@ export class PendingDeposit {
     this.existing = this.current();
     const refusal =
       refuseByFile(request.preconditions, this.existing, level) ??
+      (request.isAddOnly && this.existing && refuseReplacing()) ??
       precheckQuota(options, grant, { name, sizeBytes, completes });
     if (refusal?.type === "refused") throw refusalError(refusal);
   }
@@ -175,11 +176,25 @@ export class PendingDeposit {
       isNewVersion,
       completes,
       keepsNoncurrent,
+      isAddOnly: this.#needsStandIn ? undefined : this.request.isAddOnly,
       isRevert,
       imported,
       ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
       ...bytes,
     };
+  }
+
+  /** The error for the log's refusal of this deposit's command. */
+  errorOf(refusal: Refusal): DepositoError {
+    const { isAddOnly, preconditions } = this.request;
+    const isStandIn =
+      isAddOnly === true && preconditions.ifNoneMatch?.type !== "any" && failedConditionOf(refusal) === "If-None-Match";
+    return refusalError(isStandIn ? refuseReplacing() : refusal);
+  }
+
+  /** Below level 6 a command has no `isAddOnly`, and `If-None-Match: *` stands in for it. */
+  get #needsStandIn(): boolean {
+    return this.request.isAddOnly === true && !this.#hasFeature("addOnlyDeposits");
   }
 
   #hasFeature(feature: Feature): boolean {
@@ -212,7 +227,9 @@ export class PendingDeposit {
    */
   #preconditions(contentType: string | undefined): Preconditions {
     const { existing, request } = this;
-    if (this.consistency.isFresh || !isUnconditional(request.preconditions)) return request.preconditions;
+    if (this.#needsStandIn) return { ...request.preconditions, ifNoneMatch: any };
+    if (this.consistency.isFresh || request.isAddOnly === true || !isUnconditional(request.preconditions))
+      return request.preconditions;
     if (existing === undefined) return { ifMatch: undefined, ifNoneMatch: any };
     const sameBytes = { type: "tags", tags: [fileTag(existing.blob.sha256)] } as const;
     return { ifMatch: contentType === undefined ? sameBytes : any, ifNoneMatch: undefined };

@@ -87,6 +87,7 @@ export function restoringRequest(request: DepositRequest, lost: FileRecord, body
     parts: undefined,
     isNewVersion: undefined,
     isRevert: undefined,
+    isAddOnly: undefined,
     preconditions,
   };
 }

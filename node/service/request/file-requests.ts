@@ -38,8 +38,16 @@ export interface DelegatedDigests {
   readonly verify: (digests: Digests) => void;
 }
 
+/** What a deposit may not do, because its key lacks the right. */
+export interface DepositLimits {
+  /** The deposit is refused if a file has the name. */
+  readonly isAddOnly?: true | undefined;
+  /** The deposit may not evict or replace any noncurrent version. */
+  readonly keepsNoncurrent?: true | undefined;
+}
+
 /** A `PUT /v1/files/{name}`, or any other way to store a file, as the API passes it to the service. */
-export interface DepositRequest extends RequestContext {
+export interface DepositRequest extends RequestContext, DepositLimits {
   readonly name: FileName;
   /** Throws `upload-aborted` if the client disconnects, and `upload-timeout` if it sends nothing for too long. */
   readonly body: Body;
@@ -64,11 +72,6 @@ export interface DepositRequest extends RequestContext {
   /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
   readonly completes?: CompletedUpload | undefined;
   readonly preconditions: Preconditions;
-  /**
-   * Read as "preserves noncurrent versions": the deposit may not evict or replace any. It has nothing to do with spare
-   * nodes. Set for an add-only key, for example.
-   */
-  readonly keepsNoncurrent?: true | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
   /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */

@@ -6,20 +6,17 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { Command, Preconditions } from "../../catalog/commands/command-types.ts";
+import { ConditionError } from "../../catalog/commands/refusal-error.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileAttributes } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { DepositResult } from "../types.ts";
-import type { DepositRequest, EditRequest } from "./file-requests.ts";
+import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import { actorOf, type Grant } from "./grant.ts";
 import { missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
-
-type Deposit = Pick<DepositRequest, "grant" | "name" | "preconditions" | "restoresLostBytes" | "keepsNoncurrent">;
-
-export const addOnlyMessage = "a file with this name exists, and this key only adds new files";
 
 /** @throws {DepositoError} `forbidden` */
 export function requireDeposit(grant: Grant, name: FileName): void {
@@ -28,20 +25,15 @@ export function requireDeposit(grant: Grant, name: FileName): void {
   throw refusalOf(grant, "add", name, grant.preset === "read" ? "only read" : `deposit only in ${folders}`);
 }
 
-/**
- * Restricts a deposit to the key's rights. It makes the log refuse the deposit if the file exists and the key may not
- * replace it, or if noncurrent versions would have to be evicted and the key may not delete them.
- * @throws {DepositoError} `forbidden`
- */
-function restrictDeposit<Request extends Deposit>(request: Request): Request {
-  const { grant, name, preconditions, restoresLostBytes = false } = request;
+/** The fields that limit a deposit to the key's rights. @throws {DepositoError} `forbidden` */
+export function depositLimits(
+  grant: Grant,
+  { name, preconditions, restoresLostBytes }: Pick<DepositRequest, "name" | "preconditions" | "restoresLostBytes">,
+): DepositLimits {
   requireDeposit(grant, name);
-  if (!restoresLostBytes) requireConditions(grant, name, preconditions);
-  const mayReplace = grant.may("put", name);
-  if (mayReplace && !actorOf(grant, name).mayOnlyAdd) return request;
-  const restricted = { ...request, keepsNoncurrent: true } as const;
-  if (mayReplace || restoresLostBytes) return restricted;
-  return { ...restricted, preconditions: { ...preconditions, ifNoneMatch: { type: "any" } } };
+  if (restoresLostBytes !== true) requireConditions(grant, name, preconditions);
+  if (grant.may("put", name)) return actorOf(grant, name).mayOnlyAdd ? { keepsNoncurrent: true } : {};
+  return restoresLostBytes === true ? { keepsNoncurrent: true } : { keepsNoncurrent: true, isAddOnly: true };
 }
 
 /**
@@ -55,11 +47,14 @@ export async function depositAsAllowed(
 ): Promise<DepositResult> {
   const { grant, name, metadata, aclOf } = request;
   requireAttributes(grant, name, metadata.attributes, aclOf !== undefined);
-  if (grant.may("get", name) || request.restoresLostBytes === true)
-    return await withDepositPermissions(request, deposit);
+  const limited = { ...request, ...depositLimits(grant, request) };
+  const redact = (error: unknown): never => {
+    throw redactDepositError(grant, name, error);
+  };
+  if (grant.may("get", name) || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
   const attributes = { ...metadata.attributes, tags: metadata.attributes?.tags ?? {} };
-  const fresh: DepositRequest = { ...request, metadata: { ...metadata, attributes }, isNewVersion: true };
-  const { outcome, record } = await withDepositPermissions(fresh, deposit);
+  const fresh: DepositRequest = { ...limited, metadata: { ...metadata, attributes }, isNewVersion: true };
+  const { outcome, record } = await deposit(fresh).catch(redact);
   return { outcome: outcome === "created" ? outcome : "replaced", record };
 }
 
@@ -96,29 +91,13 @@ export function requireConditions(grant: Grant, name: FileName, { ifMatch, ifNon
 
 /** The log's refusal of `If-None-Match: *` quotes the file's entity tag. This hides it from a key that may not see it. */
 export function redactEntityTag(grant: Grant, name: FileName, error: unknown): unknown {
-  if (!hasCode(error, "precondition-failed") || !error.message.startsWith("If-None-Match") || maySee(grant, name))
-    return error;
-  return new DepositoError("precondition-failed", "If-None-Match does not hold: a file with this name exists");
+  if (!(error instanceof ConditionError) || error.condition !== "If-None-Match" || maySee(grant, name)) return error;
+  return new ConditionError("If-None-Match", "If-None-Match does not hold: a file with this name exists");
 }
 
-/** Runs a deposit with the restrictions of its key, and rewords the errors that those restrictions cause. */
-export async function withDepositPermissions<Request extends Deposit, Value>(
-  request: Request,
-  deposit: (allowed: Request) => Promise<Value>,
-): Promise<Value> {
-  const allowed = restrictDeposit(request);
-  try {
-    return await deposit(allowed);
-  } catch (error) {
-    const hasClientCondition =
-      request.preconditions.ifMatch !== undefined || request.preconditions.ifNoneMatch !== undefined;
-    // A reused `Idempotency-Key` is refused with the same code, so check the message too.
-    const nameExists = hasCode(error, "precondition-failed") && error.message.startsWith("If-None-Match");
-    const { grant, name } = request;
-    if (allowed.preconditions === request.preconditions || hasClientCondition || !nameExists)
-      throw redactEntityTag(grant, name, redactQuotaError(grant, error));
-    throw new DepositoError("precondition-failed", addOnlyMessage, { cause: error });
-  }
+/** Hides what the refusal of a deposit would reveal beyond the key's rights. */
+export function redactDepositError(grant: Grant, name: FileName, error: unknown): unknown {
+  return redactEntityTag(grant, name, redactQuotaError(grant, error));
 }
 
 /** A quota error reveals the total size of the client's files. This hides it from a key that is limited to a folder. */

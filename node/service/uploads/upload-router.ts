@@ -12,9 +12,9 @@ import { reserveNote } from "../../maintenance/disk/capacity.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { DepositRequest } from "../request/file-requests.ts";
+import type { DepositLimits } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
-import { redactQuotaError, withDepositPermissions } from "../request/permissions.ts";
+import { depositLimits, redactDepositError, redactQuotaError } from "../request/permissions.ts";
 import type { ClientUploads } from "./client-uploads.ts";
 
 export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers" | "limits"> {
@@ -23,11 +23,8 @@ export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "repl
    * Returns the nodes that have space for the file, best first.
    * @throws {DepositoError} any refusal that its deposit would already get.
    */
-  readonly precheck: (grant: Grant, info: UploadInfo & AddOnlyLimit) => readonly NodeId[];
+  readonly precheck: (grant: Grant, info: UploadInfo & DepositLimits) => readonly NodeId[];
 }
-
-type AddOnlyLimit = Pick<DepositRequest, "keepsNoncurrent">;
-type AllowedUpload = Omit<UploadInfo, "clientId"> & AddOnlyLimit & { readonly grant: Grant };
 
 export class UploadRouter implements ClientUploads {
   readonly #options: UploadRouterOptions;
@@ -37,15 +34,18 @@ export class UploadRouter implements ClientUploads {
   }
 
   create(grant: Grant, fields: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState> {
-    return withDepositPermissions({ ...fields, grant }, (allowed) => this.#create(allowed, signal));
+    return this.#create(grant, fields, signal).catch((error: unknown) => {
+      throw redactDepositError(grant, fields.name, error);
+    });
   }
 
-  async #create({ grant, keepsNoncurrent, ...fields }: AllowedUpload, signal?: AbortSignal): Promise<UploadState> {
+  async #create(grant: Grant, fields: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState> {
     const { self, precheck, replication } = this.#options;
     const { clientId, keyId, provenBy } = grant;
     // The upload is stored under the key's id, so the client's other keys cannot see it.
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
-    const candidates = precheck(grant, { ...info, keepsNoncurrent });
+    // The limits are not stored: the deposit that ends the upload gets those that the key has by then.
+    const candidates = precheck(grant, { ...info, ...depositLimits(grant, fields) });
     const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
     const first = hasQuota ? quotaNodeFor(clientId, candidates) : self;
     let failure: DepositoError | undefined;

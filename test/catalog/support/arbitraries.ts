@@ -594,6 +594,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       attributes: anyAttributes,
       isNewVersion: fc.constant(true as const),
       isRevert: anyTrue,
+      isAddOnly: anyTrue,
       aclAsOf: anyInteger.map(logIndex),
       aclOf: anyBlobId,
       imported: anyImported,

@@ -3,9 +3,11 @@
  * implement the other multipart operations.
  */
 
-import { DepositoError, hasCode } from "../../../base/errors.ts";
+import { hasCode } from "../../../base/errors.ts";
+import { refusalError } from "../../../catalog/commands/refusal-error.ts";
 import { compareNames } from "../../../catalog/model/names.ts";
-import { addOnlyMessage, requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
+import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
+import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { parseAlgorithm } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -65,7 +67,7 @@ async function precheckDeposit({ service }: S3Options, exchange: S3Exchange): Pr
     () => false,
     (error: unknown) => hasCode(error, "file-not-found"),
   );
-  if (!isFree) throw new DepositoError("precondition-failed", addOnlyMessage);
+  if (!isFree) throw refusalError(refuseReplacing());
 }
 
 function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload["checksum"] {

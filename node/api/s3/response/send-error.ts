@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { escapeUnprintable } from "../../../../client/display/invisible-characters.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
-import { addOnlyMessage } from "../../../service/request/permissions.ts";
+import { ConditionError } from "../../../catalog/commands/refusal-error.ts";
 import type { Exchange } from "../../exchange.ts";
 import { isPageRequest } from "../../headers/browser-display.ts";
 import { escapeHtml, sendPlainPage, standalonePage } from "../../pages/plain-page.ts";
@@ -33,8 +33,9 @@ function internalError(): S3Error {
 /** Returns the name of the conditional header that the catalog rejected, or undefined for any other error. */
 function failedCondition(error: unknown, headers: IncomingHttpHeaders): string | undefined {
   if (!hasCode(error, "precondition-failed")) return undefined;
-  if (error.message === addOnlyMessage) return "If-None-Match";
-  const [header] = /^If-(?:None-)?Match/.exec(error.message) ?? [];
+  const header = error instanceof ConditionError ? error.condition : undefined;
+  // S3 has no add-only keys, and this header means the same.
+  if (header === "add-only") return "If-None-Match";
   const wasSent = header !== undefined && header.toLowerCase() in headers;
   // If-Unmodified-Since reaches the log converted to If-Match or If-None-Match.
   return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : header;
