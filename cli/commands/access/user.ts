@@ -71,7 +71,7 @@ export function addUser(program: Command): void {
       .summary("change a user's rights or password, or disable the user")
       .description(
         "For each folder that you name, replaces the user's rights on it and inside it. Keeps the rights on other " +
-          "folders, and attached policies. A new password and --disable end the user's sessions.\n" +
+          "folders, and attached policies; --revoke fails if these still give access. A new password and --disable end the user's sessions.\n" +
           "  deposito user set ana --write photos --revoke inbox\n" +
           "  deposito user set ana --revoke / --read docs    # only this right remains",
       )
@@ -152,11 +152,18 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   };
   const user = await client.setUser(name, edit, { signal });
   await printUser(output, user, chosen);
-  for (const folder of folders) warnOfWiderRights(output, user, folder, given);
+  for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
 }
 
-/** Rights only add up, so a folder cannot be closed below one that is open. */
-function warnOfWiderRights(output: Output, user: User, folder: string, given: readonly Right[]): void {
+/** Rights only add up, so a folder cannot be closed below one that is open. A revocation has then failed. */
+function reportWiderRights(
+  session: Session,
+  user: User,
+  folder: string,
+  given: readonly Right[],
+  isRevoked: boolean,
+): void {
+  const { output } = session;
   const inside = user.effectiveRights.map(({ prefix }) => prefix).filter((prefix) => prefix.startsWith(folder));
   const wider = actions.filter((action) =>
     [folder, ...inside].some((name) => allows(user.effectiveRights, action, name) && !allows(given, action, name)),
@@ -164,6 +171,7 @@ function warnOfWiderRights(output: Output, user: User, folder: string, given: re
   if (wider.length === 0) return;
   const message = output.texts.users.stillAllowed(user.name, folder || "/", wider.join(", "));
   output.warning({ warning: "stillAllowed", folder, actions: wider }, message);
+  if (isRevoked) session.setExitReason("conflict");
 }
 
 async function remove(session: Session, typedName: string, { force = false }: RemoveOptions): Promise<void> {

@@ -102,12 +102,13 @@ test("user set: does not give back a right that was taken away while it ran", as
   assert.equal(await rights(), "read docs/");
 });
 
-test("user set: warns if a parent folder or a policy still allows more", async () => {
+test("user set: warns if a parent folder or a policy still allows more, and --revoke then fails", async () => {
   const { addAna, client, run } = await startOwner();
   await addAna("--add /");
   assert.match((await run("user set ana --read docs")).stderr, /^warning: in docs\/, .* this: add\./);
   await client.setUser("ana", { policies: ["readonly"] });
-  const { stdout, stderr } = await run("user set ana --revoke /");
+  const { code, stdout, stderr } = await run("user set ana --revoke /");
+  assert.equal(code, 5);
   assert.match(stdout, /policy readonly$/m);
   assert.match(stderr, /^warning: in \/, .*get/);
 });
