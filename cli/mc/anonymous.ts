@@ -3,6 +3,7 @@
 import { s3Codecs } from "../../node/server/server.ts";
 import { bucketOf, type Target } from "./aliases.ts";
 import { type Call, ignoring, type McCommands, McError } from "./command.ts";
+import { readExposures, requireOnlyPolicy } from "./exposure.ts";
 import { callS3 } from "./requests.ts";
 
 /** The patterns of the keys that everybody may read, and the prefixes that everybody may list. */
@@ -21,7 +22,7 @@ export const anonymousCommands: McCommands = {
       const [bucket] = call.operands;
       const target = bucketOf(call, bucket, { mayHaveKey: true });
       const { document, ...permissions } = await readPolicy(call, target);
-      const permission = accessOf(permissions, target);
+      const permission = accessOf(permissions, target, await readExposures(call, target));
       const fields = { operation: "get", bucket, permission, anonymous: document };
       call.print(`Access permission for \`${bucket}\` is \`${permission}\``, fields);
     },
@@ -62,8 +63,11 @@ async function setAccess(call: Call): Promise<void> {
     const put = { method: "PUT", query, body: formatBucketPolicy(target.bucket, after) } as const;
     await callS3(call, { ...target, key: "" }, countOf(after) === 0 ? { method: "DELETE", query } : put);
   }
+  const exposures = closing.includes(wanted) ? await readExposures(call, target) : [];
   if (closing.includes(wanted)) checkClosed(call, bucket, target, after);
-  const permission = accessOf(after, target);
+  if (exposures === undefined) call.warn(`this key may not ask whether \`${bucket}\` is public in another way`);
+  else requireOnlyPolicy(bucket, target, exposures);
+  const permission = accessOf(after, target, exposures);
   call.print(`Access permission for \`${bucket}\` is set to \`${permission}\``, {
     operation: "set",
     bucket,
@@ -106,8 +110,9 @@ async function parsePolicy(text: string, { bucket }: Target): Promise<Permission
   }
 }
 
-function accessOf(permissions: Permissions, { key }: Target): string {
-  if (countOf(permissions) === 0) return "private";
+/** Only the server can say that a target is private. */
+function accessOf(permissions: Permissions, { key }: Target, exposures: readonly unknown[] | undefined): string {
+  if (countOf(permissions) === 0) return exposures?.length === 0 ? "private" : "custom";
   const isRead = permissions.reads.some((pattern) => pattern.endsWith("*") && key.startsWith(pattern.slice(0, -1)));
   return isRead && permissions.lists.some((prefix) => prefix === "" || prefix === key) ? "download" : "custom";
 }

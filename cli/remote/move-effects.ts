@@ -15,7 +15,7 @@ export function readRules(session: Session): Promise<readonly FolderRulesJson[]>
   return unlessHidden(session.client().rules.list({ signal: session.signal }));
 }
 
-/** A restricted key may not see these settings, and the oldest nodes have none. */
+/** A restricted key may not see the rules, nor the public folders of an older node. The oldest nodes have neither. */
 async function unlessHidden<Setting>(settings: Promise<readonly Setting[]>): Promise<readonly Setting[]> {
   try {
     return await settings;

@@ -8,7 +8,6 @@ import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
-import { mayAnywhere } from "../state/access/own-key.ts";
 import { connection } from "../state/cluster.ts";
 import { layout } from "../state/files/layout.ts";
 import { followListing, listing, listingError } from "../state/files/listing.ts";
@@ -42,10 +41,9 @@ export function FilesView() {
   const current = route.value;
   const folder = current.view === "files" ? current.folder : "";
   const file = current.view === "files" ? current.file : undefined;
-  const mayPublish = mayAnywhere("configure");
   useEffect(() => {
-    if (mayPublish) void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
-  }, [owner.value, folder, mayPublish]);
+    void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
+  }, [owner.value, folder]);
   return (
     <div class={file === undefined ? "files" : "files with-details"}>
       <div class="files-main">

@@ -53,7 +53,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
   );
 }
 
-/** Says that the folder is public, which must be visible without opening a menu. It opens the publish dialog. */
+/** Says that the folder is public, which must be visible without opening a menu. With the right to publish, it opens that dialog. */
 export function PublicBadge({ folder }: { readonly folder: string }) {
   const [isOpen, setOpen] = useState(false);
   const coverage = folder === "" ? undefined : publicCoverage(folder);
@@ -61,7 +61,13 @@ export function PublicBadge({ folder }: { readonly folder: string }) {
   return (
     <>
       {label !== undefined && (
-        <button type="button" class="button quiet public-badge" aria-label={label} onClick={() => setOpen(true)}>
+        <button
+          type="button"
+          class="button quiet public-badge"
+          aria-label={label}
+          disabled={!may("configure", folder)}
+          onClick={() => setOpen(true)}
+        >
           <Icon name="globe" />
           <span class="caption">{label}</span>
         </button>

@@ -1,11 +1,13 @@
 /** Puts a folder's settings, and the effects of changing them, into the user's language. */
 
 import { noRemote } from "../../client/base/remote-address.ts";
+import { actions } from "../../client/base/rights.ts";
 import type { RuleEffect } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson } from "../../client/index.ts";
 import { period } from "../format.ts";
+import { may } from "../state/access/own-key.ts";
 import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
 import { rules } from "../state/rules/rules.ts";
 import type { Caution, SettingKind } from "../state/rules/settings.ts";
@@ -46,7 +48,9 @@ export function describeSource(folder: string, source: string | undefined): stri
 }
 
 export function describePublic(folder: string): string {
-  return text.value.rules.values.public[publicCoverage(folder) ?? "none"];
+  // The node's answer covers only the names on which the key has a right.
+  const isAnswered = publicFolders.value !== undefined && actions.some((action) => may(action, folder));
+  return text.value.rules.values.public[publicCoverage(folder) ?? (isAnswered ? "none" : "hidden")];
 }
 
 /** The innermost published folder, this one or a parent, that makes any of `folder` public. */

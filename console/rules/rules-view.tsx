@@ -53,12 +53,12 @@ interface TableProps {
   readonly onOpen: (folder: string) => void;
 }
 
-function RulesTable({ all: { folders, canChange }, onOpen }: TableProps) {
+function RulesTable({ all: { folders }, onOpen }: TableProps) {
   const strings = text.value.rules;
   const kinds = settingKinds.filter(
     (kind) => mainKinds.includes(kind) || folders.some((own) => own[kind] !== undefined),
   );
-  const published = canChange === false ? undefined : publicFolders.value;
+  const published = publicFolders.value;
   const names = new Set(["", ...[...folders, ...(published ?? [])].map(({ folder }) => folder)]);
   const titles = [strings.folder, ...kinds.map((kind) => strings.kinds[kind].title)];
   return (

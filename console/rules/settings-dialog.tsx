@@ -124,8 +124,8 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
       ))}
       <Row
         title={strings.publicAccess}
-        value={canChange === false ? strings.values.public.hidden : describePublic(folder)}
-        notes={canChange === false ? [] : publicNotes(folder)}
+        value={describePublic(folder)}
+        notes={publicNotes(folder)}
         action={canChange === false || !folder.endsWith("/") ? undefined : strings.change}
         {...disclosure("public")}
       >

@@ -6,7 +6,7 @@ import type { PublicFolderJson, PublishOptions } from "../../../client/index.ts"
 import { needsS3Address, s3Address } from "../s3-address.ts";
 import { client, owner } from "../session.ts";
 
-/** The folders that have a public name. Undefined if they are not loaded, as with a key that may not publish. */
+/** The public folders that reach the key's own folders. Undefined if they are not loaded. */
 export const publicFolders = signal<readonly PublicFolderJson[] | undefined>(undefined);
 
 // The next client that signs in must not see the previous client's folders.

@@ -2,6 +2,7 @@
 
 import { effect, signal } from "@preact/signals";
 import type { RulesEdit } from "../../../client/index.ts";
+import { DepositoProblem } from "../../../client/index.ts";
 import type { AllRules } from "../../../client/rules-wire.ts";
 import { readPublicFolders } from "../files/public-folders.ts";
 import { client, owner } from "../session.ts";
@@ -22,10 +23,13 @@ export async function readRules(signal?: AbortSignal): Promise<AllRules | undefi
   return loaded;
 }
 
-/** Loads the rules and, if the key may see them, the public folders. */
+/** Loads the rules and the public folders. */
 export async function readSettings(signal?: AbortSignal): Promise<void> {
   const loaded = await readRules(signal);
-  if (loaded?.canChange !== false) await readPublicFolders(signal);
+  await readPublicFolders(signal).catch((error: unknown) => {
+    // A node of an earlier release refuses a key that may not publish.
+    if (loaded?.canChange !== false || !(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
+  });
 }
 
 export async function changeRules(edit: RulesEdit): Promise<void> {

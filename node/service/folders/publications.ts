@@ -29,19 +29,24 @@ import {
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { Grant } from "../request/grant.ts";
+import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
+import { accessWithin, type Exposure, exposuresOf } from "./exposure.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 import { recordsUnder } from "./rules-plan.ts";
 
-/** Listing and changing publications requires the action `configure` on their folders. */
+/** Changing a publication requires the action `configure` on its folder. Any right shows what is public where it applies. */
 export interface PublicationOperations {
-  /** Lists the client's publications in folder order. @throws {DepositoError} `forbidden` */
+  /**
+   * Lists, in folder order, the publications that the key may change or that reach a name on which it has a right.
+   * @throws {DepositoError} `forbidden`
+   */
   list(grant: Grant): Promise<readonly Publication[]>;
   /**
    * Changes a publication and returns it; undefined if the folder is not public afterwards.
@@ -53,7 +58,12 @@ export interface PublicationOperations {
     change: PublicationChange,
     context?: SettingContext,
   ): Promise<Publication | undefined>;
-  /** Returns the effective access of a publication under its bucket's public access blocks and ownership setting. */
+  /** Says why anything under a prefix is public. @throws {DepositoError} `forbidden` */
+  exposures(grant: Grant, prefix: string, isAborted?: () => boolean): Promise<readonly Exposure[]>;
+  /**
+   * Returns the effective access of a publication under its bucket's public access blocks and ownership setting. A key
+   * that may not change it gets only the part that reaches its own folders.
+   */
   access(grant: Grant, publication: Publication): PublicAccess | undefined;
   /** Whether a version's ACL is `public-read`, and was set since its folder was last unpublished. */
   hasPublicAcl(version: FileRecord): boolean;
@@ -66,11 +76,17 @@ export interface PublicationOperations {
 export function publicationOperations(options: FolderOptions, barrier: SharedBarrier): PublicationOperations {
   const { replication } = options;
   const { catalog } = replication;
+  const access: PublicationOperations["access"] = (grant, { folder: prefix, ...publication }) => {
+    const { clientId } = grant;
+    const whole = accessTo(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
+    if (whole === undefined || grant.may("configure", prefix)) return whole;
+    return accessWithin({ ...whole, indexPage: undefined, errorPage: undefined }, grant.narrowPrefix(prefix, "any"));
+  };
   return {
     async list(grant) {
-      requireConfigure(grant, undefined, "publish folders");
+      if (grant.folders.length === 0) throw missingRight("list", "any folder");
       const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
-      return all.filter(({ folder }) => grant.may("configure", folder));
+      return all.filter((publication) => access(grant, publication) !== undefined);
     },
     async set(grant, folder, change, context = {}) {
       requireConfigure(grant, folder, "publish folders");
@@ -92,8 +108,8 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       }
       return current();
     },
-    access: ({ clientId }, { folder: prefix, ...publication }) =>
-      accessTo(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication }),
+    access,
+    exposures: (grant, prefix, isAborted) => exposuresOf(options, grant, prefix, isAborted),
     hasPublicAcl: (version) =>
       hasPublicAcl(catalog, version.clientId, originalName(version.name) ?? version.name, version),
     async anonymousGrant(name) {

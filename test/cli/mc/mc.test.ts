@@ -65,7 +65,7 @@ async function started(t: TestContext) {
       assert.deepEqual([line, code, stderr], [line, 0, ""]);
     }
   };
-  return { folder: server.folder, mc, succeed };
+  return { folder: server.folder, server, mc, succeed };
 }
 
 test("mc: `mb` fails for a bucket that exists, so that `mb X && ...` does not change it", async (t) => {
@@ -137,6 +137,28 @@ test("mc: a command fails if it leaves its target without the protection that it
   const partly = await mc("anonymous set none s/mixed");
   assert.deepEqual([partly.code, /still public.*mixed\/pub\//.test(partly.stderr)], [0, true]);
   await succeed("anonymous set none s/mixed/other/", "mb --with-lock s/vault/a", "mb --with-lock s/vault/b");
+});
+
+test("mc: a bucket is not called private while an ACL or a published folder keeps it open", async (t) => {
+  const { server, mc, succeed } = await started(t);
+  const headers = { "x-amz-acl": "public-read" };
+  await succeed("mb s/objects s/listed s/folders");
+  await server.s3("PUT", "/objects/open/a", { body: "a", headers });
+  await server.s3("PUT", "/listed?acl", { headers });
+  await server.client().publish("folders/open/", { name: "open" });
+
+  for (const [bucket, reason] of [
+    ["objects", /objects\/open\/a.*deposito unpublish objects\//],
+    ["listed", /bucket's ACL.*deposito unpublish listed\//],
+    ["folders", /deposito unpublish folders\/open\//],
+  ] as const) {
+    const { code, stdout, stderr } = await mc(`anonymous set none s/${bucket}`);
+    assert.deepEqual([bucket, code, stdout], [bucket, 1, ""]);
+    assert.match(stderr, reason);
+  }
+  assert.match((await mc("anonymous get s/objects")).stdout, /`custom`/);
+  for (const bucket of ["objects", "folders"])
+    assert.match((await mc(`anonymous set none s/${bucket}/closed/`)).stdout, /`private`/);
 });
 
 test("mc: what it cannot do is refused by name, before any request and without repeating a secret", async (t) => {

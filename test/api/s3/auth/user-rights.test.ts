@@ -206,7 +206,20 @@ test("A revert takes no bytes from where the user may not read, and is refused w
   await expectStatuses(owner, [[200, "GET /v1/files/vault/a"]]);
 });
 
-test("The action configure inside a prefix changes and shows nothing outside it", async () => {
+test("Any right shows what is public where it applies, also through a parent folder, and nothing else", async () => {
+  const { owner, user, allow } = await openWithUser();
+  for (const name of ["team/own/a", "team/other/a"]) await owner(`PUT /v1/files/${name}`);
+  await owner("PUT /v1/public-folders/team/other/", { body: { name: "others" } });
+  const Resource = ["own/*.jpg", "other/unlisted"].map((pattern) => `arn:aws:s3:::team/${pattern}`);
+  const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }];
+  await owner("PUT /team?policy", { body: JSON.stringify({ Version: "2012-10-17", Statement }) });
+  await allow({ "team/own/": ["add"] });
+  const { text } = await user("GET /v1/public-folders");
+  assert.match(text, /"folder":"team\/".*"patterns":\["own\/\*\.jpg"\]/);
+  assert.doesNotMatch(text, /other/);
+});
+
+test("The action configure inside a prefix changes nothing outside it", async () => {
   const { owner, user, allow, anonymousStatus } = await openWithUser();
   for (const name of ["team/own/a", "team/other/a", "photos/a"]) await owner(`PUT /v1/files/${name}`);
   await owner("PUT /v1/public-folders/team/other/", { body: { name: "others" } });
@@ -224,7 +237,6 @@ test("The action configure inside a prefix changes and shows nothing outside it"
   ]);
   const moved = await user("POST /v1/rule-moves", { body: { from: "team/own/x/", to: "team/y/" } });
   assert.deepEqual(parse(moved), { outcome: "stayed", reason: "restricted-key" });
-  assert.doesNotMatch((await user("GET /v1/public-folders")).text, /other/);
   assert.equal(await anonymousStatus("/team-own/a"), 200);
 });
 

@@ -17,7 +17,7 @@ import { readableFiles } from "../../../../catalog/folders/public-access.ts";
 import { type FileName, type PublicName, parseFileName } from "../../../../catalog/model/names.ts";
 import { type Publication, parsePublicName } from "../../../../catalog/tables/publications.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import { forbidden } from "../../../../service/request/permissions.ts";
+import { forbidden, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf } from "../../../exchange.ts";
@@ -38,9 +38,9 @@ const params = z.object({
 export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
   const jsonOf = async ({ request }: Exchange, grant: Grant, publication: Publication): Promise<PublicFolderJson> => {
-    const { folder, name, indexPage = null, errorPage = null } = publication;
+    const { folder, name } = publication;
     const access = service.publications.access(grant, publication);
-    const { reads = [], lists = [], aclEpoch } = access ?? {};
+    const { reads = [], lists = [], aclEpoch, indexPage = null, errorPage = null } = access ?? {};
     const url = publicUrlOf(name, s3Url(options, request.headers.host), config.s3?.domains);
     const list = lists.includes("");
     const files = access === undefined ? "none" : readableFiles(access);
@@ -58,8 +58,13 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       path,
       auth: "client",
       doc: {
-        summary: "List the client's public folders",
-        responses: { 200: jsonResponse("All public folders of the client, ordered by name", publicFolders) },
+        summary: "List the public folders",
+        responses: {
+          200: jsonResponse(
+            "The public folders that reach any name on which the caller has a right, ordered by name. One that the caller may not change has only the patterns and prefixes that reach those names, and no pages",
+            publicFolders,
+          ),
+        },
       },
       async handle(exchange, grant) {
         const publications = await service.publications.list(grant);
@@ -82,6 +87,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const folder = folderOf(exchange);
         const { name, list, indexPage, errorPage } = await readJson(exchange, publishing, config.limits);
+        requireConfigure(grant, folder, "publish folders");
         const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
         const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
         if (publicName === undefined)

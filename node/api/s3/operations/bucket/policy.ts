@@ -5,6 +5,7 @@
 
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
+import { connectionStateOf } from "../../../request-context.ts";
 import { send } from "../../../response.ts";
 import { requirePublish } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
@@ -48,12 +49,23 @@ export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchang
   sendEmpty(exchange, 204);
 }
 
-/** GetBucketPolicyStatus. Reports whether the bucket's policy, its ACL or a published subfolder grants public access. */
+/**
+ * GetBucketPolicyStatus. Reports whether the bucket's policy, its ACL or a published subfolder grants public access. With
+ * our own parameter `x-deposito-prefix`, it also lists every reason why something under that prefix is public.
+ */
 export async function getPolicyStatus(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const publications = options.service.buckets.publications(exchange.grant, prefixOf(exchange.bucket));
   const IsPublic = publications.some((publication) => hasPolicy(publication) || publication.isListedByAcl === true);
-  sendXml(exchange, "PolicyStatus", { IsPublic });
+  const { grant, bucket, query, response } = exchange;
+  const prefix = query.get("x-deposito-prefix");
+  const { isAborted } = connectionStateOf(response);
+  const exposures =
+    prefix === undefined
+      ? []
+      : await options.service.publications.exposures(grant, prefixOf(bucket) + prefix, isAborted);
+  const Exposure = exposures.map(({ cause, name }) => ({ Cause: cause, Name: encodeURIComponent(name) }));
+  sendXml(exchange, "PolicyStatus", { IsPublic, Exposure });
 }
 
 function hasPolicy({ reads, lists }: Partial<PublicationSettings> = {}): boolean {
