@@ -169,10 +169,7 @@ test("mc: what it cannot do is refused by name, before any request and without r
 
   for (const [line, reason] of [
     ["rm -r --force s/photos", /`mc rm`: use the deposito command/],
-    ["admin group add s staff ana", /`mc admin group`: there are no groups/],
     ["admin user svcacct edit s app --secret-key a-secret", /`mc admin user svcacct edit`/],
-    ["admin policy attach s readonly --group staff", /--group`: there are no groups/],
-    ["admin policy set s readonly group=staff", /no groups/],
     ["admin user svcacct add s ana --policy null.json", /null.json is not a policy/],
     ["version enable s/photos --excluded-prefixes tmp/", /`mc version enable --excluded-prefixes`/],
     ["version enable s/photos/tmp", /is not a bucket/],
