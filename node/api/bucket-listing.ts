@@ -33,12 +33,15 @@ export async function listBucketPage(
 ): Promise<{ readonly buckets: readonly ListedBucket[]; readonly next: string | undefined }> {
   const buckets: ListedBucket[] = [];
   const names = grant.ofBucketNames();
+  // A wildcard in a policy can match fewer buckets than its prefix does.
+  const isShown = (folder: string) => names.hasFullAccess || grant.access.reach("any", folder) !== "none";
   let after = afterName && `${afterName}/`;
   do {
     const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
     for (const folder of page.prefixes) {
       const name = folder.slice(0, -1);
-      const createdAt = isBucketName(name) ? await creationTimeOf(service, grant, folder) : undefined;
+      const createdAt =
+        isBucketName(name) && isShown(folder) ? await creationTimeOf(service, grant, folder) : undefined;
       if (createdAt === undefined) continue;
       if (buckets.length === limit) return { buckets, next: buckets.at(-1)?.name };
       buckets.push({ name, createdAt });
@@ -56,7 +59,8 @@ export async function creationTimeOf(service: BucketReader, grant: Grant, prefix
   const { createdAt } = service.buckets.row(grant, prefix) ?? {};
   if (createdAt !== undefined) return createdAt;
   // The time of the first file is not for a user who may not list that file.
-  if (grant.preset === undefined && !grant.may("list", prefix)) return grant.client.createdAt;
+  const reach = grant.access.reach("list", prefix);
+  if (reach === "none" || (reach === "some" && grant.canChange)) return grant.client.createdAt;
   const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
   return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
 }

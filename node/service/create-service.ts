@@ -201,7 +201,7 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
     expiryMs: limits.uploadExpiryMs,
     reserve: (bytes) => holder.reserve(bytes),
     checkQuota: (info, otherUploadBytes) => {
-      const grant = Grant.forwarded(replication.catalog, info.clientId, undefined);
+      const grant = Grant.forwarded(replication.catalog, info.clientId, undefined, options.clock.wallMs());
       const refusal =
         grant && precheckQuota(options, grant, { name: info.name, sizeBytes: info.sizeBytes + otherUploadBytes });
       if (refusal?.type !== "refused") return;
@@ -211,7 +211,7 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
     deposit,
     grantOf: async ({ clientId }, provenBy) => {
       await replication.barrier();
-      const grant = Grant.forwarded(replication.catalog, clientId, provenBy);
+      const grant = Grant.forwarded(replication.catalog, clientId, provenBy, options.clock.wallMs());
       if (grant === undefined) throw unauthenticated();
       return grant;
     },

@@ -14,7 +14,7 @@ import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
  * A client's grant, as for a request that another node has authenticated. Without `provenBy`, the log checks no secret.
  */
 export function grantOf(catalog: CatalogView, clientId: ClientId, provenBy?: SecretFingerprint): Grant {
-  const grant = Grant.forwarded(catalog, clientId, provenBy);
+  const grant = Grant.forwarded(catalog, clientId, provenBy, 0);
   assert.ok(grant, `no client ${clientId}`);
   return grant;
 }

@@ -49,15 +49,18 @@ export class ClientAccess {
     if (!acquireSlot(this.#options.admission.clients, grant.share, response))
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
+    describeConnection(grant, response);
     grant.onChange = response.locals.audit?.onChange;
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
     // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
-    if (grant.preset === undefined) response.once("close", response.locals.access.watch());
+    if (grant.canChange || (grant.hasDocuments && anonymous === undefined))
+      response.once("close", response.locals.access.watch());
   }
 
   /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */
   admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     this.#options.service.recordUse(grant);
+    describeConnection(grant, response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
@@ -76,9 +79,27 @@ export class ClientAccess {
       confirm: async () => {
         if (isFresh()) return;
         await reauthenticate();
-        if (grant.key !== undefined && !service.isValid(grant))
+        if (!service.isValid(grant))
           throw new DepositoError("forbidden", "the rights of this key were changed during the request: send it again");
       },
     };
   }
+}
+
+/** Express reads the address and the protocol from a proxy's headers only if the proxy is trusted. */
+function describeConnection(grant: Grant, { req: request }: ApiResponse): void {
+  if (!grant.hasDocuments) return;
+  const { referer, "user-agent": userAgent } = request.headers;
+  const connection = {
+    // Few policies ask for these two, and Express works them out anew each time.
+    get sourceIp() {
+      return request.ip;
+    },
+    get isSecure() {
+      return request.secure;
+    },
+    referer,
+    userAgent,
+  };
+  grant.access.describe({ connection });
 }

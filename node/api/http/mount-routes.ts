@@ -6,6 +6,7 @@
 import express from "express";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { S3Action } from "../../service/policy/actions.ts";
 import type { ClientAccess } from "../admission/client-access.ts";
 import type { EventLoopThrottle } from "../admission/event-loop-throttle.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
@@ -17,6 +18,7 @@ import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { ProblemHandler } from "./problems/problem-handler.ts";
 import { isChange, type Route, refusesConditions } from "./route.ts";
+import { actionsOfRoute } from "./route-actions.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
@@ -40,10 +42,13 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
       response.locals.route = path;
       return { request, response, target: requestTarget(request.url), clock, throttle };
     };
-    for (const route of pathRoutes)
+    for (const route of pathRoutes) {
+      const actions = route.auth === "client" || route.auth === "either" ? actionsOfRoute(route) : [];
+      invariant(actions !== undefined, () => `${route.method} ${path} declares no actions`);
       mount[route.method]((request: express.Request, response: ApiResponse) =>
-        handle(route, options, exchangeOf(request, response)),
+        handle(route, actions, options, exchangeOf(request, response)),
       );
+    }
     const allow = allowedMethods(pathRoutes);
     mount.all((request: express.Request, response: ApiResponse) => refuseMethod(allow, exchangeOf(request, response)));
   }
@@ -53,7 +58,12 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
   return app;
 }
 
-async function handle(route: Route, options: MountOptions, exchange: Exchange): Promise<void> {
+async function handle(
+  route: Route,
+  actions: readonly S3Action[],
+  options: MountOptions,
+  exchange: Exchange,
+): Promise<void> {
   const { authenticator, access, clock, config } = options;
   const { request, response } = exchange;
   // A client's other writes need no such wait: they first read a body or pass the read barrier, which takes longer.
@@ -68,6 +78,7 @@ async function handle(route: Route, options: MountOptions, exchange: Exchange): 
   if ("handleOptimistically" in route) {
     const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
     access.admit(grant, response, reauthenticate);
+    grant.access.declare(actions);
     if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
     return route.handleOptimistically(exchange, {
       grant,
@@ -83,6 +94,7 @@ async function handle(route: Route, options: MountOptions, exchange: Exchange): 
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
   if (grant !== undefined) access.admit(grant, response, reauthenticate);
+  grant?.access.declare(actions);
   const root = caller.type === "operator" ? caller.grant : undefined;
   if (root !== undefined) access.admitRoot(root, response, reauthenticate);
   if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);

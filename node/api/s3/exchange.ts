@@ -127,8 +127,11 @@ export async function bucketExists(
   if (bucket === allFilesBucket) return true;
   // A bucket that an access key is restricted to always exists, even if it is empty.
   if (grant.folders.some((folder) => folder.startsWith(prefixOf(bucket)))) return true;
-  // Any action on the whole bucket shows that it exists.
-  return grant.covers(prefixOf(bucket)) && (await isBucketStored({ service }, { grant: grant.ofClient(), bucket }));
+  // Any action in the bucket shows that it exists.
+  return (
+    grant.access.reach("any", prefixOf(bucket)) !== "none" &&
+    (await isBucketStored({ service }, { grant: grant.ofClient(), bucket }))
+  );
 }
 
 /** Whether the bucket has a folder row or a file that the grant may list. */
@@ -151,6 +154,21 @@ export async function isBucketStored(
 
 /** @throws {S3Error} `NoSuchBucket` */
 export async function requireBucket(options: S3Options, ref: BucketRef): Promise<void> {
-  if (await bucketExists(options, ref)) return;
-  throw new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: ref.bucket });
+  if (!(await bucketExists(options, ref))) throw noSuchBucket(ref);
+}
+
+/**
+ * For a response that says what a bucket holds, or that it exists. Only for a key that may upload into a part of the
+ * bucket does a missing one count as empty: that key cannot create it in any other way.
+ * @throws {S3Error} `NoSuchBucket`
+ */
+export async function requireStoredBucket(options: S3Options, { grant, bucket }: BucketRef): Promise<void> {
+  const prefix = prefixOf(bucket);
+  if (bucket === allFilesBucket || grant.anonymous !== undefined) return;
+  if (!grant.covers(prefix) && grant.access.reach("add", prefix, { isPrefix: true }) !== "none") return;
+  if (!(await isBucketStored(options, { grant: grant.ofClient(), bucket }))) throw noSuchBucket({ bucket });
+}
+
+function noSuchBucket({ bucket }: Pick<BucketRef, "bucket">): S3Error {
+  return new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: bucket });
 }

@@ -4,7 +4,9 @@
  */
 
 import type { IncomingMessage } from "node:http";
+import { invariant } from "../../base/invariant.ts";
 import { hasBody, skipBody } from "../transfer/unused-body.ts";
+import { admitAction, type Declaration } from "./auth/admit-action.ts";
 import { invalidBucketName, S3Error } from "./errors.ts";
 import type { Operation, S3Exchange } from "./exchange.ts";
 import { completeUpload } from "./multipart/complete.ts";
@@ -46,6 +48,7 @@ import {
 } from "./operations/tagging.ts";
 import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unsupported.ts";
 import { findSubresource } from "./request/subresource.ts";
+import { bucketActions, listBucketsActions, objectActions } from "./route-actions.ts";
 
 /**
  * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
@@ -65,7 +68,7 @@ const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
   "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
 };
 
-const bucketRoutes = buildRoutes("/{bucket}", {
+const bucketRoutes = buildRoutes("/{bucket}", bucketActions, {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
   "GET versions": listVersions,
@@ -115,7 +118,7 @@ const bucketRoutes = buildRoutes("/{bucket}", {
   ...Object.fromEntries(["encryption", "replication"].map((name) => [`DELETE ${name}`, deleteMissingSetting])),
 });
 
-const objectRoutes = buildRoutes("/{bucket}/{key}", {
+const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, {
   "GET ": getObject,
   "HEAD ": getObject,
   "PUT ": withLockAndAclChecks((options, exchange) =>
@@ -144,7 +147,11 @@ const objectRoutes = buildRoutes("/{bucket}/{key}", {
   "PUT legal-hold": putLegalHold,
 });
 
-function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, RoutedOperation> {
+function buildRoutes(
+  path: string,
+  declarations: Readonly<Record<string, Declaration>>,
+  operations: Operations,
+): ReadonlyMap<string, RoutedOperation> {
   return new Map(
     Object.entries(operations).map(([routeKey, operation]) => {
       const [method, subresource] = routeKey.split(" ");
@@ -154,7 +161,9 @@ function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, 
         refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
         await run(options, exchange);
       };
-      return [routeKey, { route, run: method === "GET" || method === "HEAD" ? run : checked }];
+      const declaration = declarations[routeKey];
+      invariant(declaration !== undefined, () => `${route} declares no action`);
+      return [routeKey, { route, run: admitted(declaration, method === "GET" || method === "HEAD" ? run : checked) }];
     }),
   );
 }
@@ -176,6 +185,13 @@ const subresources = new Set(
 /** Whether a query parameter is a subresource that has a route. */
 export function isSubresource(name: string): boolean {
   return subresources.has(name);
+}
+
+function admitted(declaration: Declaration, operation: Operation): Operation {
+  return (options, exchange) => {
+    admitAction(exchange, declaration, exchange.request.headers);
+    return operation(options, exchange);
+  };
 }
 
 /** For a change that reads no body. */
@@ -206,7 +222,8 @@ export function routeRequest({
   // Clients that are configured without a bucket send `//key`. They must not mistake the bucket list for their object.
   if (bucket === "" && key !== "") throw invalidBucketName(bucket);
   if (bucket === "") {
-    if (method === "GET" || method === "HEAD") return { route: "s3 GET /", run: listBuckets };
+    if (method === "GET" || method === "HEAD")
+      return { route: "s3 GET /", run: admitted(listBucketsActions, listBuckets) };
     throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
   }
   const subresource = findSubresource(query);

@@ -156,12 +156,18 @@ class S3Protocol implements Protocol {
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
     // The same URL names a different bucket for each client, and yet another for anonymous readers.
     if (isRead) varyBy(response, "Authorization");
-    if (isPublic) return await this.#publicHandler.serve(exchange, address);
+    // The query of a public page may hold anything, so only the exact form of the two reads of uploads counts.
+    if (isPublic && !/(?:^|&)(?:uploadId=|uploads=?(?:&|$))/.test(target.query))
+      return await this.#publicHandler.serve(exchange, address);
     const query = parseQuery(target.query);
     if (isFormUpload(request, key)) {
       response.locals.route = "s3 POST /{bucket}";
-      return postObject(this.#options, exchange, bucket, (grant) => this.#admit(grant, response));
+      return postObject(this.#options, exchange, bucket, {
+        signed: (grant) => this.#admit(grant, response),
+        anonymous: async () => (await this.#publicHandler.admitWriter(bucket, exchange)).grant,
+      });
     }
+    if (bucket !== "" && isUnsigned(exchange)) return await this.#publicHandler.serveChange(exchange, address);
     const operation = routeRequest({ request, query, bucket, key });
     response.locals.route = operation.route;
     const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });

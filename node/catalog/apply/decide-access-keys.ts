@@ -5,6 +5,7 @@
 
 import type { Command } from "../commands/command-types.ts";
 import type { KeyName } from "../model/key-names.ts";
+import { hasFeature } from "../model/level.ts";
 import { type FileName, originalName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { allows, type Rights } from "../model/rights.ts";
@@ -20,7 +21,7 @@ import {
 } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readRights } from "../tables/key-rights.ts";
-import { readClient } from "../tables/read-rows.ts";
+import { readClient, readLevel } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 import {
   countAttachments,
@@ -54,7 +55,7 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
   if (missing !== undefined) return missing;
   const key = { keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret };
   const user = { isUser, rights, policies, isDisabled, hasPublishedPassword, parent, description, policyDocument };
-  draft.putAccessKey({ ...key, name, isSecretChosen, otherFolders, ...user });
+  draft.putAccessKey({ ...key, isPolicyExact: command.isPolicyExact, name, isSecretChosen, otherFolders, ...user });
   countAttachments(draft, clientId, { after: policies });
   return { type: "done" };
 }
@@ -115,7 +116,7 @@ export function resolveActor<C extends Command>(
   const key =
     clientFingerprint === command.provenBy ? undefined : readKeyBySecret(view, command.clientId, command.provenBy);
   const rights = key && readRights(view, key);
-  if (key === undefined || rights === undefined || !mayPropose(key, rights, command)) return unchanged;
+  if (key === undefined || rights === undefined || !mayPropose(view, key, rights, command)) return unchanged;
   return { command: { ...command, provenBy: clientFingerprint }, actor: actorFor(key, rights, nameIn(command)) };
 }
 
@@ -138,11 +139,15 @@ function nameIn(command: Command): string {
   return "name" in command ? (command.name ?? "") : "";
 }
 
-function mayPropose(key: AccessKey, rights: Rights, command: Command): boolean {
+function mayPropose(view: CatalogView, key: AccessKey, rights: Rights, command: Command): boolean {
   if (isFullAccess(key)) return true;
   const { type } = command;
   if (type === "set-rules" || type === "set-bucket-rules" || type === "set-publication")
-    return allows(rights, "configure", command.folder);
+    // The log evaluates no documents, and a policy can allow one setting alone.
+    return (
+      allows(rights, "configure", command.folder) ||
+      (hasChangingRights(key) && hasFeature(readLevel(view), "exactPolicies"))
+    );
   if (type === "end-sessions") return command.keyId === key.keyId;
   if (type === "edit-user") return isOwnPasswordChange(key, command);
   return !fullAccessCommands.includes(type);

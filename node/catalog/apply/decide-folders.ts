@@ -105,8 +105,11 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
       return setBucketRules(draft, command);
     case "set-publication": {
       const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, ...fields } = command;
-      const { blocks: ______, hasNoAcls: _______, ...change } = fields;
-      return change.name === null ? unpublish(draft, index, command) : publish(draft, index, before, change);
+      const { blocks: ______, hasNoAcls: _______, bucketPolicy: policy = before.policy, ...change } = fields;
+      if (change.name === null) return unpublish(draft, index, command);
+      // New `reads` count as they are, unless they come with a policy that they bound.
+      const { byPolicy = change.reads === undefined ? undefined : null } = change;
+      return publish(draft, index, { ...before, policy: policy ?? undefined }, { ...change, byPolicy });
     }
     case "set-bucket": {
       const { createdAt = command.at } = before;

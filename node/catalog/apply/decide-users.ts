@@ -78,7 +78,10 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
   const refusal = refuseByClient(readClient(draft, clientId), command) ?? refuseBuiltIn(name);
   if (refusal !== undefined) return refusal;
   const userCount = readPolicy(draft, clientId, name)?.userCount ?? 0;
-  draft.write(policyKey(clientId, name), encodePolicy({ document, rights, updatedAt, userCount }));
+  draft.write(
+    policyKey(clientId, name),
+    encodePolicy({ document, rights, isExact: command.isExact, updatedAt, userCount }),
+  );
   return { type: "done" };
 }
 

@@ -40,7 +40,7 @@ import {
   writeRow,
   writeSequence,
 } from "../codec/layouts.ts";
-import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { type Definitions, fieldsWithExtrasOf, OptionalFields, orNull } from "../codec/optional-fields.ts";
 import { bucketChangeField, bucketSettingsField } from "../folders/folder.ts";
 import { keptPeriodsField } from "../folders/kept-periods.ts";
 import { attributeFields, attributesOf, fileAttributes } from "../model/attributes.ts";
@@ -53,6 +53,7 @@ import type { FileAttributes, Imported } from "../model/types.ts";
 import { chosenKeyFields, userKeyFields } from "../tables/access-keys.ts";
 import { invitationUseFields } from "../tables/invitations.ts";
 import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
+import { policyDocumentField } from "../tables/policies.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, importedIdField, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
@@ -340,6 +341,9 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       provenBy: { number: 9, ...provenByField },
       storesResponse: { number: 11, level: 3, ...flag },
       hasNoAcls: { number: 12, level: 5, ...flag },
+      ...orNull<{ readonly bucketPolicy?: string | undefined }>({
+        bucketPolicy: { number: 14, level: 6, ...policyDocumentField },
+      }),
     },
   },
   batch: { level: 3, fields: { commands: fileCommands }, extras: { storesResponse: { number: 1, level: 3, ...flag } } },

@@ -165,6 +165,8 @@ export type Command =
       readonly provenBy?: SecretFingerprint | undefined;
       /** The proposer found no public ACL in the subfolder that it unpublishes, which therefore needs no epoch. */
       readonly hasNoAcls?: true | undefined;
+      /** Sets or removes `Folder.policy` in the same step. */
+      readonly bucketPolicy?: string | null | undefined;
     } & PublicationChange)
   | {
       readonly type: "deposit";

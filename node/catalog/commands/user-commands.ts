@@ -44,6 +44,7 @@ export type UserCommand =
       readonly policy: string;
       readonly document: string;
       readonly rights: Rights;
+      readonly isExact?: true | undefined;
       readonly at: WallMs;
     })
   | (ClientRequest & { readonly type: "remove-policy"; readonly policy: string })
@@ -77,7 +78,7 @@ export const userCommandLayouts = {
   "set-policy": {
     level,
     fields: { clientId: id, policy: policyNameField, document: policyDocumentField, rights: rightsField, at: integer },
-    extras: request,
+    extras: { ...request, isExact: { number: 3, ...flag, level: 6 } },
   },
   "remove-policy": { level, fields: { clientId: id, policy: policyNameField }, extras: request },
   "end-sessions": { level, fields: { clientId: id, keyId: id }, extras: request },

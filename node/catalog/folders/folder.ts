@@ -11,7 +11,7 @@ import type { LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fields.ts";
 import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
-import { maxAttributeLength } from "../model/limits.ts";
+import { maxAttributeLength, maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { WallMs } from "../model/types.ts";
 import { type PublicationSettings, publicationFields } from "../tables/publications.ts";
@@ -49,6 +49,8 @@ export interface Folder {
   readonly prefix: string;
   readonly rules?: Rules | undefined;
   readonly publication?: PublicationSettings | undefined;
+  /** A bucket policy that says more than a publication can, as it was written. */
+  readonly policy?: string | undefined;
   /** The log entry that enabled public ACLs; omitted if that was before level 4. See `public-access.ts`. */
   readonly aclEpoch?: LogIndex | undefined;
   /** The subfolders that were unpublished during `aclEpoch`. Each has had an epoch of its own since. */
@@ -107,6 +109,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
     ...repeated(rowOf<SubfolderEpoch>({ prefix: text(maxNameBytes), epoch: logIndex })),
   },
   versionedAt: { number: 9, level: 6, ...integer },
+  policy: { number: 10, level: 6, ...text(maxPolicyBytes) },
 });
 
 /** Returns undefined if nothing is set, in which case the folder has no row. */

@@ -30,6 +30,8 @@ export interface PublicAccess extends Pick<PublicationSettings, "name" | "indexP
   readonly blocksNewAcls?: boolean;
   /** The prefixes that everyone may list, relative to the folder. */
   readonly lists: readonly string[];
+  /** Set if the bucket's policy decides. `reads` and `lists` then only bound it, and these `lists` are the ACL's. */
+  readonly followsPolicy?: { readonly lists: readonly string[]; readonly allowsWrites: boolean };
 }
 
 type AclFields = Pick<FileRecord, "attributes" | "aclEpoch">;
@@ -52,8 +54,13 @@ export function accessTo(view: CatalogView, clientId: ClientId, folder: Folder):
   if (publication === undefined) return undefined;
   const settings = readFolder(view, clientId, bucketOf(prefix))?.settings ?? {};
   const { name, indexPage, errorPage, isListedByAcl } = publication;
-  const { reads = [], lists = [] } = settings.blocks?.includes("RestrictPublicBuckets") === true ? {} : publication;
+  const {
+    reads = [],
+    lists = [],
+    byPolicy,
+  } = settings.blocks?.includes("RestrictPublicBuckets") === true ? {} : publication;
   const countsAcls = hasAcls(settings) && settings.blocks?.includes("IgnorePublicAcls") !== true;
+  const isAllListed = isListedByAcl === true && countsAcls;
   return {
     name,
     folder: prefix,
@@ -63,7 +70,8 @@ export function accessTo(view: CatalogView, clientId: ClientId, folder: Folder):
     aclEpoch: countsAcls ? epochOf(folder) : undefined,
     subfolderEpochs: folder.subfolderEpochs,
     ...(settings.blocks?.includes("BlockPublicAcls") === true && { blocksNewAcls: true }),
-    lists: isListedByAcl === true && countsAcls ? [""] : lists,
+    lists: isAllListed ? [""] : lists,
+    ...(byPolicy && { followsPolicy: { lists: isAllListed ? [""] : [], allowsWrites: byPolicy === "writes" } }),
   };
 }
 

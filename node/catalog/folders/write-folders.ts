@@ -11,6 +11,7 @@ import type { Draft } from "../tables/draft.ts";
 import { folderIndexKey, folderKey, keptPeriodsKey, publicNameKey } from "../tables/keys.ts";
 import { encodePublicName } from "../tables/publications.ts";
 import { readClient } from "../tables/read-rows.ts";
+import { noteBucketPolicy } from "./bucket-policies.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { encodeKeptPeriods, type KeptPeriod } from "./kept-periods.ts";
 import { readFolderRow, readPrefixes } from "./read-folders.ts";
@@ -52,6 +53,7 @@ function putRow(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folde
   if (before === undefined && value === undefined) return undefined;
   draft.write(folderKey(clientId, prefix), value);
   changeRemoteRule(draft, index, before?.rules?.remote, folder.rules?.remote);
+  if (before?.policy !== folder.policy) noteBucketPolicy(draft, index, clientId, prefix, folder.policy !== undefined);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
   if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));
   return Number(value !== undefined) - Number(before !== undefined);

@@ -81,6 +81,8 @@ export interface AccessKey {
   /** A service account's description, and the IAM document that its `rights` were compiled from. */
   readonly description?: string | undefined;
   readonly policyDocument?: string | undefined;
+  /** As `StoredPolicy.isExact`, for `policyDocument`. */
+  readonly isPolicyExact?: true | undefined;
 }
 
 /** Whether the key has all of the client's permissions, including the permission to create keys. */
@@ -131,6 +133,7 @@ export const userKeyFields = {
   parent: { number: 11, level: 5, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },
   description: { number: 12, level: 5, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
   policyDocument: { number: 13, level: 5, ...policyDocumentField },
+  isPolicyExact: { number: 18, ...flag, level: 6 },
 } as const;
 
 type ExtraName = "usedAt" | "isRoot" | "sessionEpoch" | keyof typeof chosenKeyFields | keyof typeof userKeyFields;

@@ -29,6 +29,7 @@ import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
 import {
   accessKeyKey,
   blobKey,
+  bucketPoliciesKey,
   clientKey,
   clientTombstoneKey,
   fileKey,
@@ -107,7 +108,8 @@ export class Draft extends Overlay {
   removeClient({ clientId }: ClientRecord, at: WallMs): void {
     this.write(clientKey(clientId), undefined);
     this.write(rulesKey(clientId), undefined);
-    if (this.get(keptPeriodsKey(clientId)) !== undefined) this.write(keptPeriodsKey(clientId), undefined);
+    for (const key of [keptPeriodsKey(clientId), bucketPoliciesKey(clientId)])
+      if (this.get(key) !== undefined) this.write(key, undefined);
     this.putPublications(clientId, []);
     this.write(clientTombstoneKey(clientId), encodeClientTombstone(at));
     // Otherwise the end of the batch would write these totals to the deleted row.

@@ -21,6 +21,7 @@
  *   25 clientId:16 name:ASCII           document, rights, users        a policy, from level 5
  *   26 clientId:16                      time                           a removed client or key; its id is never reused
  *   28 clientId:16                      folders and their rules        a client with folder rules, up to level 3
+ *   29 clientId:16                      index, buckets                 a client with bucket policies, from level 6
  *   2A clientId:16                      folders, public names …        a client with published folders, up to level 3
  *   2C public name:ASCII                clientId, folder               a public name
  *   2D clientId:16 prefix:UTF-8         rules, publication, settings   a configured folder
@@ -74,6 +75,7 @@ export const table = {
   policy: 0x25,
   clientTombstone: 0x26,
   rules: 0x28,
+  bucketPolicies: 0x29,
   publications: 0x2a,
   publicName: 0x2c,
   folder: 0x2d,

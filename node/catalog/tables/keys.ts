@@ -113,6 +113,10 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
   );
 }
 
+export function bucketPoliciesKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.bucketPolicies, clientId);
+}
+
 export function keptPeriodsKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.keptPeriods, clientId);
 }

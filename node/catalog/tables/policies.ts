@@ -1,11 +1,13 @@
 /**
- * Encodes and reads a client's policies: named lists of rights that are attached to users. A policy keeps the IAM
- * document that it was compiled from only to show it again; `rights` is what counts.
+ * Encodes and reads a client's policies: IAM documents that are attached to users and groups. The log reads only their
+ * `rights`.
  */
+
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
-import { decodeFields, encodeFields, type Fields, malformed, textOf } from "../codec/fields.ts";
+import { decodeFields, encodeFields, type Fields, flagOf, malformed, textOf } from "../codec/fields.ts";
 import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { fieldsWithExtrasOf } from "../codec/optional-fields.ts";
 import { maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import { actions, allRights, type Right, type Rights } from "../model/rights.ts";
@@ -15,6 +17,8 @@ import { policyKey } from "./keys.ts";
 export interface StoredPolicy {
   readonly document: string;
   readonly rights: Rights;
+  /** The document counts, and `rights` only sums it up. In a policy from before level 6 it is the other way round. */
+  readonly isExact?: true | undefined;
   readonly updatedAt: WallMs;
   /** How many users have the policy. It can be removed only at 0. */
   readonly userCount: number;
@@ -46,7 +50,7 @@ export const policyNameField: Field<string> = verbatim((value) => {
   return value;
 });
 
-const row = rowOf<StoredPolicy>({
+const row = rowOf<Omit<StoredPolicy, "isExact">>({
   document: policyDocumentField,
   rights: rightsField,
   updatedAt: integer,
@@ -66,10 +70,14 @@ export function readPolicyRights(view: CatalogView, clientId: ClientId, name: st
 }
 
 export function encodePolicy(policy: StoredPolicy): Uint8Array {
-  return encodeFields(row.write(policy) as Fields);
+  return encodeFields([...(row.write(policy) as Fields), ...(policy.isExact ? [true] : [])]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodePolicy(value: Uint8Array): StoredPolicy {
-  return decodeFields(value, "catalog-damaged", "a policy", row.read);
+  return decodeFields(value, "catalog-damaged", "a policy", (fields) => {
+    const [document, rights, updatedAt, userCount, isExact] = fieldsWithExtrasOf(fields, 4);
+    const policy = row.read([document, rights, updatedAt, userCount]);
+    return isExact === undefined ? policy : { ...policy, isExact: flagOf(isExact) };
+  });
 }

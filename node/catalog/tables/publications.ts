@@ -18,7 +18,7 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
-import { repeated, verbatim } from "../codec/layouts.ts";
+import { choice, repeated, verbatim } from "../codec/layouts.ts";
 import {
   type Definitions,
   fieldsWithExtrasOf,
@@ -49,6 +49,8 @@ export interface PublicationSettings {
   readonly errorPage?: string | undefined;
   /** The original text of the S3 bucket policy that `reads` and `lists` express. */
   readonly policy?: string | undefined;
+  /** The bucket's `Folder.policy` decides, and `reads` and `lists` only bound what it may allow. */
+  readonly byPolicy?: "reads" | "writes" | undefined;
   /** The names of the bucket's S3 Block Public Access settings that are turned on. */
   readonly blocks?: readonly string[] | undefined;
 }
@@ -84,6 +86,7 @@ const definitions: Definitions<PublicationSettings> = {
   policy: { number: 7, ...text(maxPolicyBytes), level: levelOfPolicy },
   readsMarked: { number: 8, ...flag },
   blocks: { number: 10, ...prefixes }, // commands use number 9 for another field
+  byPolicy: { number: 13, level: 6, ...choice(["reads", "writes"] as const) }, // and 11 and 12
 };
 export const publicationFields = new OptionalFields(definitions);
 /** The same fields in a command, where each may also be null. */

@@ -27,7 +27,7 @@ export interface Bucket {
   readonly hasLocks: boolean;
   readonly retention: DefaultRetention | undefined;
   readonly tags: Tags | undefined;
-  readonly publication: (PolicyPermissions & { readonly policy: string }) | undefined;
+  readonly publication: (Pick<PolicyPermissions, "reads" | "lists"> & { readonly policy: string }) | undefined;
   readonly lifecycle: LifecycleConfiguration | undefined;
 }
 
@@ -102,7 +102,8 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
 function parsePublication(policy: string, bucket: string): Bucket["publication"] {
   if (Buffer.byteLength(policy) > maxPolicyBytes)
     throw new Refusal(`a policy can have at most ${maxPolicyBytes} bytes`);
-  const { reads, lists } = parseBucketPolicy(policy, bucket);
+  const { reads, lists, isWholePolicy } = parseBucketPolicy(policy, bucket);
+  if (!isWholePolicy) throw new Refusal("it does more than let everyone read and list");
   if (reads.some((pattern) => pattern.includes("?")))
     throw new Refusal("? in a Resource is one byte in MinIO and one character in deposito, so more would be public");
   return { reads, lists, policy };

@@ -1,15 +1,16 @@
 /** Compiles MinIO's canned policies, and works out which of them each user has, directly or through groups. */
 
-import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
+import { currentLevel } from "../../catalog/model/level.ts";
 import { builtInRights, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
-import { type CompiledPolicy, checkPolicy, checkPolicyName, maxPolicies } from "../../service/access/policies.ts";
+import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
+import { isBuiltInAs, storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
 import { attempt, Refusal, readSystemFolder } from "./system-files.ts";
 
-export type NamedPolicy = CompiledPolicy & { readonly name: string };
+export type NamedPolicy = Pick<Policy, "name" | "document">;
 
 export interface Policies {
   readonly policies: readonly NamedPolicy[];
@@ -97,13 +98,13 @@ async function compileAll(
   for (const [name, json] of documents) {
     if (json === undefined) continue;
     const newName = await attempt(report, "policy", `policy ${name}`, () => {
-      const compiled = checkPolicy(readEmbeddedPolicy(json));
-      if (isDeepStrictEqual(compiled.rights, builtInRights.get(name))) return name;
+      const { document } = storedPolicy(readEmbeddedPolicy(json), currentLevel);
+      if (isBuiltInAs(name, document)) return name;
       // MinIO lets a built-in policy be redefined, and deposito does not.
       const free = builtInRights.has(name) ? `${name}-minio` : checkPolicyName(name);
       if (free !== name && documents.has(free)) throw new Refusal(`the name is built in, and ${free} is taken`);
       if (policies.length >= maxPolicies) throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
-      policies.push({ name: free, ...compiled });
+      policies.push({ name: free, document });
       return free;
     });
     if (newName !== undefined) newNames.set(name, newName);

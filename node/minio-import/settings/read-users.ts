@@ -2,12 +2,13 @@
 
 import { z } from "zod";
 import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
+import { currentLevel } from "../../catalog/model/level.ts";
 import { maxKeys } from "../../service/access/access-keys.ts";
 import { checkChosen } from "../../service/access/new-key.ts";
-import { checkPolicy } from "../../service/access/policies.ts";
 import { checkAccountTexts, type NewServiceAccount } from "../../service/access/service-accounts.ts";
 import { isPublishedPassword } from "../../service/access/user-input.ts";
 import type { NewUser } from "../../service/access/users.ts";
+import { storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
 import { type NamedPolicy, readPolicies } from "./read-policies.ts";
@@ -111,7 +112,9 @@ function accountFields(identity: Identity): Omit<ServiceAccount, "id" | "parent"
   if (claims.parent !== identity.parentUser) throw new Refusal("its token names another user, so MinIO refuses it too");
   const embedded = claims["sa-policy"] === "embedded-policy" ? claims.sessionPolicy : undefined;
   const json = embedded === undefined ? null : parseJson(Buffer.from(embedded, "base64"), z.unknown());
-  const policy = blankPolicy.safeParse(json).success ? undefined : checkPolicy(readEmbeddedPolicy(json));
+  const policy = blankPolicy.safeParse(json).success
+    ? undefined
+    : storedPolicy(readEmbeddedPolicy(json), currentLevel).document;
   // MinIO writes the year 1 or 1970 for "never".
   const endsAt = expiration === undefined ? 0 : Date.parse(expiration);
   const isDisabled = isOff(identity) || undefined;

@@ -51,7 +51,7 @@ const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] a
 export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 type ServiceAccountFields = Pick<
   AccessKey,
-  "parent" | "rights" | "description" | "policyDocument" | "hasPublishedPassword" | "isDisabled"
+  "parent" | "rights" | "description" | "policyDocument" | "isPolicyExact" | "hasPublishedPassword" | "isDisabled"
 >;
 
 /** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */

@@ -10,9 +10,10 @@ import { invariant } from "../../base/invariant.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
+import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
-import { hasChangingRights, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
@@ -97,14 +98,17 @@ export async function authenticateOptimistically(
 ): Promise<OptimisticGrant> {
   const { replication, barrier, clock } = options;
   const row = readRow(options, credentials);
-  // The log checks secrets, but not rights, and this node may not know yet that a user's rights were changed.
-  if (row?.key !== undefined && hasChangingRights(row.key))
+  // The log checks secrets, but not rights, and this node may not know yet that those or a bucket policy were changed.
+  if (row !== undefined && (row.principal.parts.canChange || readBucketsWithPolicy(row.catalog, row.client).length > 0))
     return { grant: await authenticate(options, credentials, sender), confirm: async () => undefined };
   const grant = row && (await verify(options, row, credentials, sender));
   if (grant !== undefined) {
     const confirm = async () => {
       await barrier.pass();
-      if (!grant.isValid(replication.catalog, clock.wallMs())) throw unauthenticated();
+      if (grant.isValid(replication.catalog, clock.wallMs())) return;
+      const latest = readRow(options, credentials);
+      if (latest?.secretHash !== row?.secretHash || !latest?.principal.parts.documents?.length) throw unauthenticated();
+      throw new DepositoError("no-quorum", "a bucket policy was set during the request: send it again");
     };
     return { grant, confirm };
   }

@@ -1,32 +1,29 @@
-/** Service operations on a client's policies: named rights that are attached to users. */
+/** Service operations on a client's policies: IAM documents that are attached to users. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { maxPolicyBytes } from "../../catalog/model/limits.ts";
-import type { Right, Rights } from "../../catalog/model/rights.ts";
+import type { Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { policyNameOfKey, policyRange } from "../../catalog/tables/keys.ts";
 import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import { storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting } from "../request/propose-once.ts";
 import type { ListingOptions } from "./access-keys.ts";
-import { checkRights, requireUserLevel } from "./user-input.ts";
+import { requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
   readonly name: string;
   /** The IAM document, as it was given. */
   readonly document: string;
   readonly rights: Rights;
+  /** Stored before level 6: `rights` count, and they may allow more than the document says. */
+  readonly isTranslated: boolean;
   readonly isBuiltIn: boolean;
   readonly updatedAt?: WallMs | undefined;
-}
-
-/** An IAM document and what it compiles to. */
-export interface CompiledPolicy {
-  readonly document: string;
-  readonly rights: readonly Right[];
 }
 
 /** All need a key with full access. @throws {DepositoError} `forbidden` */
@@ -35,7 +32,7 @@ export interface PolicyOperations {
   list(grant: Grant): Promise<readonly Policy[]>;
   get(grant: Grant, name: string): Promise<Policy | undefined>;
   /** Creates or replaces a policy. @throws {DepositoError} `invalid-body`, `limit-reached` */
-  set(grant: Grant, policy: CompiledPolicy & { readonly name: string }): Promise<void>;
+  set(grant: Grant, policy: Pick<Policy, "name" | "document">): Promise<void>;
   /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
   remove(grant: Grant, name: string): Promise<void>;
 }
@@ -70,11 +67,16 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
       requireFullAccess(grant, "manage policies");
       return findPolicy(catalog, grant.clientId, name);
     },
-    async set(grant, { name, ...compiled }) {
+    async set(grant, { name, document }) {
       requireFullAccess(grant, "manage policies");
       requireUserLevel(catalog);
       const { clientId } = grant;
-      const fields = { clientId, policy: checkPolicyName(name), ...checkPolicy(compiled), at: clock.wallMs() };
+      const fields = {
+        clientId,
+        policy: checkPolicyName(name),
+        ...storedPolicy(document, readLevel(catalog)),
+        at: clock.wallMs(),
+      };
       if (readPolicy(catalog, clientId, name) === undefined && (await storedNames(clientId)).length >= maxPolicies)
         throw new DepositoError(
           "limit-reached",
@@ -97,22 +99,16 @@ function findPolicy(view: CatalogView, clientId: ClientId, name: string): Policy
   if (rights !== undefined) {
     const statement = { Effect: "Allow", Action: builtInActions[name], Resource: ["arn:aws:s3:::*"] };
     const document = JSON.stringify({ Version: "2012-10-17", Statement: [statement] });
-    return { name, document, rights, isBuiltIn: true };
+    return { name, document, rights, isTranslated: false, isBuiltIn: true };
   }
   const stored = isPolicyName(name) ? readPolicy(view, clientId, name) : undefined;
   if (stored === undefined) return undefined;
-  return { name, document: stored.document, rights: stored.rights, updatedAt: stored.updatedAt, isBuiltIn: false };
+  const { document, updatedAt, isExact } = stored;
+  return { name, document, rights: stored.rights, updatedAt, isTranslated: isExact !== true, isBuiltIn: false };
 }
 
 /** @throws {DepositoError} `invalid-body` */
 export function checkPolicyName(name: string): string {
   if (!isPolicyName(name)) throw new DepositoError("invalid-body", `a policy's name ${policyNameRule}`);
   return name;
-}
-
-/** @throws {DepositoError} `invalid-body` */
-export function checkPolicy({ document, rights }: CompiledPolicy): Pick<Policy, "document" | "rights"> {
-  if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
-    throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
-  return { document, rights: checkRights(rights) };
 }

@@ -107,10 +107,10 @@ async function isSameKey(
 
 /** The grant is the client's, so it stays valid if another node replaces the key in the meantime. */
 function describe(
-  { replication: { catalog } }: Options,
+  { replication: { catalog }, clock }: Options,
   key: Pick<AccessKey, "keyId" | "clientId" | "name">,
 ): Pick<RootKey, "id" | "grant"> {
-  const grant = Grant.forwarded(catalog, key.clientId, undefined);
+  const grant = Grant.forwarded(catalog, key.clientId, undefined, clock.wallMs())?.ofClient();
   invariant(grant !== undefined, () => `the root key's client ${key.clientId} does not exist`);
   return { id: publicIdOf(key), grant };
 }

@@ -15,12 +15,13 @@ import {
   readKeyByPublicId,
   readRootKey,
 } from "../../catalog/tables/access-keys.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import { storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { addKey, type ListingOptions, readKeys, usesRightsOnly } from "./access-keys.ts";
 import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
-import { type CompiledPolicy, checkPolicy } from "./policies.ts";
 import { markIfPublished, requireUserLevel } from "./user-input.ts";
 
 export interface NewServiceAccount extends ChosenCredentials {
@@ -29,7 +30,8 @@ export interface NewServiceAccount extends ChosenCredentials {
   readonly label?: string | undefined;
   readonly description?: string | undefined;
   readonly endsAt?: WallMs | undefined;
-  readonly policy?: CompiledPolicy | undefined;
+  /** An IAM document. */
+  readonly policy?: string | undefined;
   /** For an account that was disabled in another store. It keeps its id taken, and can only be removed. */
   readonly isDisabled?: true | undefined;
 }
@@ -63,7 +65,11 @@ export function serviceAccountOperations(
       checkAccountTexts({ label, description });
       if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
         throw new DepositoError("invalid-body", expiryInPast);
-      const { document: policyDocument, rights } = policy === undefined ? {} : checkPolicy(policy);
+      const {
+        document: policyDocument,
+        rights,
+        isExact: isPolicyExact,
+      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog));
       const fields = {
         id,
         secret,
@@ -72,6 +78,7 @@ export function serviceAccountOperations(
         endsAt,
         isDisabled,
         policyDocument,
+        isPolicyExact,
         rights,
         ...markIfPublished(options.logger, id, secret),
       };

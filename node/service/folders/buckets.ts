@@ -67,12 +67,7 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
     setVersioning: (grant, bucket, change, context = {}) => setVersioning(options, grant, bucket, change, context),
     async remove(grant, bucket, context = {}) {
       if (!grant.may("bucket", bucket))
-        throw refusalOf(
-          grant,
-          "bucket",
-          bucket,
-          `only ${grant.preset} files in ${grant.folders.join(", ") || "buckets"}`,
-        );
+        throw refusalOf(grant, "bucket", bucket, `${grant.limit} in ${grant.folders.join(", ") || "buckets"}`);
       return await deleteBucket(options, grant, bucket, context);
     },
   };
@@ -86,8 +81,9 @@ export function requireBucketWrite(grant: Grant, bucket: string): void {
 /** @throws {DepositoError} `forbidden` */
 export function requireBucketCreate(grant: Grant, bucket: string, { hasLocks, listedAs }: NewBucket): void {
   if (!grant.may("bucket", bucket)) requireDeposit(grant, bucket as FileName);
-  if (hasLocks !== undefined) requireConfigure(grant, bucket, "change the rules of folders");
-  if (listedAs !== undefined) requireConfigure(grant, bucket, "publish folders");
+  if (hasLocks !== undefined)
+    requireConfigure(grant, bucket, "change the rules of folders", "s3:PutBucketObjectLockConfiguration");
+  if (listedAs !== undefined) requireConfigure(grant, bucket, "publish folders", "s3:PutBucketAcl");
 }
 
 async function createBucket(
@@ -125,8 +121,8 @@ async function setBucket(
   const isVersioning = Object.keys(change).every((setting) => setting === "isSuspended");
   if (!isVersioning || !grant.may("configure", bucket)) requireBucketWrite(grant, bucket);
   const isPublished = foldersIn(replication.catalog, clientId, bucket).some(({ publication }) => publication);
-  // A block also guards against later publishing. Keys with a preset have always been able to change it until then.
-  const isGuarded = isPublished || grant.preset === undefined;
+  // A block also guards against later publishing. Until then, one preset has an exception.
+  const isGuarded = isPublished || !grant.may("change-unused-blocks", bucket);
   if (isGuarded && (change.blocks !== undefined || change.ownership !== undefined))
     requireConfigure(grant, bucket, "change what is public");
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;

@@ -63,8 +63,8 @@ export async function deleteBucket(
 /** Stops a restricted key from bypassing its limits by deleting a bucket and creating it again. */
 function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
-  if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))
-    requireConfigure(grant, bucket, "delete a bucket that has rules or is published");
+  if (folders.some(({ rules, publication, policy }) => (rules ?? publication ?? policy) !== undefined))
+    requireConfigure(grant, bucket, "delete a bucket that has rules or a policy, or is published");
 }
 
 /** A restricted key can abort only its own uploads, and the completion of another would bring the bucket back. */

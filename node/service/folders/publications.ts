@@ -35,6 +35,7 @@ import { proposeSetting, type SettingContext } from "../request/propose-once.ts"
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
+import { type PolicyChange, policyChange } from "./bucket-policies.ts";
 import { accessWithin, type Exposure, exposuresOf } from "./exposure.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
@@ -52,12 +53,9 @@ export interface PublicationOperations {
    * Changes a publication and returns it; undefined if the folder is not public afterwards.
    * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
    */
-  set(
-    grant: Grant,
-    folder: string,
-    change: PublicationChange,
-    context?: SettingContext,
-  ): Promise<Publication | undefined>;
+  set(grant: Grant, folder: string, change: PolicyChange, context?: SettingContext): Promise<Publication | undefined>;
+  /** See `policyChange`. Pass the result to `set`. */
+  policyChange(grant: Grant, bucket: string, text: string | undefined): PolicyChange;
   /** Says why anything under a prefix is public. @throws {DepositoError} `forbidden` */
   exposures(grant: Grant, prefix: string, isAborted?: () => boolean): Promise<readonly Exposure[]>;
   /**
@@ -108,13 +106,14 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       }
       return current();
     },
+    policyChange: ({ clientId }, bucket, text) => policyChange(catalog, clientId, bucket, text),
     access,
     exposures: (grant, prefix, isAborted) => exposuresOf(options, grant, prefix, isAborted),
     hasPublicAcl: (version) =>
       hasPublicAcl(catalog, version.clientId, originalName(version.name) ?? version.name, version),
     async anonymousGrant(name) {
       await barrier.pass();
-      return Grant.ofAnonymous(catalog, name);
+      return Grant.ofAnonymous(catalog, name, options.clock.wallMs());
     },
   };
 }

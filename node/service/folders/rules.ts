@@ -238,7 +238,8 @@ async function checkChange(
   const { catalog } = options.replication;
   const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
   const changesRetention = change.retention !== undefined && !isDeepStrictEqual(change.retention, retention);
-  if (changesRetention && !grant.may("lock", folder)) throw missingRight("lock", folder);
+  if (changesRetention && !grant.may("lock", folder, { action: "s3:PutBucketObjectLockConfiguration", isPrefix: true }))
+    throw missingRight("lock", folder);
   const members = options.replication.members();
   const bucket = bucketOf(folder);
   const enclosing = [...new Set(["", bucket])].flatMap((each) => bucketRules(options, grant, each));

@@ -29,7 +29,6 @@ import { parseFileCount } from "../placement/replica-count.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import type { EditRequest } from "../request/file-requests.ts";
-import { actorOf } from "../request/grant.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
@@ -58,7 +57,7 @@ const maxAttempts = 4;
  * `no-quorum`
  */
 export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given: EditRequest): Promise<FileRecord> {
-  const request = restrictEdit(given);
+  const request = restrictEdit(options.replication.catalog, given);
   return runChange(options.replication, request, {
     replay: (stored) => replayEdit(options, request, stored),
     attempt: (consistency) => attemptEdit(options, ledger, request, consistency),
@@ -155,7 +154,7 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
  * @throws {DepositoError} the refusal that the edit itself would get.
  */
 export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, given: EditRequest): Promise<EditPlan> {
-  const request = restrictEdit(given);
+  const request = restrictEdit(options.replication.catalog, given);
   return ledger.runPlan(() => buildEditPlan(options, ledger, request));
 }
 
@@ -192,7 +191,7 @@ function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: Edit
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
   if (fileToCopy(replication.catalog, grant, request, at) === undefined)
     return planMovedCount(options, ledger, record, { newName, count: stored });
-  const context = { index: replication.applied, actor: actorOf(grant, newName) };
+  const context = { index: replication.applied, actor: grant.actorFor(newName) };
   const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
   const refused = refuseMove(writeTarget, record, { isCopied: true });
   if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));

@@ -9,7 +9,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { actorOf, type Grant } from "../request/grant.ts";
+import type { Grant } from "../request/grant.ts";
 
 interface DeclaredFile {
   readonly name: FileName;
@@ -25,7 +25,7 @@ export function precheckQuota(
 ): Outcome | undefined {
   if (grant.client.quotaBytes === undefined) return undefined;
   const { catalog, applied: index } = replication;
-  const actor = actorOf(grant, name);
+  const actor = grant.actorFor(name);
   const writeTarget = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
   const { client, current } = writeTarget;
   if (!hasFolderAndVersionRows(readLevel(catalog)))

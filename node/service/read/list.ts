@@ -68,7 +68,11 @@ async function* withBuckets(
   const buckets: string[] = [];
   for (const allowed of grant.narrowPrefix(prefix).filter((each) => !each.slice(0, -1).includes("/")))
     buckets.push(...(await configuredBuckets(catalog, grant.clientId, { prefix: allowed, after, limit: limit + 1 })));
-  const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
+  const isShown = (bucket: string) => grant.access.reach("list", bucket) !== "none";
+  const pending = buckets
+    .filter(isShown)
+    .map((bucket): ListEntry => ({ type: "group", prefix: bucket }))
+    .reverse();
   for await (const chunk of files) {
     const merged: ListEntry[] = [];
     for (const entry of chunk) {

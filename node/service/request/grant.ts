@@ -8,25 +8,20 @@ import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor } from "../../catalog/apply/decide-access-keys.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { mayList, mayRead, type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
+import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
 import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
 import {
   type Action,
-  allows,
   allRights,
-  enclosingPrefix,
   normalizeRights,
-  type Permission,
-  prefixesOf,
   presetActions,
   type Right,
   type Rights,
 } from "../../catalog/model/rights.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
-import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
+import type { Actor, CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
-  hasChangingRights,
   isFullAccess,
   type KeyId,
   publicIdOf,
@@ -34,7 +29,12 @@ import {
   readKeyByPublicId,
 } from "../../catalog/tables/access-keys.ts";
 import { readRights } from "../../catalog/tables/key-rights.ts";
-import { readClient } from "../../catalog/tables/read-rows.ts";
+import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
+import { Access, type Details } from "../policy/access.ts";
+import type { Exception } from "../policy/decide.ts";
+import { statementOfRights } from "../policy/presets.ts";
+import { Principal } from "../policy/principal.ts";
+import { clientPrincipal, readAnonymous, readPrincipal } from "../policy/read-principal.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
 /** An unknown client's secret is compared with this hash, so that the response time does not reveal the difference. */
@@ -50,8 +50,14 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
   readonly client: ClientRecord;
   /** Undefined for the client's own secret, which has all rights. */
   readonly key: AccessKey | undefined;
+  /** The rights as the log knows them. They say too much where a policy has a `Deny` or a condition. */
   readonly rights: Rights;
+  readonly principal: Principal;
+  readonly catalog: CatalogView;
+  readonly nowMs: number;
 }
+
+type Identity = Omit<SecretRow, "secretHash" | "sealedSecret">;
 
 /** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client or user is disabled. */
 export function readSecretRow(catalog: CatalogView, text: string, nowMs: number): SecretRow | undefined {
@@ -62,7 +68,18 @@ export function readSecretRow(catalog: CatalogView, text: string, nowMs: number)
   if (client === undefined || client.isDisabled === true || isExpired) return undefined;
   const rights = key === undefined ? allRights : readRights(catalog, key);
   const { secretHash, sealedSecret } = key ?? client;
-  return rights && { client, key, rights, secretHash, sealedSecret };
+  return (
+    rights && {
+      client,
+      key,
+      rights,
+      principal: readPrincipal(catalog, client, key),
+      catalog,
+      nowMs,
+      secretHash,
+      sealedSecret,
+    }
+  );
 }
 
 /** What a request may do. Only authentication creates a grant. */
@@ -70,24 +87,24 @@ export class Grant {
   /** The client's record at the time of authentication. */
   readonly client: ClientRecord;
   readonly key: AccessKey | undefined;
-  /** The effective rights at the time of authentication. */
-  readonly rights: Rights;
+  /** Decides for the rights at the time of authentication. */
+  readonly access: Access;
   /** The fingerprint of the secret that was used. Undefined if a node of an older release authenticated the request. */
   readonly provenBy: SecretFingerprint | undefined;
   /** Set for a reader without credentials. */
   readonly anonymous: PublicAccess | undefined;
   /** Called for each change made with this grant. A grant belongs to a single request. */
   onChange: ChangeListener | undefined;
+  readonly #identity: Identity;
   #isSession = false;
 
-  private constructor(
-    { client, key, rights }: Pick<SecretRow, "client" | "key" | "rights">,
-    provenBy: SecretFingerprint | undefined,
-    anonymous?: PublicAccess,
-  ) {
+  private constructor(identity: Identity, provenBy: SecretFingerprint | undefined, anonymous?: PublicAccess) {
+    const { client, key, principal, catalog, nowMs } = identity;
+    const tagsOf = (name: string) => readFile(catalog, client.clientId, name as FileName)?.attributes?.tags;
     this.client = client;
     this.key = key;
-    this.rights = rights;
+    this.#identity = identity;
+    this.access = new Access(principal, { nowMs, tagsOf });
     this.provenBy = provenBy;
     this.anonymous = anonymous;
   }
@@ -107,7 +124,7 @@ export class Grant {
    */
   get share(): string {
     if (this.anonymous !== undefined) return `everyone ${this.anonymous.name}`;
-    return this.preset === undefined ? `users of ${this.clientId}` : this.clientId;
+    return this.canChange ? `users of ${this.clientId}` : this.clientId;
   }
 
   /** The id in the credentials. */
@@ -144,40 +161,64 @@ export class Grant {
   }
 
   /** The grant for a request that another node has authenticated with `keyId`. The log checks `provenBy`. */
-  static forwarded(catalog: CatalogView, keyId: KeyId, provenBy: SecretFingerprint | undefined): Grant | undefined {
+  static forwarded(
+    catalog: CatalogView,
+    keyId: KeyId,
+    provenBy: SecretFingerprint | undefined,
+    nowMs: number,
+  ): Grant | undefined {
     const key = readAccessKey(catalog, keyId);
     const client = readClient(catalog, key?.clientId ?? keyId);
     const rights = key === undefined ? allRights : readRights(catalog, key);
-    return client && rights && new Grant({ client, key, rights }, provenBy);
+    if (client === undefined || rights === undefined) return undefined;
+    return new Grant({ client, key, rights, principal: readPrincipal(catalog, client, key), catalog, nowMs }, provenBy);
   }
 
   /** The grant for anonymous access under a public name. Undefined if no folder has that name. */
-  static ofAnonymous(catalog: CatalogView, name: PublicName): Grant | undefined {
+  static ofAnonymous(catalog: CatalogView, name: PublicName, nowMs: number): Grant | undefined {
     const found = publicAccess(catalog, name);
     if (found === undefined) return undefined;
-    const rights = [{ prefix: found.access.folder, actions: presetActions.read }];
-    return new Grant({ client: found.client, key: undefined, rights }, undefined, found.access);
+    const { client, access } = found;
+    const rights = [{ prefix: access.folder, actions: presetActions.read }];
+    const principal = readAnonymous(catalog, client, access);
+    return new Grant({ client, key: undefined, rights, principal, catalog, nowMs }, undefined, access);
   }
 
   /**
-   * A grant with the client's full rights. Use it to read settings that apply to a request, never to perform the
-   * request.
+   * A grant with the client's full rights, whatever its bucket policies say. Use it to read settings that apply to a
+   * request, never to perform the request.
    */
   ofClient(): Grant {
-    if (this.key === undefined && this.anonymous === undefined) return this;
-    const grant = new Grant({ client: this.client, key: undefined, rights: allRights }, this.provenBy);
+    if (this.#identity.principal === clientPrincipal) return this;
+    const identity = { ...this.#identity, key: undefined, rights: allRights, principal: clientPrincipal };
+    const grant = new Grant(identity, this.provenBy);
     grant.onChange = this.onChange;
     return grant;
   }
 
   /** Whether authenticating again would still yield this grant. */
   isValid(catalog: CatalogView, nowMs: number): boolean {
-    if (this.anonymous !== undefined)
-      return isDeepStrictEqual(publicAccess(catalog, this.anonymous.name)?.access, this.anonymous);
+    if (this.anonymous !== undefined) {
+      const current = Grant.ofAnonymous(catalog, this.anonymous.name, nowMs);
+      return (
+        current !== undefined &&
+        isDeepStrictEqual(current.anonymous, this.anonymous) &&
+        this.#hasRightsOf(current.#identity)
+      );
+    }
     const row = readSecretRow(catalog, this.publicId, nowMs);
     if (row?.secretHash !== (this.key ?? this.client).secretHash) return false;
     if (this.#isSession && sessionFingerprintOf(row.key ?? row.client) !== this.sessionFingerprint) return false;
-    return row.rights === this.rights || isDeepStrictEqual(row.rights, this.rights);
+    return this.#hasRightsOf(row);
+  }
+
+  #hasRightsOf({ principal, rights }: Identity): boolean {
+    const own = this.#identity;
+    if (principal === own.principal) return true;
+    return isDeepStrictEqual(
+      [rights, principal.parts.documents ?? []],
+      [own.rights, own.principal.parts.documents ?? []],
+    );
   }
 
   /** Whether the grant has all the rights of the client. */
@@ -189,25 +230,39 @@ export class Grant {
    * Whether the key may do this to a name, or to everything under a prefix. Every authorization comes down to this.
    * Hidden files hold unfinished uploads, so a key that may upload may read and change its own.
    */
-  may(action: Action, name: string): boolean {
-    if (!isHidden(name)) return allows(this.rights, action, name);
-    if (action === "bucket" || action === "configure") return false;
+  may(right: Action | Exception, name: string, details?: Details): boolean {
+    if (!isHidden(name)) return this.access.reach(right, name, details) === "all";
+    if (right === "bucket" || right === "configure") return false;
     return this.mayAnywhere("add") && (this.tag === "" || name.includes(`/${this.tag}`));
   }
 
-  mayAnywhere(action: Action): boolean {
-    return prefixesOf(this.rights, action).length > 0;
+  mayAnywhere(right: Action | Exception, details?: Details): boolean {
+    return this.access.reach(right, "", details) !== "none";
   }
 
-  /** The fixed permission of a plain key. Undefined for a user or a service account, whose rights are a list. */
-  get preset(): Permission | undefined {
-    if (this.key === undefined) return this.anonymous === undefined ? "write" : "read";
-    return hasChangingRights(this.key) ? undefined : this.key.can;
+  /** A summary for people and programs: where the key has each right, at least for some names or requests. */
+  get rights(): Rights {
+    return this.hasDocuments ? this.#identity.principal.rights : this.#identity.rights;
+  }
+
+  /** Whether a policy's document takes part in the decisions. */
+  get hasDocuments(): boolean {
+    return (this.#identity.principal.parts.documents?.length ?? 0) > 0;
+  }
+
+  /** Whether the rights can be changed while the secret stays the same. */
+  get canChange(): boolean {
+    return this.#identity.principal.parts.canChange === true;
+  }
+
+  /** See `PrincipalParts.limit`. */
+  get limit(): string | undefined {
+    return this.#identity.principal.parts.limit;
   }
 
   /** The prefixes under which the key has any action, in UTF-8 order; `[""]` if there is no limit. May be empty. */
   get folders(): readonly string[] {
-    return prefixesOf(this.rights);
+    return this.access.prefixes("any");
   }
 
   /** Whether the key may list all of the client's files, and therefore learn their totals. */
@@ -222,12 +277,7 @@ export class Grant {
 
   /** Whether the key has any action for a name or prefix. To the key, other names look missing. */
   covers(name: string): boolean {
-    return isHidden(name) ? this.may("get", name) : enclosingPrefix(this.rights, undefined, name) !== undefined;
-  }
-
-  /** Like `covers`, for an existing file. Also checks that an anonymous reader may read it. */
-  coversFile(file: FileRecord): boolean {
-    return this.covers(file.name) && (this.anonymous === undefined || mayRead(this.anonymous, file));
+    return isHidden(name) ? this.may("get", name) : this.access.reach("any", name) === "all";
   }
 
   /** Marks a restricted key's own hidden files: their names contain `/` and this tag. Empty with full access. */
@@ -240,34 +290,40 @@ export class Grant {
    * Every listing calls this, through `scanScope`, so a client's prefix can never reach hidden names, or the suffix after
    * the NUL in a noncurrent version's name.
    */
-  narrowPrefix(prefix: string, action: "list" | "any" = "list"): readonly string[] {
+  narrowPrefix(prefix: string, right: "list" | "any" = "list", details?: Details): readonly string[] {
     if (!isListable(prefix)) return [];
-    const { anonymous } = this;
-    if (anonymous !== undefined)
-      return this.covers(prefix) && mayList(anonymous, prefix.slice(anonymous.folder.length)) ? [prefix] : [];
-    if (action === "any" ? this.covers(prefix) : this.may(action, prefix)) return [prefix];
-    const allowed = prefixesOf(this.rights, action === "any" ? undefined : action);
-    return allowed.filter((each) => each.startsWith(prefix) && isListable(each));
+    const reach = (each: string) => this.access.reach(right, each, { ...details, isPrefix: true });
+    const whole = reach(prefix);
+    if (whole !== "some") return whole === "all" ? [prefix] : [];
+    // An anonymous listing is allowed or refused whole.
+    if (this.anonymous !== undefined) return [];
+    const allowed = this.access.prefixes(right, details);
+    if (allowed.some((each) => prefix.startsWith(each))) return [prefix];
+    return allowed.filter((each) => each.startsWith(prefix) && isListable(each) && reach(each) !== "none");
   }
 
   /**
    * A grant that lists the buckets in which a user has any action. Use it to find their names, never to list files. A
-   * plain key sees a bucket only if it sees something in it, so it gets its own grant.
+   * key that is fixed to folders sees a bucket only if it sees something in it, so it gets its own grant.
    */
   ofBucketNames(): Grant {
-    if (this.preset !== undefined) return this;
+    if (this.access.reach("any", "", { action: "s3:ListAllMyBuckets" }) === "all") return this.ofClient();
+    if (!this.canChange) return this;
     const buckets = this.folders.map((prefix): Right => ({ prefix: bucketOf(prefix) || prefix, actions: ["list"] }));
-    return new Grant({ client: this.client, key: this.key, rights: normalizeRights(buckets) }, undefined);
+    const rights = normalizeRights(buckets);
+    const principal = new Principal({ sets: [[statementOfRights(rights, "the names of buckets")]] });
+    return new Grant({ ...this.#identity, rights, principal }, undefined);
+  }
+
+  /** The limits that the log will derive from the key behind a command for this name, and those that it cannot know. */
+  actorFor(name: FileName): Actor {
+    const { isLimited, mayOnlyAdd } = actorFor(this.key, this.#identity.rights, name);
+    return { isLimited, mayOnlyAdd: mayOnlyAdd || (this.hasDocuments && !this.may("delete", name)) };
   }
 }
 
-function isListable(prefix: string): boolean {
+export function isListable(prefix: string): boolean {
   return !isHidden(prefix) && !prefix.includes("\0");
-}
-
-/** The limits that the log will derive from the key behind a command for this name, for checks made before proposing. */
-export function actorOf({ key, rights }: Grant, name: FileName): Actor {
-  return actorFor(key, rights, name);
 }
 
 /** Before the first sign-out it is the secret's fingerprint alone, as in the tokens of older releases. */

@@ -1,7 +1,9 @@
-/** The refusal for a key that has some right to a name, but not the one that its request needs. */
+/** The refusals for a key that lacks the right or the action that its request needs. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Action } from "../../catalog/model/rights.ts";
+import type { S3Action } from "../policy/actions.ts";
+import type { Decision } from "../policy/decide.ts";
 
 const verbs: Readonly<Record<Action, string>> = {
   list: "list",
@@ -18,4 +20,9 @@ const verbs: Readonly<Record<Action, string>> = {
 export function missingRight(action: Action, name: string): DepositoError {
   const advice = `ask the owner for the right "${action}" there`;
   return new DepositoError("forbidden", `this key may not ${verbs[action]} ${name || "all files"}: ${advice}`);
+}
+
+export function forbiddenAction(action: S3Action, name: string, { statement }: Decision): DepositoError {
+  const reason = statement?.effect === "Deny" ? `${statement.source} denies it` : "nothing allows it to this key";
+  return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
 }

@@ -7,13 +7,17 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { Command, Preconditions } from "../../catalog/commands/command-types.ts";
 import { ConditionError } from "../../catalog/commands/refusal-error.ts";
-import type { FileName } from "../../catalog/model/names.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
+import { type FileName, isHidden } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileAttributes } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
+import type { Details } from "../policy/access.ts";
+import type { S3Action } from "../policy/actions.ts";
 import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
-import { actorOf, type Grant } from "./grant.ts";
+import type { Grant } from "./grant.ts";
 import { missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
@@ -22,7 +26,7 @@ import type { ReadConsistency } from "./run-change.ts";
 export function requireDeposit(grant: Grant, name: FileName): void {
   if (grant.may("add", name)) return;
   const folders = grant.folders.join(", ");
-  throw refusalOf(grant, "add", name, grant.preset === "read" ? "only read" : `deposit only in ${folders}`);
+  throw refusalOf(grant, "add", name, grant.mayAnywhere("add") ? `deposit only in ${folders}` : grant.limit);
 }
 
 /** The fields that limit a deposit to the key's rights. @throws {DepositoError} `forbidden` */
@@ -32,7 +36,7 @@ export function depositLimits(
 ): DepositLimits {
   requireDeposit(grant, name);
   if (restoresLostBytes !== true) requireConditions(grant, name, preconditions);
-  if (grant.may("put", name)) return actorOf(grant, name).mayOnlyAdd ? { keepsNoncurrent: true } : {};
+  if (grant.may("put", name)) return grant.actorFor(name).mayOnlyAdd ? { keepsNoncurrent: true } : {};
   return restoresLostBytes === true ? { keepsNoncurrent: true } : { keepsNoncurrent: true, isAddOnly: true };
 }
 
@@ -46,7 +50,8 @@ export async function depositAsAllowed(
   deposit: (allowed: DepositRequest) => Promise<DepositResult>,
 ): Promise<DepositResult> {
   const { grant, name, metadata, aclOf } = request;
-  requireAttributes(grant, name, metadata.attributes, aclOf !== undefined);
+  requireDeposit(grant, name);
+  requireAttributes(grant, "add", name, metadata.attributes, aclOf !== undefined);
   const limited = { ...request, ...depositLimits(grant, request) };
   const redact = (error: unknown): never => {
     throw redactDepositError(grant, name, error);
@@ -59,19 +64,33 @@ export async function depositAsAllowed(
 }
 
 /**
- * Checks the attributes that need a right of their own. An inherited ACL needs none, and a key with a preset may lock
- * whatever it may write.
+ * Checks the attributes of a write that has `right`: against the conditions of policies, and for those that need a
+ * right of their own. An inherited ACL needs none.
  * @throws {DepositoError} `forbidden`
  */
 export function requireAttributes(
   grant: Grant,
+  right: Action,
   name: FileName,
-  { retention, isHeld, isPublic }: FileAttributes = {},
+  attributes: FileAttributes = {},
   inheritsAcl = false,
 ): void {
-  if (grant.preset !== undefined) return;
-  if ((retention !== undefined || isHeld !== undefined) && !grant.may("lock", name)) throw missingRight("lock", name);
-  if (isPublic === true && !inheritsAcl && !grant.may("configure", name)) throw missingRight("configure", name);
+  const { retention, isHeld, isPublic } = attributes;
+  const requireLock = (action: S3Action) => {
+    const details = { action, attributes };
+    if (!grant.may("lock", name, details) && !grant.may("lock-uploads", name, details))
+      throw refusalOf(grant, "lock", name, undefined, details);
+  };
+  if (!grant.may(right, name, { attributes })) throw refusalOf(grant, right, name, undefined, { attributes });
+  if (retention !== undefined) requireLock("s3:PutObjectRetention");
+  if (isHeld !== undefined) requireLock("s3:PutObjectLegalHold");
+  if (isPublic === true && !inheritsAcl && !isHidden(name) && !grant.may("configure", name, { attributes }))
+    throw missingRight("configure", name);
+}
+
+/** Whether a request to pass over a retention in `governance` mode counts. */
+export function mayBypassGovernance(grant: Grant, name: FileName): boolean {
+  return grant.may("lock", name, { action: "s3:BypassGovernanceRetention" });
 }
 
 /** Whether the key may learn a file's entity tags, size and time. Listings show them too. */
@@ -107,9 +126,9 @@ export function redactQuotaError({ client, coversAll }: Grant, error: unknown): 
 }
 
 /** For an action on a file that may exist. @throws {DepositoError} `file-not-found`, `forbidden` */
-export function requireAction(grant: Grant, action: Action, name: FileName): void {
-  if (grant.may(action, name)) return;
-  throw grant.covers(name) ? refusalOf(grant, action, name) : fileNotFound();
+export function requireAction(grant: Grant, action: Action, name: FileName, details?: Details): void {
+  if (grant.may(action, name, details)) return;
+  throw grant.covers(name) ? refusalOf(grant, action, name, undefined, details) : fileNotFound();
 }
 
 /** Refuses a request about many files at once if it can succeed for none. @throws {DepositoError} `forbidden` */
@@ -123,9 +142,10 @@ export function requireAnywhere(grant: Grant, action: Action): void {
  * @throws {DepositoError} `forbidden`
  */
 export function requireThroughout(grant: Grant, needed: readonly Action[], prefix: string): void {
+  const details = { isPrefix: true };
   for (const action of needed) {
-    const denied = grant.narrowPrefix(prefix, "any").find((each) => !grant.may(action, each));
-    if (denied !== undefined) throw refusalOf(grant, action, denied);
+    const denied = grant.narrowPrefix(prefix, "any").find((each) => !grant.may(action, each, details));
+    if (denied !== undefined) throw refusalOf(grant, action, denied, undefined, details);
     requireAnywhere(grant, action);
   }
 }
@@ -138,7 +158,7 @@ const resticLock = /(?:^|\/)locks\/([0-9a-f]{64})$/;
 
 /** Checks a removal by name only; `removalLimits` checks the rest. @throws as `requireAction` */
 export function requireRemoval(grant: Grant, name: FileName): void {
-  if (grant.preset !== "add" || !grant.covers(name) || !resticLock.test(name)) requireAction(grant, "delete", name);
+  if (!resticLock.test(name) || !grant.may("remove-restic-locks", name)) requireAction(grant, "delete", name);
 }
 
 /**
@@ -165,17 +185,35 @@ export async function removalLimits(
  * it under another, where it replaces a file only if the key may.
  * @throws as `requireAction`
  */
-export function restrictEdit(request: EditRequest): EditRequest {
+export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRequest {
   const { grant, name, newName, metadata, isNewVersion } = request;
   const isMove = newName !== undefined && newName !== name;
   const hasChanges = [newName, isNewVersion, ...Object.values(metadata)].some((value) => value !== undefined);
   if (hasChanges) requireAction(grant, isMove ? "delete" : "put", name);
   if (isMove || !hasChanges || request.hidesRecord !== true) requireAction(grant, "get", name);
   requireConditions(grant, name, request.preconditions);
-  requireAttributes(grant, newName ?? name, metadata.attributes);
-  if (!isMove || grant.may("put", newName)) return request;
-  if (grant.may("add", newName)) return { ...request, noOverwrite: true };
-  throw refusalOf(grant, "add", newName, `move files only in ${grant.folders.join(", ")}`);
+  requireRetyping(catalog, request);
+  if (!isMove) {
+    if (hasChanges) requireAttributes(grant, "put", name, metadata.attributes);
+    return request;
+  }
+  if (!grant.may("add", newName))
+    throw refusalOf(grant, "add", newName, `move files only in ${grant.folders.join(", ")}`);
+  requireAttributes(grant, "add", newName, metadata.attributes);
+  return grant.may("put", newName) ? request : { ...request, noOverwrite: true };
+}
+
+/** An edit keeps no earlier version, so where one would be kept, a new content type replaces the file for good. */
+function requireRetyping(catalog: CatalogView, { grant, name, metadata: { contentType } }: EditRequest): void {
+  const { clientId } = grant;
+  if (contentType === undefined || grant.may("delete", name, { isVersion: true })) return;
+  const file = readFile(catalog, clientId, name);
+  if (file === undefined || file.contentType === contentType) return;
+  const rules = rulesOf(catalog, file);
+  if (rules.s3Versions === "enabled" || historyRetentionMs(rules, file) > 0)
+    throw forbidden(
+      `not change the content type of ${name} in place, which keeps no earlier version: upload the file again`,
+    );
 }
 
 /**
@@ -183,19 +221,26 @@ export function restrictEdit(request: EditRequest): EditRequest {
  * `attempt` names the change in the message.
  * @throws {DepositoError} `forbidden`
  */
-export function requireConfigure(grant: Grant, folder: string | undefined, attempt: string): void {
-  if (folder === undefined ? grant.mayAnywhere("configure") : grant.may("configure", folder)) return;
+export function requireConfigure(grant: Grant, folder: string | undefined, attempt: string, action?: S3Action): void {
+  if (
+    folder === undefined ? grant.mayAnywhere("configure") : grant.may("configure", folder, { action, isPrefix: true })
+  )
+    return;
   throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: use the client's own secret`);
 }
 
-/** Names the missing right. A key with a preset cannot be given one, so it is told what it may do: `limit`. */
+/** Names the `Deny`, or the missing right. A key that cannot be given one is told what it may do: `limit`. */
 export function refusalOf(
   grant: Grant,
   action: Action,
   name: string,
-  limit: string = grant.preset === "add" ? "only add new files" : "only read",
+  limit?: string,
+  details?: Details,
 ): DepositoError {
-  return grant.preset === undefined ? missingRight(action, name) : forbidden(limit);
+  const { statement } = grant.access.decide(action, name, details);
+  if (statement?.effect === "Deny")
+    return forbidden(`not do this to ${name || "all files"}: ${statement.source} denies it`);
+  return grant.limit === undefined ? missingRight(action, name) : forbidden(limit ?? grant.limit);
 }
 
 /** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */

@@ -8,6 +8,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import type { Details } from "../policy/access.ts";
 import type { Grant } from "./grant.ts";
 import { missingRight } from "./missing-right.ts";
 
@@ -16,8 +17,8 @@ import { missingRight } from "./missing-right.ts";
  * the record.
  * @throws {DepositoError} `file-not-found` if the key has no action for the name; `forbidden`
  */
-export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get"): void {
-  if (grant.may("get", name) || grant.may(purpose, name)) return;
+export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get", details?: Details): void {
+  if (grant.may("get", name, details) || grant.may(purpose, name, details)) return;
   throw grant.covers(name) ? missingRight(purpose, name) : fileNotFound();
 }
 
@@ -28,7 +29,7 @@ export function requireLookup(grant: Grant, name: FileName, purpose: Action = "g
 export function readRecord(catalog: CatalogView, grant: Grant, name: FileName, purpose?: Action): FileRecord {
   requireLookup(grant, name, purpose);
   const record = readFile(catalog, grant.clientId, name);
-  if (record === undefined || !grant.coversFile(record)) throw fileNotFound();
+  if (record === undefined) throw fileNotFound();
   return record;
 }
 

@@ -1,13 +1,13 @@
 /** Limits a scan of a client's files or versions to the names that a grant may list. */
 
 import { partitionPoint } from "../../base/partition-point.ts";
-import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
-import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
+import { type KeyRange, table } from "../../catalog/tables/key-space.ts";
+import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { eventRange } from "../../catalog/tables/version-keys.ts";
-import type { Grant } from "./grant.ts";
+import { eventRange, parseEventKey } from "../../catalog/tables/version-keys.ts";
+import { type Grant, isListable } from "./grant.ts";
 import { missingRight } from "./missing-right.ts";
 
 /** Scan `prefix` in this `catalog`, and in no other: the prefix alone may reach beyond the grant. */
@@ -17,18 +17,48 @@ export interface ScanScope {
 }
 
 /**
- * Returns where to scan for the names under `prefix`; undefined if the grant may list none. If these lie in several of
+ * Returns where to scan for the names under `prefix`; undefined if no name can have it. If they lie in several of
  * a key's folders, the catalog's ranges skip the rows between them, at two seeks for each folder at most.
- * @throws {DepositoError} `forbidden` if the key may list none but has other actions there, because it would take an
- * empty listing for the truth
+ * @throws {DepositoError} `forbidden` if the key may list none, because it would take an empty listing for the truth
  */
 export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string): ScanScope | undefined {
+  if (!isListable(prefix)) return undefined;
   const prefixes = grant.narrowPrefix(prefix);
-  const [first] = prefixes;
-  if (first === undefined) {
-    if (grant.narrowPrefix(prefix, "any").length > 0) throw missingRight("list", prefix);
-    return undefined;
+  if (prefixes.length === 0) throw missingRight("list", prefix);
+  const scope = scopeOf(catalog, grant, prefix, prefixes);
+  if (!grant.hasDocuments || prefixes.every((each) => grant.may("list", each, { isPrefix: true }))) return scope;
+  const isShown = ({ key }: Row) => grant.may("list", nameOfKey(key), { isPrefix: false });
+  const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, bounds);
+  return { ...scope, catalog: { get: (key) => catalog.get(key), range } };
+}
+
+function nameOfKey(key: Uint8Array): string {
+  if (key[0] === table.event) return parseEventKey(key).name;
+  const name = parseFileKeyName(key);
+  return originalName(name) ?? name;
+}
+
+const minRowsPerRead = 256;
+
+/** Reads without groups, because the first row of a group may be denied while a later one is not. */
+async function readShown(
+  catalog: CatalogReader,
+  isShown: (row: Row) => boolean,
+  bounds: Parameters<CatalogReader["range"]>[0],
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (let { from, limit } = bounds; rows.length < bounds.limit; limit = Math.max(limit, minRowsPerRead)) {
+    const found = await catalog.range({ ...bounds, from, limit, groups: undefined });
+    rows.push(...found.filter(isShown));
+    const last = found.at(-1);
+    if (last === undefined || found.length < limit) break;
+    from = keyAfter(last.key);
   }
+  return rows.slice(0, bounds.limit);
+}
+
+function scopeOf(catalog: CatalogReader, grant: Grant, prefix: string, prefixes: readonly string[]): ScanScope {
+  const [first = prefix] = prefixes;
   if (prefixes.length === 1) return { prefix: first, catalog };
   const { clientId } = grant;
   const ranges = prefixes

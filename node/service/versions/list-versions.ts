@@ -63,10 +63,13 @@ export function versionRefOf(record: FileRecord): VersionRef {
  * `forbidden`
  */
 export function readVersion(catalog: CatalogView, grant: Grant, { name, version }: VersionRef): FileRecord {
-  requireLookup(grant, name);
+  const details = { isVersion: true };
+  requireLookup(grant, name, "get", details);
   const current = readFile(catalog, grant.clientId, name);
   if (current?.version === version) return current;
-  const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) => grant.may("get", each));
+  const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) =>
+    grant.may("get", each, details),
+  );
   if (found !== undefined) return found;
   throw new DepositoError("file-not-found", `version ${version} of this file does not exist or is no longer kept`);
 }
@@ -122,9 +125,8 @@ function scopeOf(
   { grant, of }: VersionsRequest,
 ): (Pick<VersionsRequest, "of"> & Pick<HistorySource, "catalog">) | undefined {
   if ("name" in of) {
-    if (grant.may("list", of.name)) return { of, catalog };
-    if (grant.covers(of.name)) throw missingRight("list", of.name);
-    return undefined;
+    if (grant.may("list", of.name, { isPrefix: false })) return { of, catalog };
+    throw missingRight("list", of.name);
   }
   const scope = scanScope(catalog, grant, of.prefix);
   return scope && { of: { prefix: scope.prefix }, catalog: scope.catalog };

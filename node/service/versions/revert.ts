@@ -12,7 +12,7 @@ import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.t
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { actorOf, type Grant } from "../request/grant.ts";
+import type { Grant } from "../request/grant.ts";
 import { redactQuotaError, requireAction } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import type { RequestContext } from "../types.ts";
@@ -67,7 +67,7 @@ export function checkRevertLoss(options: RestoreOptions, grant: Grant, name: Fil
 export function revertTargetOf({ replication, clock }: RestoreOptions, grant: Grant, name: FileName): WriteTarget {
   // Level 3 cannot preserve the `null` version under an id of its own.
   const isRevert = hasFolderAndVersionRows(readLevel(replication.catalog)) || undefined;
-  const context = { index: replication.applied, actor: actorOf(grant, name) };
+  const context = { index: replication.applied, actor: grant.actorFor(name) };
   const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;
   return writeTargetOf(replication.catalog, context, command, name);
 }

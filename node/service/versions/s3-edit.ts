@@ -5,7 +5,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
-import { requireAction, requireAttributes } from "../request/permissions.ts";
+import { mayBypassGovernance, requireAction, requireAttributes } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
@@ -17,7 +17,7 @@ export interface VersionEdit extends Pick<RequestContext, "grant" | "isAborted" 
   readonly id: VersionId;
   /** Omitted attributes are unchanged. */
   readonly attributes: FileAttributes;
-  /** Shortens a retention in `governance` mode. Like any change of a lock, that needs the action `lock`. */
+  /** Shortens a retention in `governance` mode. Ignored unless the key may bypass it. */
   readonly bypassesGovernance?: true | undefined;
   /** Checks the version before the edit, and throws to reject it. */
   readonly expect?: ((record: FileRecord) => void) | undefined;
@@ -39,7 +39,8 @@ export async function editVersion(
   const { retention, isHeld, ...others } = changes.attributes;
   const isLockOnly = (retention ?? isHeld) !== undefined && Object.keys(others).length === 0;
   requireAction(grant, isLockOnly ? "lock" : "put", name);
-  requireAttributes(grant, name, changes.attributes);
+  requireAttributes(grant, isLockOnly ? "lock" : "put", name, changes.attributes);
+  const bypassesGovernance = mayBypassGovernance(grant, name) ? changes.bypassesGovernance : undefined;
   const stored = idempotency?.storedResponse(replication.catalog);
   if (stored?.type === "edited") return stored.record;
   for (let attempt = 1; attempt <= maxAttempts; attempt++) {
@@ -59,6 +60,7 @@ export async function editVersion(
       ranking: [],
       at: clock.wallMs(),
       ...changes,
+      bypassesGovernance,
       ...(command === undefined ? {} : { storesResponse: true }),
       requester: { isAborted, id: command },
     });

@@ -20,7 +20,7 @@ import { listS3Versions, type S3VersionsPage, type S3VersionsRequest } from "./s
 import { type RemoveVersionsRequest, removeS3Versions, type VersionRemoval } from "./s3-remove.ts";
 import { markerIdOf, type VersionId } from "./s3-version-id.ts";
 
-/** A key has the same permissions on a version as on the file. */
+/** Rights on a file are also rights on its versions. A policy names the two apart. */
 export interface S3VersionOperations {
   /** Returns the versioning state for this name or prefix; undefined if versioning was never enabled. */
   versioning(grant: Grant, name: string): S3Versions | undefined;
@@ -50,7 +50,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
   return {
     versioning: ({ clientId }, name) => rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
     async find(grant, name, id, purpose) {
-      requireVersionAccess(grant, name, purpose);
+      requireVersionAccess(grant, name, purpose, true);
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },
     retrieval: (record) => retrievalOf(options, record),
@@ -70,7 +70,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
 }
 
 /** Anonymous readers see only current files. */
-function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined): void {
+function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined, isVersion = false): void {
   if (grant.anonymous !== undefined) throw fileNotFound();
-  requireLookup(grant, name, purpose);
+  requireLookup(grant, name, purpose, { isVersion });
 }

@@ -10,7 +10,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
-import { redactQuotaError, requireAction } from "../request/permissions.ts";
+import { mayBypassGovernance, redactQuotaError, requireAction } from "../request/permissions.ts";
 import { proposeAllAs, proposeAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
 import { compareEntries, refOf } from "./history-reader.ts";
@@ -73,7 +73,7 @@ function needsRemoval(
   refusals: Map<VersionRemoval, DepositoError>,
 ): boolean {
   try {
-    requireAction(grant, "delete", removal.name);
+    requireAction(grant, "delete", removal.name, { isVersion: true });
   } catch (error) {
     if (!(error instanceof DepositoError)) throw error;
     refusals.set(removal, error);
@@ -120,7 +120,7 @@ async function executeSteps(
   };
   for (const step of steps) {
     const isStored = hasFolderAndVersionRows(readLevel(replication.catalog));
-    const allowed = grant.may("lock", step.removal.name) ? request : { ...request, mayShorten: undefined };
+    const allowed = mayBypassGovernance(grant, step.removal.name) ? request : { ...request, mayShorten: undefined };
     const command = isStored
       ? await commandFor(options, allowed, step.entry)
       : await legacyRemovalCommand(options, allowed, step.removal);

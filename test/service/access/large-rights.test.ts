@@ -9,6 +9,7 @@ import { fileRange } from "../../../node/catalog/tables/keys.ts";
 import { maxAttachedPolicies } from "../../../node/catalog/tables/policies.ts";
 import { scanScope } from "../../../node/service/request/scan-scope.ts";
 import { openWithUser } from "../../api/s3/support/users.ts";
+import { storeTranslatedPolicy } from "../../support/translated-policy.ts";
 
 const { cluster, service, owner, as, api } = await openWithUser();
 const folderOf = (policy: number, at: number) => `${"b".repeat(70)}/${policy}-${100 + at}/`;
@@ -16,7 +17,7 @@ const rightsOf = (policy: number): Right[] =>
   Array.from({ length: maxRights }, (_, at) => ({ prefix: folderOf(policy, at), actions }));
 const policies = Array.from({ length: maxAttachedPolicies }, (_, at) => `p${at}`);
 for (const [at, name] of policies.entries())
-  await service.policies.set(cluster.grant, { name, document: "{}", rights: rightsOf(at) });
+  await storeTranslatedPolicy(cluster.node(0).replication, cluster.grant, name, rightsOf(at));
 await service.users.set(cluster.grant, as.clientId, { policies });
 
 test("Large rights: the bytes of a list's prefixes are limited", async () => {

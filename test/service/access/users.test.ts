@@ -8,6 +8,7 @@ import { policyRange } from "../../../node/catalog/tables/keys.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+import { storeTranslatedPolicy } from "../../support/translated-policy.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3, clusterSecret: "the secret of the cluster" });
 const { service, replication } = cluster.node(0);
@@ -17,7 +18,7 @@ const password = "a long password";
 const reads = (prefix: string): Right[] => [{ prefix, actions: ["list", "get"] }];
 const signIn = (clientId: string, secret = password) => other.authenticate({ clientId, secret });
 const sessionOf = (grant: Grant) => ({ clientId: grant.publicId, fingerprint: grant.sessionFingerprint });
-const setPolicy = (name: string, rights: Right[]) => policies.set(cluster.grant, { name, document: "{}", rights });
+const setPolicy = (name: string, rights: Right[]) => storeTranslatedPolicy(replication, cluster.grant, name, rights);
 const unauthenticated = { code: "unauthenticated" };
 
 async function newUser(name: string, rights: readonly Right[] = []) {
@@ -208,7 +209,9 @@ test("Users: the log refuses the deposit of a user who was disabled meanwhile", 
 
 test("Service accounts: they follow their user, within their own policy, and go with it", async () => {
   await newUser("parent", reads("a/"));
-  const policy = { document: "{}", rights: [{ prefix: "", actions: ["get", "delete"] }] } as const;
+  const policy = JSON.stringify({
+    Statement: { Effect: "Allow", Action: ["s3:GetObject", "s3:DeleteObject"], Resource: "*" },
+  });
   const { key, secret } = await users.addServiceAccount(cluster.grant, { parent: "parent", id: "child", policy });
   assert.deepEqual((await signIn("child", secret)).rights, [{ prefix: "a/", actions: ["get"] }]);
   await users.set(cluster.grant, "parent", { rights: reads("b/") });
@@ -243,7 +246,7 @@ test("Policies: one that is attached or built in stays", async () => {
 test("Policies: they are removed with their client", async () => {
   const { client, secret } = await service.registerClient(undefined);
   const grant = await signIn(client.clientId, secret);
-  await policies.set(grant, { name: "left", document: "{}", rights: [] });
+  await storeTranslatedPolicy(replication, grant, "left", []);
   await users.add(grant, { name: "leaver", password, policies: ["left"] });
   await cluster.advanceUntilSettled(service.removeClient(client.clientId));
   assert.deepEqual(await replication.catalog.range({ ...policyRange(client.clientId), limit: 1 }), []);

@@ -2,9 +2,8 @@
 
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
-import type { Rights } from "../../../catalog/model/rights.ts";
-import { compilePolicy } from "../../../service/access/compile-policy.ts";
-import type { CompiledPolicy, Policy } from "../../../service/access/policies.ts";
+import type { Policy } from "../../../service/access/policies.ts";
+import { parsePolicy } from "../../../service/policy/parse-policy.ts";
 import { isoTime } from "../../iso-time.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
@@ -32,7 +31,8 @@ const attachmentForm = { query: {}, body: "encrypted", encryptsResponse: true } 
 
 export const policyCalls: AdminCalls = {
   "PUT add-canned-policy": adminCall({ query, body: "plain" }, async ({ options, grant, body }, { name }) => {
-    await options.service.policies.set(grant, { name, ...readPolicy(body) });
+    readEmbeddedPolicy(parseStrictJson(body, malformed));
+    await options.service.policies.set(grant, { name, document: body });
   }),
   "GET info-canned-policy": adminCall(
     { query: { ...query, v: z.literal("2").optional() } },
@@ -60,23 +60,15 @@ export const policyCalls: AdminCalls = {
   ),
 };
 
-function readPolicy(document: string): CompiledPolicy {
-  return { document, rights: rightsOf(parseStrictJson(document, malformed)) };
-}
-
-/** Compiles a policy that was parsed as a part of a body. @throws {AdminError} `XMinioMalformedIAMPolicy` */
-export function readEmbeddedPolicy(json: unknown): CompiledPolicy {
-  // Compile first: that refuses JSON which is nested deeply enough to overflow the stack in `stringify`.
-  const rights = rightsOf(json);
-  return { document: JSON.stringify(json), rights };
-}
-
-function rightsOf(json: unknown): Rights {
+/** Checks a parsed policy, and returns it as text. @throws {AdminError} `XMinioMalformedIAMPolicy` */
+export function readEmbeddedPolicy(json: unknown): string {
   try {
-    return compilePolicy(json);
+    parsePolicy(json, "user");
   } catch (error) {
     throw hasCode(error, "invalid-body") ? malformed(error.message) : error;
   }
+  // Only now: the parser refuses JSON that is nested deeply enough to overflow the stack here.
+  return JSON.stringify(json);
 }
 
 function malformed(reason: string): AdminError {

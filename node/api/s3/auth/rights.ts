@@ -23,7 +23,8 @@ export const requireLockObject: RightsCheck = (request) => requireAction(request
 
 /** For a document that lists objects. Each object is checked later, since an add-only key may delete restic's locks. */
 export const requireAnyDelete: RightsCheck = ({ grant }) => {
-  if (grant.preset !== "add") requireAnywhere(grant, "delete");
+  if (!grant.mayAnywhere("remove-restic-locks") && !grant.mayAnywhere("delete", { isVersion: true }))
+    requireAnywhere(grant, "delete");
 };
 
 export const requireChangeBucket: RightsCheck = ({ grant, bucket }) => requireBucketWrite(grant, prefixOf(bucket));

@@ -7,6 +7,7 @@ import type { ApiResponse, Exchange } from "../../exchange.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { send } from "../../response.ts";
 import { fileBody } from "../../transfer/file-body.ts";
+import { admitAction } from "../auth/admit-action.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import { parseCredential, signaturesMatch, signPolicy, unsignedPayload } from "../auth/signature-v4.ts";
 import { verifySigner } from "../auth/verify-signer.ts";
@@ -21,6 +22,7 @@ import { prepareObjectAcl } from "../operations/acl.ts";
 import { parseTagSet, taggingDocument } from "../operations/tagging.ts";
 import { refuseUnsupportedHeaders } from "../operations/unsupported.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
+import { uploadActions } from "../route-actions.ts";
 import { parseXml } from "../xml/reader.ts";
 import { xmlDocumentWithoutNamespace } from "../xml/writer.ts";
 import { checkFields, type PostPolicy, parsePostPolicy } from "./post-policy.ts";
@@ -31,32 +33,39 @@ export function isFormUpload({ method, headers }: Exchange["request"], key: stri
   return method === "POST" && key === "" && /^multipart\/form-data\b/i.test(headers["content-type"] ?? "");
 }
 
-/** Stores the form's file if the policy allows it. Calls `admit` with the grant of the policy's signer. */
+interface Admission {
+  /** Admits the signer of the form's policy. */
+  readonly signed: (grant: Grant) => void;
+  /** Admits the sender of a form without a policy. */
+  readonly anonymous: () => Promise<Grant>;
+}
+
+/** Stores the form's file if its policy allows it, or if everyone may upload. */
 export async function postObject(
   options: S3Options,
   exchange: Exchange,
-  bucket: string,
-  admit: (grant: Grant) => void,
+  addressed: string,
+  admit: Admission,
 ): Promise<void> {
   const { request, response } = exchange;
   const startMs = options.clock.monotonicMs();
   const requestBody = fileBody(options, exchange);
   const form = await readForm(request, requestBody);
   const encoded = form.fields.get("policy");
-  if (encoded === undefined) throw new S3Error("AccessDenied", "Access Denied: the form has no signed policy");
-  const grant = await authenticateForm(options, request, form.fields, encoded);
-  admit(grant);
+  const grant = await (encoded === undefined
+    ? admit.anonymous()
+    : authenticateForm(options, request, form.fields, encoded));
+  if (encoded !== undefined) admit.signed(grant);
+  const bucket = grant.anonymous?.folder.slice(0, -1) ?? addressed;
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
   const expandFilename = (value: string) => value.replaceAll("${filename}", () => form.fileName);
   const fields = new Map([...form.fields].map(([name, value]) => [name, expandFilename(value)]));
   fields.set("bucket", bucket);
-  const policy = parsePostPolicy(encoded, options.clock.wallMs());
+  const policy = encoded === undefined ? undefined : parsePostPolicy(encoded, options.clock.wallMs());
   const key = fields.get("key") ?? "";
   response.locals.files = () => [{ name: prefixOf(bucket) + key }];
   if (key === "") throw new S3Error("InvalidArgument", "Bucket POST must contain a field named 'key'.");
-  checkFields(policy, fields);
-  await requireBucket(options, { grant, bucket });
-  requireAddObject({ grant, bucket, key });
+  if (policy !== undefined) checkFields(policy, fields);
   const acl = fields.get("acl");
   const headerPairs = [
     ["content-type", form.fileType ?? ""],
@@ -64,13 +73,16 @@ export async function postObject(
     ...fields,
   ] as const;
   const headers = { ...toHeaders(headerPairs, formHeaderNames) };
+  admitAction({ grant, bucket, key, query: new Map() }, uploadActions, headers);
+  await requireBucket(options, { grant, bucket });
+  requireAddObject({ grant, bucket, key });
   refuseUnsupportedHeaders(headers);
   checkLockHeaders(options, { grant, bucket, key }, headers);
   await prepareObjectAcl(options, { grant, bucket, key, response }, headers);
   const metadata = parseObjectMetadata(headers, options.settings);
   const tagging = fields.get("tagging");
   const tagged = tagging === undefined ? {} : { tags: parseTagSet(parseXml(tagging, taggingDocument).TagSet) };
-  const file = watchCredentials(enforceSizeRange(form, policy), response);
+  const file = watchCredentials(policy === undefined ? form.file : enforceSizeRange(form, policy), response);
   // Content-Length covers the whole form, so the size of the file is unknown.
   const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };
   const body = new ObjectBody({ headers: framing, payload: unsignedPayload, signing: undefined, bytes: file });
@@ -89,7 +101,7 @@ export async function postObject(
   });
   options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
   const version = versionIdHeaders(options, { grant }, record);
-  sendPostResponse(exchange, { bucket, key, tag: etagOf(record), version }, fields);
+  sendPostResponse(exchange, { bucket: addressed, key, tag: etagOf(record), version }, fields);
 }
 
 /** Matches the form fields that act as request headers. */

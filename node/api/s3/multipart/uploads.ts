@@ -5,6 +5,7 @@
 
 import { hasCode } from "../../../base/errors.ts";
 import { refusalError } from "../../../catalog/commands/refusal-error.ts";
+import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { compareNames } from "../../../catalog/model/names.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
@@ -13,7 +14,6 @@ import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
-import { parseLockHeaders } from "../object/lock.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { type NameEncoding, parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
@@ -33,7 +33,8 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
   const { request, bucket, key } = exchange;
   const { headers } = request;
   await requireBucket(options, exchange);
-  await precheckDeposit(options, exchange);
+  const metadata = parseObjectMetadata(headers, options.settings);
+  await precheckDeposit(options, exchange, metadata);
   const uploads = clientUploads(options, exchange);
   const id = newUploadId(exchange.grant, options.random);
   const checksum = parseChecksumHeaders(headers);
@@ -41,7 +42,7 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
     bucket,
     key,
     startedAt: options.clock.wallMs(),
-    ...parseObjectMetadata(headers, options.settings),
+    ...metadata,
     preconditions: await writeConditions(options, exchange),
     checksum,
   });
@@ -57,11 +58,15 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
 }
 
 /** Fails before any part is sent if the key may not write this name, or is add-only and the object exists. */
-async function precheckDeposit({ service }: S3Options, exchange: S3Exchange): Promise<void> {
+async function precheckDeposit(
+  { service }: S3Options,
+  exchange: S3Exchange,
+  { attributes }: FileMetadata,
+): Promise<void> {
   const { grant } = exchange;
   const name = fileNameOf(exchange);
   requireDeposit(grant, name);
-  requireAttributes(grant, name, parseLockHeaders(exchange.request.headers));
+  requireAttributes(grant, "add", name, attributes);
   if (grant.may("put", name)) return;
   const isFree = await service.record(grant, name, "add").then(
     () => false,

@@ -5,11 +5,8 @@
 
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import type { PublicBlock } from "../../../catalog/folders/folder.ts";
-import {
-  type PublicationChange,
-  type PublicationSettings,
-  parsePublicName,
-} from "../../../catalog/tables/publications.ts";
+import { type PublicationSettings, parsePublicName } from "../../../catalog/tables/publications.ts";
+import type { PolicyChange } from "../../../service/folders/bucket-policies.ts";
 import type { SettingContext } from "../../../service/request/propose-once.ts";
 import { connectionStateOf } from "../../request-context.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
@@ -34,18 +31,19 @@ export function publicationOf(
 export async function changePublication(
   options: S3Options,
   request: BucketRequest,
-  change: PublicationChange,
+  change: PolicyChange,
   context: SettingContext = connectionStateOf(request.response),
 ): Promise<void> {
   const { grant, bucket } = request;
   const isPublic = publicationOf(options, request) !== undefined;
-  const onlyRemoves = Object.values(change).every((value) => value === null || value === undefined);
-  if (!isPublic && onlyRemoves) return;
+  const { bucketPolicy, ...settings } = change;
+  const onlyRemoves = Object.values(settings).every((value) => value === null || value === undefined);
+  if (!isPublic && onlyRemoves && bucketPolicy === undefined) return;
   const name = parsePublicName(bucket);
   if (bucket === allFilesBucket)
     throw new S3Error("InvalidRequest", `${allFilesBucket} cannot be public: publish a specific bucket`);
   if (name === undefined) throw invalidBucketName(bucket);
-  const named = isPublic ? change : { ...change, name };
+  const named = isPublic || onlyRemoves ? change : { ...change, name };
   await options.service.publications.set(grant, prefixOf(bucket), named, context);
 }
 
@@ -53,7 +51,7 @@ export async function changePublication(
 export function changePublicationIdempotently(
   options: S3Options,
   exchange: S3Exchange,
-  change: PublicationChange,
+  change: PolicyChange,
 ): Promise<void> {
   return changePublication(options, exchange, change, idempotentBucketContext(exchange, change));
 }

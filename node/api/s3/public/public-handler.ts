@@ -8,7 +8,7 @@
 
 import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
-import { matchesPublicReads, mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
+import type { PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { parsePublicName } from "../../../catalog/tables/publications.ts";
@@ -24,6 +24,7 @@ import type { AdmissionControl } from "../../options.ts";
 import { sendPlainPage } from "../../pages/plain-page.ts";
 import { parseQuery } from "../../request-target.ts";
 import { sendFile } from "../../transfer/send-file.ts";
+import { admitAction } from "../auth/admit-action.ts";
 import { unsignedPayload } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -40,7 +41,7 @@ import { listObjects, listObjectsV2, listPage } from "../operations/object/list-
 import { type Address, parseAddress } from "../request/address.ts";
 import { isUnsigned } from "../request/unsigned.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
-import { isSubresource } from "../router.ts";
+import { isSubresource, routeRequest } from "../router.ts";
 import { entriesPerPage, renderFolderPage } from "./folder-page.ts";
 
 /** The bucket operations that are open to anonymous users, keyed by method and subresource. */
@@ -82,9 +83,13 @@ export class PublicHandler {
     requireOwner(request, grant);
     const s3Exchange = this.#toS3Exchange(exchange, { grant, access, query, key });
     if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
-    const isList = wantsList(query, mayList(access, query.get("prefix") ?? ""));
+    const isList = wantsList(query, mayList(grant, query.get("prefix") ?? ""));
     const isPage =
-      (access.indexPage !== undefined || showsListing(request, access, "")) && subresource === "" && !isList;
+      (access.indexPage !== undefined || showsListing(request, grant, "")) && subresource === "" && !isList;
+    if (access.followsPolicy !== undefined && subresource === "location") {
+      admitAction(s3Exchange, { actions: ["s3:GetBucketLocation"] }, {});
+      return await getLocation(this.#options, s3Exchange);
+    }
     if (key === "" && !isPage)
       return await this.#list(s3Exchange, access, bucketOperations[`${request.method} ${subresource}`]);
     if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
@@ -92,6 +97,32 @@ export class PublicHandler {
     // A shared cache may store the page, so only a trusted proxy may override the host with X-Forwarded-Host.
     const { bucketOfHost } = parseAddress(target, { host: request.hostname }, this.#options.settings.domains);
     await this.#serveFile(s3Exchange, access, bucketOfHost !== undefined);
+  }
+
+  /** Serves an unsigned request that is no read of a file or a listing, where a bucket policy lets everyone write. */
+  async serveChange(exchange: Exchange, { bucket, key }: Address): Promise<void> {
+    const { request, response, target } = exchange;
+    const query = parseQuery(target.query);
+    const operation = routeRequest({ request, query, bucket, key });
+    response.locals.route = operation.route;
+    const { grant, access } = await this.admitWriter(bucket, exchange);
+    const payload = String(request.headers["x-amz-content-sha256"] ?? unsignedPayload);
+    const s3Exchange = { ...this.#toS3Exchange(exchange, { grant, access, query, key }), payload };
+    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    await operation.run(this.#options, s3Exchange);
+  }
+
+  /** @throws {S3Error} `AccessDenied` unless the policy of the bucket with this public name lets everyone write */
+  async admitWriter(
+    name: string,
+    exchange: Exchange,
+  ): Promise<{ readonly grant: Grant; readonly access: PublicAccess }> {
+    await this.#rateLimit.count(exchange.request, exchange.response);
+    const grant = await this.#admit(name, exchange);
+    const { anonymous: access } = grant;
+    if (access?.followsPolicy?.allowsWrites !== true) throw notPublic();
+    requireOwner(exchange.request, grant);
+    return { grant, access };
   }
 
   /**
@@ -135,7 +166,9 @@ export class PublicHandler {
   }
 
   async #list(exchange: S3Exchange, access: PublicAccess, operation: Operation | undefined): Promise<void> {
-    if (operation === undefined || !mayList(access, exchange.query.get("prefix") ?? "")) throw notPublic();
+    const { grant, query } = exchange;
+    grant.access.describe({ listing: query });
+    if (operation === undefined || !mayList(grant, query.get("prefix") ?? "")) throw notPublic();
     await this.#admitListing(exchange, access);
     await operation(this.#options, exchange);
   }
@@ -179,14 +212,15 @@ export class PublicHandler {
     }
     // A file with the folder's name is only a marker, unless it has content.
     const hasContent = file !== undefined && file.record.blob.sizeBytes > 0;
-    const isListed = !hasContent && showsListing(request, access, folder);
+    const isListed = !hasContent && showsListing(request, exchange.grant, folder);
     if (isListed && (await this.#serveListing(exchange, access, folder))) return;
     if (file !== undefined) return await send(file);
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
     if (missing !== undefined) return await send(missing, true);
     // Report NoSuchKey only if the reader could have read or listed this name, so that the error reveals nothing new.
     const mayRevealMissing =
-      matchesPublicReads(access, key) || (mayList(access, key) && !(await this.#exists(exchange)));
+      exchange.grant.may("get", access.folder + key, { isPrefix: false }) ||
+      (mayList(exchange.grant, key) && !(await this.#exists(exchange)));
     throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
   }
 
@@ -200,14 +234,19 @@ export class PublicHandler {
     try {
       return await this.#options.service.retrieve(grant, parseFileName(folderOf(grant) + key));
     } catch (error) {
-      if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return undefined;
+      if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name") || hasCode(error, "forbidden"))
+        return undefined;
       throw error;
     }
   }
 }
 
-function showsListing(request: Exchange["request"], access: PublicAccess, folder: string): boolean {
-  return isPageRequest(request) && mayList(access, folder);
+function showsListing(request: Exchange["request"], grant: Grant, folder: string): boolean {
+  return isPageRequest(request) && mayList(grant, folder);
+}
+
+function mayList(grant: Grant, prefix: string): boolean {
+  return grant.may("list", folderOf(grant) + prefix, { isPrefix: true });
 }
 
 /** Adds the trailing slash, so that relative links in the folder's page resolve against the folder. */

@@ -143,7 +143,7 @@ async function hasPublicIndexPage(service: Service, publication: Publication): P
     await service.record(grant, parseFileName(folder + indexPage));
     return true;
   } catch (error) {
-    if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return false;
+    if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name") || hasCode(error, "forbidden")) return false;
     throw error;
   }
 }

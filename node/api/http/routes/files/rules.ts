@@ -84,7 +84,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
             .filter((json) => hasFields(json) || described.has(json.folder)),
           buckets,
           defaultReplicas: service.rules.defaultReplicas(),
-          canChange: grant.mayAnywhere("configure"),
+          canChange: grant.mayAnywhere("configure", { action: "s3:PutLifecycleConfiguration" }),
         };
         sendJson(exchange, 200, json);
       },

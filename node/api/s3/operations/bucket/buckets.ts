@@ -7,7 +7,7 @@ import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { listBucketPage } from "../../../bucket-listing.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, requireBucket, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { clientUploads, readUploads, removeUpload } from "../../multipart/upload-store.ts";
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
@@ -39,7 +39,7 @@ export async function listBuckets(options: S3Options, exchange: S3Exchange): Pro
 
 /** HeadBucket */
 export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await requireBucket(options, exchange);
+  await requireStoredBucket(options, exchange);
   sendEmpty(exchange, 200, { "x-amz-bucket-region": options.settings.region ?? defaultRegion });
 }
 

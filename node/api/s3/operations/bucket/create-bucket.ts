@@ -70,12 +70,11 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   sendEmpty(exchange, 200, { Location: `/${bucket}` });
 }
 
-/** A bucket that a user's rights name seems to exist from the start. A user who may create it really does so. */
+/** A bucket that a key's rights name takes its uploads from the start. A key that may create it really does so. */
 async function isMissing(options: S3Options, { grant, bucket }: S3Exchange): Promise<boolean> {
   const prefix = prefixOf(bucket);
   const mayCreate = grant.may("bucket", prefix) || grant.may("add", prefix);
-  if (grant.preset !== undefined || !mayCreate || bucket === allFilesBucket)
-    return !(await bucketExists(options, { grant, bucket }));
+  if (!mayCreate || bucket === allFilesBucket) return !(await bucketExists(options, { grant, bucket }));
   return !(await isBucketStored(options, { grant: grant.ofClient(), bucket }));
 }
 

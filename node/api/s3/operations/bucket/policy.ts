@@ -1,16 +1,14 @@
-/**
- * The S3 operations that get, put and delete a bucket policy. A policy can only grant anonymous read and list access,
- * and is stored as part of the bucket's publication.
- */
+/** The S3 operations that get, put and delete a bucket policy. */
 
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
+import { policyInEffect } from "../../../../service/folders/bucket-policies.ts";
 import { connectionStateOf } from "../../../request-context.ts";
 import { send } from "../../../response.ts";
 import { requirePublish } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { formatBucketPolicy, parseBucketPolicy } from "../../public/bucket-policy.ts";
+import { asPolicyErrors, formatBucketPolicy, parseBucketPolicy } from "../../public/bucket-policy.ts";
 import { changePublicationIdempotently, publicationOf, requireUnblocked } from "../../public/bucket-publication.ts";
 import { requestIdHeader, sendEmpty, sendXml } from "../../response/send.ts";
 import { readText } from "../../xml/read-document.ts";
@@ -20,10 +18,16 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
   await requireBucket(options, exchange);
   const { bucket } = exchange;
   const publication = publicationOf(options, exchange);
-  if (publication === undefined || !hasPolicy(publication))
+  const published =
+    publication && hasPolicy(publication) ? (publication.policy ?? formatBucketPolicy(bucket, publication)) : undefined;
+  const row = options.service.buckets.row(exchange.grant, prefixOf(bucket));
+  // Such a policy may name other users and folders.
+  if (row?.policy !== undefined && !exchange.grant.covers(prefixOf(bucket))) requirePublish(exchange);
+  const body = policyInEffect(row, published);
+  if (body === undefined)
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
   const headers = { "Content-Type": "application/json", ...requestIdHeader(exchange) };
-  send(exchange, { status: 200, headers, body: publication.policy ?? formatBucketPolicy(bucket, publication) });
+  send(exchange, { status: 200, headers, body });
 }
 
 /** PutBucketPolicy */
@@ -35,17 +39,22 @@ export async function putBucketPolicy(options: S3Options, exchange: S3Exchange):
       "MalformedPolicy",
       `The policy document exceeds the maximum allowed size of ${maxPolicyBytes} bytes: replace single objects with a pattern`,
     );
-  const { reads, lists } = parseBucketPolicy(policy, exchange.bucket);
-  requireUnblocked(options, exchange, "BlockPublicPolicy");
-  await changePublicationIdempotently(options, exchange, { reads, lists, policy });
+  const { grant, bucket } = exchange;
+  parseBucketPolicy(policy, bucket);
+  const change = asPolicyErrors(() => options.service.publications.policyChange(grant, bucket, policy));
+  if (change.reads !== null) requireUnblocked(options, exchange, "BlockPublicPolicy");
+  await changePublicationIdempotently(options, exchange, change);
   sendEmpty(exchange, 204);
 }
 
 /** DeleteBucketPolicy */
 export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  if (hasPolicy(publicationOf(options, exchange)))
-    await changePublicationIdempotently(options, exchange, { reads: null, lists: null, policy: null });
+  const { grant, bucket } = exchange;
+  const { buckets, publications } = options.service;
+  const row = buckets.row(grant, prefixOf(bucket));
+  if (hasPolicy(row?.publication) || row?.policy !== undefined)
+    await changePublicationIdempotently(options, exchange, publications.policyChange(grant, bucket, undefined));
   sendEmpty(exchange, 204);
 }
 

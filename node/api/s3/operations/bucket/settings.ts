@@ -40,13 +40,14 @@ export async function changeSettings(options: S3Options, exchange: S3Exchange, c
   );
 }
 
-/** Removes a setting. If it is not set, nothing changes and no permission is needed. @throws as `changeSettings` */
+/** Removes a setting. If the key can see that it is not set, nothing changes and no right is needed. @throws as `changeSettings` */
 export async function removeSetting(
   options: S3Options,
   exchange: S3Exchange,
   name: keyof BucketSettings,
 ): Promise<void> {
-  if ((await readSettings(options, exchange))[name] !== undefined)
+  const isHidden = !exchange.grant.covers(prefixOf(exchange.bucket));
+  if ((await readSettings(options, exchange))[name] !== undefined || (isHidden && (name === "tags" || name === "cors")))
     await changeSettings(options, exchange, { [name]: null });
 }
 

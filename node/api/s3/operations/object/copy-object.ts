@@ -8,12 +8,13 @@ import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
+import { missingRight } from "../../../../service/request/missing-right.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
 import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";
 import { S3Error } from "../../errors.ts";
-import { fileNameOf, lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { fileNameOf, lookupNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { etagOf } from "../../object/info.ts";
 import {
@@ -108,6 +109,8 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
   const { headers } = exchange.request;
   const { versionId, ...source } = await resolveCopySource(options, exchange);
   const sourceExchange = { ...exchange, ...source };
+  const wanted = prefixOf(source.bucket) + source.key;
+  if (!exchange.grant.covers(wanted)) throw missingRight("get", wanted);
   await requireBucket(options, sourceExchange);
   const name = lookupNameOf(sourceExchange);
   // Both paths name the same file. A tool that moves an object deletes the source next, and would lose the only copy.

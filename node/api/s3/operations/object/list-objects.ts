@@ -8,7 +8,7 @@ import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { ownerOf } from "../../object/info.ts";
 import {
   decodeContinuationToken,
@@ -106,7 +106,7 @@ export async function listPage(
           limit: maxKeys,
           isAborted: () => response.destroyed,
         });
-  if (page.records.length === 0 && page.prefixes.length === 0) await requireBucket(options, exchange);
+  if (page.records.length === 0 && page.prefixes.length === 0) await requireStoredBucket(options, exchange);
   return page;
 }
 

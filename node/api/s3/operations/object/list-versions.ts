@@ -9,7 +9,7 @@ import { markerIdOf, versionIdOf } from "../../../../service/versions/s3-version
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { ownerOf } from "../../object/info.ts";
 import { ignoreNotFound, requireVersionId } from "../../object/versions.ts";
 import { type VersionListEntry, writeVersionList } from "../../response/list-writer.ts";
@@ -38,7 +38,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     limit: maxKeys,
     isAborted: () => response.destroyed,
   });
-  if (items.length === 0) await requireBucket(options, exchange);
+  if (items.length === 0) await requireStoredBucket(options, exchange);
   const commonPrefixes = items.flatMap((item) => (item.type === "group" ? [item.prefix] : []));
   const Owner = ownerOf(grant);
   const body = writeVersionList({

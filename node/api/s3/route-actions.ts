@@ -1,0 +1,69 @@
+/** The actions of each S3 operation, under the keys of `router.ts`. */
+
+import type { S3Action } from "../../service/policy/actions.ts";
+import type { Declaration } from "./auth/admit-action.ts";
+
+type Name = S3Action extends `s3:${infer Rest}` ? Rest : never;
+type Declarations = Readonly<Record<string, Declaration>>;
+
+function needs(first: Name, ...others: readonly Name[]): Declaration {
+  return { actions: [`s3:${first}`, ...others.map((name) => `s3:${name}` as const)] };
+}
+
+/** Where Amazon has no action for deleting a setting, that of writing it counts. */
+function setting(subresource: string, get: Name, put: Name, remove: Name = put): Declarations {
+  return {
+    [`GET ${subresource}`]: needs(get),
+    [`PUT ${subresource}`]: needs(put),
+    [`DELETE ${subresource}`]: needs(remove),
+  };
+}
+
+export const listBucketsActions: Declaration = needs("ListAllMyBuckets");
+export const uploadActions: Declaration = needs("PutObject", "PutObjectAcl");
+
+export const bucketActions: Declarations = {
+  "GET ": needs("ListBucket"),
+  "GET list-type": needs("ListBucket"),
+  "GET versions": needs("ListBucketVersions"),
+  "GET location": needs("GetBucketLocation"),
+  "GET uploads": needs("ListBucketMultipartUploads"),
+  "GET policyStatus": needs("GetBucketPolicyStatus"),
+  "HEAD ": { ...needs("ListBucket"), or: "s3:HeadBucket" },
+  "PUT ": needs("CreateBucket"),
+  "DELETE ": needs("DeleteBucket"),
+  "POST delete": { ...needs("DeleteObject"), or: "s3:DeleteObjectVersion" },
+  ...setting("acl", "GetBucketAcl", "PutBucketAcl"),
+  ...setting("versioning", "GetBucketVersioning", "PutBucketVersioning"),
+  ...setting("logging", "GetBucketLogging", "PutBucketLogging"),
+  ...setting("notification", "GetBucketNotification", "PutBucketNotification"),
+  ...setting("accelerate", "GetAccelerateConfiguration", "PutAccelerateConfiguration"),
+  ...setting("requestPayment", "GetBucketRequestPayment", "PutBucketRequestPayment"),
+  ...setting("tagging", "GetBucketTagging", "PutBucketTagging"),
+  ...setting("lifecycle", "GetLifecycleConfiguration", "PutLifecycleConfiguration"),
+  ...setting("policy", "GetBucketPolicy", "PutBucketPolicy", "DeleteBucketPolicy"),
+  ...setting("cors", "GetBucketCors", "PutBucketCors"),
+  ...setting("encryption", "GetEncryptionConfiguration", "PutEncryptionConfiguration"),
+  ...setting("website", "GetBucketWebsite", "PutBucketWebsite", "DeleteBucketWebsite"),
+  ...setting("replication", "GetReplicationConfiguration", "PutReplicationConfiguration"),
+  ...setting("object-lock", "GetBucketObjectLockConfiguration", "PutBucketObjectLockConfiguration"),
+  ...setting("publicAccessBlock", "GetBucketPublicAccessBlock", "PutBucketPublicAccessBlock"),
+  ...setting("ownershipControls", "GetBucketOwnershipControls", "PutBucketOwnershipControls"),
+};
+
+export const objectActions: Declarations = {
+  "GET ": needs("GetObject"),
+  "HEAD ": needs("GetObject"),
+  "PUT ": uploadActions,
+  "DELETE ": needs("DeleteObject"),
+  "POST uploads": uploadActions,
+  "PUT uploadId": uploadActions,
+  "GET uploadId": needs("ListMultipartUploadParts"),
+  "POST uploadId": uploadActions,
+  "DELETE uploadId": needs("AbortMultipartUpload"),
+  "GET attributes": needs("GetObjectAttributes"),
+  ...setting("acl", "GetObjectAcl", "PutObjectAcl"),
+  ...setting("tagging", "GetObjectTagging", "PutObjectTagging", "DeleteObjectTagging"),
+  ...setting("retention", "GetObjectRetention", "PutObjectRetention"),
+  ...setting("legal-hold", "GetObjectLegalHold", "PutObjectLegalHold"),
+};

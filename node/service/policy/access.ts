@@ -1,0 +1,86 @@
+/** Puts the questions of one request to its principal, with the actions that it declares and the facts that it has. */
+
+import type { Coverage } from "../../base/pattern-set.ts";
+import type { Action } from "../../catalog/model/rights.ts";
+import type { FileAttributes } from "../../catalog/model/types.ts";
+import { actionsOfRight, factsOf, type S3Action, versionActionOf } from "./actions.ts";
+import type { Decision, Exception, Question, RightName } from "./decide.ts";
+import { type FactSources, factOf, type RequestFacts } from "./facts.ts";
+import type { Principal } from "./principal.ts";
+
+/** What a caller can add to a question beyond a right and a name. */
+export interface Details {
+  /** In place of the action that answers for the right. */
+  readonly action?: S3Action | undefined;
+  /** The question is about versions, and not only about the current file. */
+  readonly isVersion?: boolean | undefined;
+  /** By default a name is a prefix if it is empty, or if it ends in `/` and the right is not one to a single file. */
+  readonly isPrefix?: boolean | undefined;
+  /** What the request would store with the file. */
+  readonly attributes?: FileAttributes | undefined;
+}
+
+const excepts: Readonly<Partial<Record<RightName, Action>>> = {
+  "lock-uploads": "lock",
+  "remove-restic-locks": "delete",
+  "change-unused-blocks": "configure",
+} satisfies Record<Exception, Action>;
+const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
+const noAction = [undefined] as const;
+
+export class Access {
+  readonly #principal: Principal;
+  #sources: FactSources;
+  #declared: readonly S3Action[] = [];
+
+  constructor(principal: Principal, sources: Omit<FactSources, "userName">) {
+    this.#principal = principal;
+    this.#sources = { ...sources, userName: principal.parts.userName };
+  }
+
+  /** Each action then answers for the rights that `actions.ts` gives it; an earlier one wins. */
+  declare(actions: readonly S3Action[]): void {
+    this.#declared = actions;
+  }
+
+  describe(facts: RequestFacts): void {
+    this.#sources = { ...this.#sources, ...facts };
+  }
+
+  /** Where several actions answer for the right, this is the decision of the one that is allowed least. */
+  decide(right: RightName, name: string, details: Details = {}): Decision {
+    const isPrefix = details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right)));
+    let weakest: Decision | undefined;
+    for (const action of this.#actionsFor(right, details)) {
+      const question: Question = {
+        action,
+        right,
+        name,
+        isPrefix,
+        factOf: (key) => factOf(key, this.#sources, question, details),
+      };
+      const decision = this.#principal.decide(question);
+      if (decision.allows === "none") return decision;
+      if (weakest === undefined || weakest.allows === "all") weakest = decision;
+    }
+    return weakest as Decision;
+  }
+
+  reach(right: RightName, name: string, details?: Details): Coverage {
+    return this.decide(right, name, details).allows;
+  }
+
+  /** The prefixes outside which the right is never allowed, in UTF-8 order. */
+  prefixes(right: RightName, details: Details = {}): readonly string[] {
+    return this.#principal.prefixes(this.#actionsFor(right, details)[0], right);
+  }
+
+  #actionsFor(name: RightName, { action, isVersion }: Details): readonly (S3Action | undefined)[] {
+    if (action !== undefined) return [action];
+    if (name === "any") return noAction;
+    const right = excepts[name] ?? (name as Action);
+    const declared = this.#declared.find((each) => factsOf(each).answersFor.includes(right));
+    const actions = declared === undefined ? actionsOfRight[right] : [declared];
+    return isVersion === true ? actions.map(versionActionOf) : actions;
+  }
+}

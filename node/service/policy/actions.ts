@@ -1,0 +1,104 @@
+/** The actions that a policy may name, and how they relate to the eight rights in which the service asks. */
+
+import type { Action } from "../../catalog/model/rights.ts";
+
+/** What a resource must name. */
+export type Subject = "object" | "bucket";
+
+/**
+ * In a request that declares an action, that action answers for these rights. A listing's conditions may name its prefix.
+ * The last rows have no operation: such requests are refused for every key, with an explanation.
+ */
+const rows = [
+  ["bucket", ["list"], ["ListBucket", "ListBucketVersions"]],
+  ["bucket", ["add"], ["ListBucketMultipartUploads"]],
+  ["object", ["get"], ["GetObject", "GetObjectVersion", "GetObjectTagging", "GetObjectVersionTagging"]],
+  ["object", ["get"], ["GetObjectAcl", "GetObjectVersionAcl", "GetObjectRetention", "GetObjectLegalHold"]],
+  ["object", [], ["GetObjectAttributes", "GetObjectVersionAttributes", "BypassGovernanceRetention"]],
+  ["object", ["add", "put"], ["PutObject"]],
+  ["object", ["add"], ["AbortMultipartUpload", "ListMultipartUploadParts"]],
+  ["object", ["put"], ["PutObjectTagging", "PutObjectVersionTagging"]],
+  ["object", ["put"], ["DeleteObjectTagging", "DeleteObjectVersionTagging"]],
+  ["object", ["add", "put", "configure"], ["PutObjectAcl", "PutObjectVersionAcl"]],
+  ["object", ["delete"], ["DeleteObject", "DeleteObjectVersion"]],
+  ["object", ["lock"], ["PutObjectRetention", "PutObjectLegalHold"]],
+  ["bucket", ["bucket", "add"], ["CreateBucket"]],
+  ["bucket", ["bucket"], ["PutBucketTagging", "PutBucketCors", "DeleteBucketCors"]],
+  ["bucket", ["bucket"], ["PutBucketLogging", "PutBucketNotification", "PutBucketRequestPayment"]],
+  ["bucket", ["bucket"], ["PutAccelerateConfiguration", "PutEncryptionConfiguration", "PutReplicationConfiguration"]],
+  ["bucket", ["bucket", "configure"], ["DeleteBucket", "PutBucketVersioning", "PutBucketAcl"]],
+  ["bucket", ["bucket", "configure"], ["PutBucketPublicAccessBlock", "PutBucketOwnershipControls"]],
+  ["bucket", ["configure"], ["PutLifecycleConfiguration", "GetLifecycleConfiguration"]],
+  ["bucket", ["configure"], ["PutBucketPolicy", "DeleteBucketPolicy", "PutBucketWebsite", "DeleteBucketWebsite"]],
+  ["bucket", ["bucket", "configure", "lock"], ["PutBucketObjectLockConfiguration"]],
+  ["bucket", [], ["ListAllMyBuckets", "HeadBucket", "GetBucketLocation", "GetBucketVersioning", "GetBucketAcl"]],
+  ["bucket", [], ["GetBucketPolicy", "GetBucketPolicyStatus", "GetBucketTagging", "GetBucketCors", "GetBucketWebsite"]],
+  ["bucket", [], ["GetBucketPublicAccessBlock", "GetBucketOwnershipControls", "GetBucketObjectLockConfiguration"]],
+  ["bucket", [], ["GetBucketLogging", "GetBucketNotification", "GetBucketRequestPayment"]],
+  ["bucket", [], ["GetAccelerateConfiguration", "GetEncryptionConfiguration", "GetReplicationConfiguration"]],
+  [
+    "bucket",
+    [],
+    ["ForceDeleteBucket", "ListenNotification", "ListenBucketNotification", "ResetBucketReplicationState"],
+  ],
+  ["object", [], ["ReplicateObject", "ReplicateDelete", "ReplicateTags", "GetObjectVersionForReplication"]],
+  ["object", [], ["RestoreObject", "PutObjectFanOut"]],
+] as const satisfies readonly (readonly [Subject, readonly Action[], readonly string[]])[];
+
+export type S3Action = `s3:${(typeof rows)[number][2][number]}`;
+
+interface ActionFacts {
+  readonly on: Subject;
+  readonly answersFor: readonly Action[];
+}
+
+const facts: ReadonlyMap<S3Action, ActionFacts> = new Map(
+  rows.flatMap(([on, answersFor, names]) => names.map((name) => [`s3:${name}`, { on, answersFor }] as const)),
+);
+
+export const s3Actions: readonly S3Action[] = [...facts.keys()];
+
+export function factsOf(action: S3Action): ActionFacts {
+  return facts.get(action) as ActionFacts;
+}
+
+/** What a policy must allow for a right that no declared action answers for: all of these. */
+export const actionsOfRight: Readonly<Record<Action, readonly [S3Action, ...S3Action[]]>> = {
+  list: ["s3:ListBucket"],
+  get: ["s3:GetObject"],
+  add: ["s3:PutObject"],
+  put: ["s3:PutObject"],
+  delete: ["s3:DeleteObject"],
+  lock: ["s3:PutObjectRetention", "s3:PutObjectLegalHold", "s3:BypassGovernanceRetention"],
+  bucket: ["s3:DeleteBucket"],
+  configure: [
+    "s3:PutLifecycleConfiguration",
+    "s3:PutBucketVersioning",
+    "s3:PutBucketObjectLockConfiguration",
+    "s3:PutBucketPolicy",
+    "s3:DeleteBucketPolicy",
+  ],
+};
+
+/** The action for a request that names a version. */
+export function versionActionOf(action: S3Action): S3Action {
+  const ofVersion = action.replace("Object", "ObjectVersion").replace("ListBucket", "ListBucketVersions") as S3Action;
+  return facts.has(ofVersion) ? ofVersion : action;
+}
+
+export function isListing(action: S3Action | undefined): boolean {
+  return action === "s3:ListBucket" || action === "s3:ListBucketVersions";
+}
+
+/** What a bucket policy can allow to everyone. */
+export const publicReads: readonly S3Action[] = ["s3:GetObject", "s3:ListBucket", "s3:GetBucketLocation"];
+export const publicWrites: readonly S3Action[] = [
+  "s3:PutObject",
+  "s3:DeleteObject",
+  "s3:AbortMultipartUpload",
+  "s3:ListMultipartUploadParts",
+  "s3:ListBucketMultipartUploads",
+];
+
+/** No bucket policy denies these to a key with full access, which could otherwise lock itself out. */
+export const policyActions: readonly S3Action[] = ["s3:GetBucketPolicy", "s3:PutBucketPolicy", "s3:DeleteBucketPolicy"];

@@ -1,0 +1,99 @@
+/** Turns a statement of a parsed policy into one that `decide` can use, for one principal. */
+
+import type { Coverage } from "../../base/pattern-set.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { factsOf, isListing, type S3Action, type Subject } from "./actions.ts";
+import { type Condition, testOf } from "./conditions.ts";
+import type { Question, Statement } from "./decide.ts";
+import { type PolicyStatement, userVariable } from "./parse-policy.ts";
+import { allOrNone, least, literalStart, most, opposite, Patterns } from "./patterns.ts";
+
+export interface Binding {
+  /** Such as "the policy backup". */
+  readonly origin: string;
+  /** Undefined for an anonymous caller, for whom a text with a variable matches nothing. */
+  readonly userName: string | undefined;
+  /** The folder of the bucket whose policy this is. The statement applies nowhere else. */
+  readonly bucket?: string;
+}
+
+export function bindStatement(written: PolicyStatement, { origin, userName, bucket = "" }: Binding): Statement {
+  const { effect, actions, isNotResource } = written;
+  const texts = [...written.resources, ...written.conditions.flatMap(({ values }) => values)];
+  // A pattern cannot quote a `*` or a `?`, so for a user with one in its name the statement fails closed.
+  if (/[*?]/.test(userName ?? "") && texts.some((text) => text.includes("${"))) {
+    const closed = { ...written, resources: effect === "Deny" ? ["*"] : [], isNotResource: false, conditions: [] };
+    return bindStatement(closed, { origin, userName, bucket });
+  }
+  const fill = (patterns: readonly string[]) =>
+    patterns.flatMap((text) => {
+      if (!text.includes("${")) return text;
+      return userName === undefined ? [] : text.replaceAll(userVariable, () => userName);
+    });
+  const resources = fill(written.resources);
+  const conditions = written.conditions.map((condition) => ({ ...condition, values: fill(condition.values) }));
+  const tests = conditions.map((condition) => testOf(condition, effect));
+  const patterns = new Patterns(resources);
+  const subjects = [...new Set([...actions].map((action) => factsOf(action).on))];
+  const coverageOn = (subject: Subject, question: Question): Coverage => {
+    const coverage = subject === "object" ? objectsIn(patterns, question) : bucketsIn(patterns, question);
+    return isNotResource ? opposite(coverage) : coverage;
+  };
+  return {
+    effect,
+    source: `${written.label} of ${origin}`,
+    concerns: (action) =>
+      action === undefined
+        ? effect === "Allow"
+        : actions.has(action) && (bucket === "" || action !== "s3:ListAllMyBuckets"),
+    applies(question) {
+      const { action, name, isPrefix } = question;
+      const isInside = name.startsWith(bucket);
+      if (!isInside && !(isPrefix && bucket.startsWith(name))) return "none";
+      const asked = isInside ? question : { ...question, name: bucket };
+      const limit = isInside ? "all" : "some";
+      if (action === undefined) return least(limit, subjects.map((on) => coverageOn(on, asked)).reduce(most, "none"));
+      let coverage = least(limit, coverageOn(factsOf(action).on, asked));
+      for (const test of tests) if (coverage !== "none") coverage = least(coverage, test(asked));
+      return coverage;
+    },
+    prefixes(action) {
+      const on = action === undefined ? subjects : [factsOf(action).on];
+      const all = isNotResource ? [""] : on.flatMap((subject) => resources.flatMap((each) => startOf(each, subject)));
+      const inside = all.flatMap((prefix) =>
+        bucket.startsWith(prefix) ? bucket : prefix.startsWith(bucket) ? prefix : [],
+      );
+      return inside.flatMap((prefix) => listedIn(prefix, action, conditions));
+    },
+  };
+}
+
+/** A file outside every bucket is no object, so a bucket's own name does not match it. */
+function objectsIn(patterns: Patterns, { name, isPrefix }: Question): Coverage {
+  if (isPrefix) return patterns.coverage(name);
+  return allOrNone(name.includes("/") ? patterns.matches(name) : patterns.coverage(name) === "all");
+}
+
+/** As in MinIO, `photos/*` also names the bucket. */
+function bucketsIn(patterns: Patterns, question: Question): Coverage {
+  const bucket = bucketOf(question.name);
+  if (bucket === "") return objectsIn(patterns, question);
+  return allOrNone(patterns.matches(bucket) || patterns.matches(bucket.slice(0, -1)));
+}
+
+/** The prefix of the names that a pattern can match as an object or through their bucket. */
+function startOf(pattern: string, subject: Subject): readonly string[] {
+  const start = literalStart(pattern);
+  const isBucket = start === pattern && !pattern.includes("/");
+  if (subject === "object") return isBucket ? [] : [start];
+  if (isBucket) return [`${pattern}/`];
+  return /\/./s.test(start) ? [] : [start];
+}
+
+function listedIn(prefix: string, action: S3Action | undefined, conditions: readonly Condition[]): readonly string[] {
+  const byPrefix = conditions.find(
+    ({ operator, key }) => key === "s3:prefix" && /^String(?:Equals|Like)$/.test(operator),
+  );
+  if (!isListing(action) || byPrefix === undefined || !prefix.endsWith("/")) return [prefix];
+  return byPrefix.values.map((value) => prefix + (byPrefix.operator === "StringLike" ? literalStart(value) : value));
+}

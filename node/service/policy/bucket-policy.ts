@@ -1,0 +1,157 @@
+/** Reads a bucket policy: whom each statement binds, and what it publishes. */
+
+import type { ClientId } from "../../base/ids.ts";
+import { PatternSet } from "../../base/pattern-set.ts";
+import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import { maxNameBytes } from "../../catalog/model/names.ts";
+import { publicReads, publicWrites } from "./actions.ts";
+import { bindStatement } from "./bind-statement.ts";
+import type { Statement } from "./decide.ts";
+import { type PolicyStatement, parsePolicy, policyRefusal, userVariable } from "./parse-policy.ts";
+import { literalStart } from "./patterns.ts";
+
+export interface BucketPolicy {
+  /** Without the `/`. */
+  readonly bucket: string;
+  readonly statements: readonly PolicyStatement[];
+}
+
+/** What anonymous callers may be allowed at most, in the form of a publication. */
+export interface PublicPart {
+  readonly reads: readonly string[];
+  readonly lists: readonly string[];
+  readonly allowsWrites: boolean;
+  /** Whether `reads` and `lists` say all that the policy does. */
+  readonly isWholePolicy: boolean;
+}
+
+const publicActions = new Set([...publicReads, ...publicWrites]);
+const userArn = /^arn:aws:iam::([^:]*):user\/(.+)$/s;
+
+/** @throws {DepositoError} `invalid-body` */
+export function readBucketPolicy(document: unknown, bucket: string): BucketPolicy {
+  const statements = parsePolicy(document, "bucket");
+  for (const statement of statements) {
+    const { label, named, resources } = statement;
+    const foreign = resources.find((each) => !mayMatch(each.replaceAll(userVariable, "*"), bucket));
+    if (foreign !== undefined)
+      throw policyRefusal(label, `Policy has invalid resource: arn:aws:s3:::${foreign} is not in the bucket ${bucket}`);
+    const unfit = isPublic(statement) ? named.find((action) => !publicActions.has(action)) : undefined;
+    if (unfit !== undefined)
+      throw policyRefusal(
+        label,
+        `the Action ${unfit} cannot be allowed to everyone, only ${[...publicActions].join(", ")}`,
+      );
+  }
+  return { bucket, statements };
+}
+
+function mayMatch(pattern: string, bucket: string): boolean {
+  const keys = keyPatternsOf(pattern, bucket);
+  return (
+    keys.every(({ length }) => length <= maxNameBytes) && (keys.length > 0 || new PatternSet([pattern]).matches(bucket))
+  );
+}
+
+/** Wildcards may also stand for the bucket's name and the `/` behind it, so `photos*` covers all keys of `photos`. */
+function keyPatternsOf(pattern: string, bucket: string): readonly string[] {
+  return PatternSet.remainders(pattern, `${bucket}/`).filter((each) => each !== "");
+}
+
+export function isPublic({ effect, principals }: PolicyStatement): boolean {
+  return effect === "Allow" && principals.includes("*");
+}
+
+/** The users that the policy names. @throws {DepositoError} `invalid-body` for a principal of another client */
+export function usersNamedIn({ statements }: BucketPolicy, clientId: ClientId): readonly string[] {
+  return statements.flatMap(({ label, principals }) =>
+    principals.flatMap((principal) => {
+      const [, account = "", name = principal] = userArn.exec(principal) ?? [];
+      if (account === "" || account === clientId) return principal === "*" ? [] : name;
+      throw policyRefusal(
+        label,
+        `the Principal ${principal} is of another account. Clients share nothing: write arn:aws:iam:::user/NAME`,
+      );
+    }),
+  );
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function publicPartOf({ bucket, statements }: BucketPolicy): PublicPart {
+  const open = statements.filter(isPublic);
+  const reads = open.flatMap(({ actions, resources, isNotResource }) => {
+    if (!actions.has("s3:GetObject")) return [];
+    return isNotResource ? "*" : resources.flatMap((each) => (each.includes("${") ? [] : keyPatternsOf(each, bucket)));
+  });
+  const distinctReads = [...new Set(reads)];
+  // Only a `*` followed by many `?` in place of the bucket's name turns one resource into more than two patterns.
+  if (distinctReads.reduce((length, pattern) => length + pattern.length, 0) > 2 * maxPolicyBytes)
+    throw policyRefusal("the policy", `the resources are too ambiguous: start each with arn:aws:s3:::${bucket}/`);
+  const lists = open.flatMap((statement) =>
+    bind(statement, bucket, undefined)
+      .prefixes("s3:ListBucket", "list")
+      .filter((name) => mayList(statement, bucket, name)),
+  );
+  return {
+    reads: distinctReads,
+    lists: [...new Set(lists.map((prefix) => prefix.slice(bucket.length + 1)))],
+    allowsWrites: open.some(({ actions }) => publicWrites.some((action) => actions.has(action))),
+    isWholePolicy: statements.every(isPlainRead),
+  };
+}
+
+function mayList(statement: PolicyStatement, bucket: string, name: string): boolean {
+  const question = {
+    action: "s3:ListBucket",
+    right: "list",
+    name,
+    isPrefix: true,
+    factOf: () => "unknown" as const,
+  } as const;
+  return statement.actions.has(question.action) && bind(statement, bucket, undefined).applies(question) !== "none";
+}
+
+/** `mc` makes a folder public with one condition on the prefix of a listing. */
+function isPlainRead(statement: PolicyStatement): boolean {
+  const { principals, actions, resources, isNotResource, conditions } = statement;
+  const isPlainPrefix = ({ operator, key, values }: (typeof conditions)[number]) =>
+    key === "s3:prefix" &&
+    !values.some((value) => value.includes("${")) &&
+    (operator === "StringEquals" ||
+      (operator === "StringLike" && values.every((value) => /^\**$/.test(value.slice(literalStart(value).length)))));
+  return (
+    isPublic(statement) &&
+    principals.every((principal) => principal === "*") &&
+    [...actions].every((action) => publicReads.includes(action)) &&
+    !isNotResource &&
+    !resources.some((resource) => resource.includes("${")) &&
+    conditions.length <= 1 &&
+    conditions.every(isPlainPrefix)
+  );
+}
+
+/** The statements for a signed request. As in MinIO, what is allowed to everyone adds nothing to a key's rights. */
+export function signedStatements(
+  policy: BucketPolicy,
+  userName: string | undefined,
+  isUser: boolean,
+): readonly Statement[] {
+  const names = ({ principals }: PolicyStatement) =>
+    isUser && principals.some((principal) => (userArn.exec(principal)?.[2] ?? principal) === userName);
+  return policy.statements
+    .filter((each) => names(each) || (each.effect === "Deny" && each.principals.includes("*")))
+    .map((each) => bind(each, policy.bucket, userName));
+}
+
+export function anonymousStatements({ bucket, statements }: BucketPolicy): readonly Statement[] {
+  return statements
+    .filter(({ principals }) => principals.includes("*"))
+    .map((each) => {
+      const actions = each.effect === "Deny" ? each.actions : publicActions.intersection(each.actions);
+      return bind({ ...each, actions }, bucket, undefined);
+    });
+}
+
+function bind(statement: PolicyStatement, bucket: string, userName: string | undefined): Statement {
+  return bindStatement(statement, { origin: `the policy of the bucket ${bucket}`, userName, bucket: `${bucket}/` });
+}

@@ -1,0 +1,82 @@
+/**
+ * The one access decision. A matching `Deny` wins; otherwise each of the principal's statement sets needs an `Allow`.
+ *
+ * A question may be about everything under a prefix, and a fact may be unknown. So the answer has three values: `all`
+ * allows, `none` refuses, and `some` means that it depends on the name or on that fact.
+ */
+
+import type { Coverage } from "../../base/pattern-set.ts";
+import type { Action } from "../../catalog/model/rights.ts";
+import type { S3Action } from "./actions.ts";
+import { least, most } from "./patterns.ts";
+
+/** What released keys may do beyond their preset's rights. See `presets.ts`. */
+export type Exception = "lock-uploads" | "remove-restic-locks" | "change-unused-blocks";
+
+/** `any` is each of the eight rights. */
+export type RightName = Action | Exception | "any";
+
+/**
+ * The values of a condition key in a request; undefined if it has none. `unknown`: they cannot be told here. `checked`:
+ * an earlier request or another node has had them, and was allowed.
+ */
+export type Fact = readonly string[] | undefined | "unknown" | "checked";
+
+export interface Question {
+  /** What a policy must name. Undefined asks whether the principal has anything to do with the name at all. */
+  readonly action: S3Action | undefined;
+  /** What rights on folders must include instead. */
+  readonly right: RightName;
+  /** A file's name with its bucket, or a prefix. */
+  readonly name: string;
+  readonly isPrefix: boolean;
+  /** `key` is in lower case, except for a tag's name. */
+  readonly factOf: (key: string) => Fact;
+}
+
+export interface Statement {
+  readonly effect: "Allow" | "Deny";
+  /** Names the statement for a person, such as "statement 2 of the policy backup". */
+  readonly source: string;
+  /** Whether it is about this action or right, on any name. */
+  readonly concerns: (action: S3Action | undefined, right: RightName) => boolean;
+  /** How far it applies to a question that it concerns. */
+  readonly applies: (question: Question) => Coverage;
+  /** Prefixes outside which it never applies to the action or right. */
+  readonly prefixes: (action: S3Action | undefined, right: RightName) => readonly string[];
+}
+
+/** The statements that concern one action or right. */
+export interface Concerned {
+  readonly denies: readonly Statement[];
+  readonly sets: readonly (readonly Statement[])[];
+}
+
+export interface Decision {
+  readonly allows: Coverage;
+  /** The `Deny` that refuses, or else the first `Allow` that applies furthest. Undefined if none applies. */
+  readonly statement: Statement | undefined;
+}
+
+export function decide({ denies, sets }: Concerned, question: Question): Decision {
+  let allows: Coverage = "all";
+  let statement: Statement | undefined;
+  for (const deny of denies) {
+    const coverage = deny.applies(question);
+    if (coverage === "all") return { allows: "none", statement: deny };
+    if (coverage === "some") [allows, statement] = ["some", deny];
+  }
+  for (const set of sets) {
+    let best: Coverage = "none";
+    let allow: Statement | undefined;
+    for (const each of set) {
+      const coverage = most(best, each.applies(question));
+      if (coverage !== best) [best, allow] = [coverage, each];
+      if (best === "all") break;
+    }
+    if (best === "none") return { allows: "none", statement: undefined };
+    allows = least(allows, best);
+    statement ??= allow;
+  }
+  return { allows, statement };
+}

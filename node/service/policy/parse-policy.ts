@@ -1,0 +1,184 @@
+/** The one parser of IAM documents, for users and for buckets. It refuses, by name, whatever it does not know. */
+
+import { z } from "zod";
+import { DepositoError } from "../../base/errors.ts";
+import { PatternSet } from "../../base/pattern-set.ts";
+import { settingsErrorMap } from "../../base/settings-errors.ts";
+import { maxNameBytes } from "../../catalog/model/names.ts";
+import { isListing, type S3Action, s3Actions } from "./actions.ts";
+import { type Condition, conditionKeyOf, listingKeys, problemOf } from "./conditions.ts";
+
+export interface PolicyStatement {
+  /** Such as "statement 2 (ReadPhotos)". */
+  readonly label: string;
+  readonly effect: "Allow" | "Deny";
+  /** After wildcards and `NotAction`. */
+  readonly actions: ReadonlySet<S3Action>;
+  /** Those that `Action` spells out. */
+  readonly named: readonly S3Action[];
+  /** Patterns of names with their bucket. They may contain `userVariable`, as may the values of conditions. */
+  readonly resources: readonly string[];
+  readonly isNotResource: boolean;
+  readonly conditions: readonly Condition[];
+  /** As written. Only a bucket policy has them. */
+  readonly principals: readonly string[];
+}
+
+export const userVariable: RegExp = /\$\{aws:user(?:name|id)\}/g;
+
+/** Accepts one value or a list. Refuses an empty list, which would pass every check on its values. */
+function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> {
+  return z.preprocess(
+    (input) => (input === undefined || Array.isArray(input) ? input : [input]),
+    z.array(value).min(1),
+  );
+}
+
+const text = z.string().max(maxNameBytes + 100);
+const texts = oneOrMore(text);
+const values = oneOrMore(z.union([text, z.number(), z.boolean()]).transform(String));
+const notEmpty = [(record: object) => Object.keys(record).length > 0, "must not be empty"] as const;
+const policySchema = z.strictObject({
+  Version: z.literal(["2012-10-17", "2008-10-17", ""]).optional(),
+  Id: z.string().optional(),
+  // MinIO stores and returns `Id` in this spelling.
+  ID: z.string().optional(),
+  Statement: oneOrMore(z.looseObject({})),
+});
+const statementSchema = z.strictObject({
+  Sid: z.string().optional(),
+  Effect: z.literal(["Allow", "Deny"]),
+  Principal: z
+    .union([text.transform((name) => [name]), z.strictObject({ AWS: texts }).transform(({ AWS }) => AWS)], {
+      error: 'must be "*" for everyone, or {"AWS": ["arn:aws:iam:::user/NAME"]} for users of this client',
+    })
+    .optional(),
+  Action: texts.optional(),
+  NotAction: texts.optional(),
+  Resource: texts.optional(),
+  NotResource: texts.optional(),
+  Condition: z.record(z.string(), z.record(z.string(), values).refine(...notEmpty)).optional(),
+});
+type Written = z.infer<typeof statementSchema>;
+
+/** The manuals of backup programs put these beside S3's. They allow and deny nothing here. */
+const otherService = /^(?:arn:aws:)?(?:ec2|dynamodb):/;
+/** S3 shows all files in a bucket of this name, so it is no prefix of theirs. */
+const allFilesBucket = "all-files";
+const doNotRemove = "Do not just remove it: the policy could then allow more";
+
+/**
+ * `document` is the parsed JSON. The caller limits its size, and refuses repeated fields, which parsing would drop.
+ * @throws {DepositoError} `invalid-body`, which names the statement, the element and what to write instead
+ */
+export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonly PolicyStatement[] {
+  const { Version, Statement } = parse(policySchema, document, "the policy");
+  return Statement.map((input, index) => {
+    const { Sid } = input;
+    const label = `statement ${index + 1}${typeof Sid === "string" && Sid !== "" ? ` (${Sid})` : ""}`;
+    const written = parse(statementSchema, input, label);
+    if ((written.Principal === undefined) === (kind === "bucket"))
+      throw policyRefusal(
+        label,
+        kind === "bucket"
+          ? 'Principal is missing. Write "*" for everyone'
+          : "Principal is not supported. Remove it, and attach the policy to a user",
+      );
+    const statement = statementOf(written, label);
+    requireKnownVariables(statement, Version !== "2008-10-17");
+    return statement;
+  });
+}
+
+function statementOf(written: Written, label: string): PolicyStatement {
+  const [actionPatterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
+  const matched = new Set([...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, label)));
+  const [arns, isNotResource] = oneOf("Resource", written.Resource, written.NotResource, label);
+  const spelled = new Set(actionPatterns.map((pattern) => pattern.toLowerCase()));
+  const named = isNotAction ? [] : s3Actions.filter((action) => spelled.has(action.toLowerCase()));
+  const conditions = conditionsOf(written, label);
+  const unfit = named.find((action) => !isListing(action) && action !== "s3:ListBucketMultipartUploads");
+  const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
+  if (unfit !== undefined && listingKey !== undefined)
+    throw policyRefusal(label, `${listingKey} does not apply to the Action ${unfit}. Give it a statement of its own`);
+  return {
+    label,
+    effect: written.Effect,
+    actions: isNotAction ? new Set(s3Actions.filter((action) => !matched.has(action))) : matched,
+    named,
+    resources: [...new Set(arns)].flatMap((arn) => (otherService.test(arn) ? [] : patternOf(arn, label))),
+    isNotResource,
+    conditions,
+    principals: written.Principal ?? [],
+  };
+}
+
+function oneOf(
+  element: "Action" | "Resource",
+  given: readonly string[] | undefined,
+  negated: readonly string[] | undefined,
+  label: string,
+): readonly [readonly string[], isNegated: boolean] {
+  if (given !== undefined && negated !== undefined)
+    throw policyRefusal(label, `it has both ${element} and Not${element}. Give each a statement of its own`);
+  const list = given ?? negated;
+  if (list !== undefined) return [list, given === undefined];
+  const example = element === "Action" ? "s3:GetObject" : "arn:aws:s3:::BUCKET/*";
+  throw policyRefusal(label, `${element} is missing. Write, for example, ${example}`);
+}
+
+/** As at Amazon, the case of an action does not matter. */
+function actionsMatching(pattern: string, label: string): readonly S3Action[] {
+  if (otherService.test(pattern)) return [];
+  if (/^(?:admin|kms|sts):/.test(pattern))
+    throw policyRefusal(
+      label,
+      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only. Remove it, and use the root key for administration`,
+    );
+  const patterns = new PatternSet([pattern.toLowerCase()]);
+  const actions = s3Actions.filter((action) => patterns.matches(action.toLowerCase()));
+  if (actions.length > 0) return actions;
+  throw policyRefusal(label, `the Action ${pattern} is unknown. Correct its spelling, or remove it`);
+}
+
+function patternOf(arn: string, label: string): string {
+  const refuse = (reason: string) => policyRefusal(label, `the Resource ${arn} ${reason}`);
+  const path = arn === "*" ? arn : /^arn:aws:s3:[^:]*:[^:]*:(.*)$/s.exec(arn)?.[1];
+  if (path === undefined) throw refuse("is not a bucket or an object. Start it with arn:aws:s3:::");
+  if (path === "" || path.startsWith("/")) throw refuse("names no bucket. Write its name, or *");
+  if (path.split("/")[0] === allFilesBucket)
+    throw refuse("is the virtual bucket of all files. Name the real buckets, or write *");
+  if (/[\p{Cc}\p{Cs}]/u.test(path)) throw refuse("has a control character. Write ? in its place");
+  return path;
+}
+
+function conditionsOf({ Condition = {} }: Written, label: string): readonly Condition[] {
+  return Object.entries(Condition).flatMap(([operator, keys]) =>
+    Object.entries(keys).map(([written, given]) => {
+      const key = conditionKeyOf(written);
+      const problem = key === undefined ? `the key ${written} is unknown` : problemOf({ operator, key, values: given });
+      if (key !== undefined && problem === undefined) return { operator, key, values: given };
+      throw policyRefusal(label, `in the Condition, ${problem}. ${doNotRemove}`);
+    }),
+  );
+}
+
+function requireKnownVariables({ label, resources, conditions }: PolicyStatement, hasVariables: boolean): void {
+  const all = [...resources, ...conditions.flatMap((condition) => condition.values)];
+  const unknown = all.find((each) => (hasVariables ? each.replaceAll(userVariable, "u") : each).includes("${"));
+  if (unknown === undefined) return;
+  const advice = hasVariables ? "The only ones are ${aws:username} and ${aws:userid}" : "Write the Version 2012-10-17";
+  throw policyRefusal(label, `${unknown} has an unknown variable. ${advice}`);
+}
+
+function parse<Value>(schema: z.ZodType<Value>, input: unknown, where: string): Value {
+  const { data, error } = schema.safeParse(input, { error: settingsErrorMap });
+  if (error === undefined) return data;
+  const [issue] = error.issues;
+  const path = issue?.path.join(".") ?? "";
+  throw policyRefusal(where, `${path === "" ? "" : `${path}: `}${issue?.message}`);
+}
+
+export function policyRefusal(where: string, reason: string): DepositoError {
+  return new DepositoError("invalid-body", `${where}: ${reason}`);
+}

@@ -1,0 +1,36 @@
+/** Expands rights on folders, the simple way to give access, to statements. */
+
+import { enclosingPrefix, type Permission, prefixesOf, type Rights } from "../../catalog/model/rights.ts";
+import type { Exception, RightName, Statement } from "./decide.ts";
+
+/** What keys could do in earlier releases beyond the rights of their preset, and programs rely on. Users have none. */
+export const presetExceptions: Readonly<Record<Permission, readonly Exception[]>> = {
+  read: [],
+  // restic cannot finish a backup without deleting its lock, as in the append-only mode of its rest-server.
+  add: ["lock-uploads", "remove-restic-locks"],
+  // The public access block and the ownership setting, while nothing in the bucket is published.
+  write: ["change-unused-blocks"],
+};
+
+const allExceptions: ReadonlySet<RightName> = new Set(Object.values(presetExceptions).flat());
+
+export function statementOfRights(rights: Rights, source: string, exceptions: readonly RightName[] = []): Statement {
+  // An exception holds in all of a key's folders.
+  const actionOf = (right: RightName) =>
+    right === "any" || allExceptions.has(right) ? undefined : (right as Parameters<typeof prefixesOf>[1]);
+  return {
+    effect: "Allow",
+    source,
+    // That action shows every bucket, so it takes a right on all files.
+    concerns: (action, right) =>
+      action === "s3:ListAllMyBuckets"
+        ? prefixesOf(rights).includes("")
+        : !allExceptions.has(right) || exceptions.includes(right),
+    applies({ right, name, isPrefix }) {
+      const action = actionOf(right);
+      if (enclosingPrefix(rights, action, name) !== undefined) return "all";
+      return isPrefix && prefixesOf(rights, action).some((prefix) => prefix.startsWith(name)) ? "some" : "none";
+    },
+    prefixes: (_action, right) => prefixesOf(rights, actionOf(right)),
+  };
+}

@@ -1,0 +1,94 @@
+/** What authentication yields: sets of statements that must all allow. Nothing in it says what kind of caller it is. */
+
+import {
+  type Action,
+  actions,
+  intersectRights,
+  normalizeRights,
+  prefixesOf,
+  type Rights,
+} from "../../catalog/model/rights.ts";
+import { actionsOfRight, type S3Action } from "./actions.ts";
+import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
+
+export interface PrincipalParts {
+  /** The first has the caller's own statements. A further one narrows them. */
+  readonly sets: readonly (readonly Statement[])[];
+  /** The value of `${aws:username}`. */
+  readonly userName?: string | undefined;
+  /** Whether its rights can be changed while its secret stays the same. */
+  readonly canChange?: boolean;
+  /** What it may do, for a refusal, if no right can be added: such as "only read". */
+  readonly limit?: string | undefined;
+  /** The documents among its sources. Without any, it is no more than rights on folders. */
+  readonly documents?: readonly string[];
+}
+
+export class Principal {
+  readonly parts: PrincipalParts;
+  readonly #concerned = new Map<S3Action | undefined, Map<RightName, Concerned>>();
+  readonly #prefixes = new Map<Concerned, readonly string[]>();
+  #rights: Rights | undefined;
+
+  constructor(parts: PrincipalParts) {
+    this.parts = parts;
+  }
+
+  decide(question: Question): Decision {
+    return decide(this.#concerning(question.action, question.right), question);
+  }
+
+  /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */
+  prefixes(action: S3Action | undefined, right: RightName): readonly string[] {
+    const concerned = this.#concerning(action, right);
+    const known = this.#prefixes.get(concerned);
+    if (known !== undefined) return known;
+    const [first = [], ...others] = concerned.sets.map((set) =>
+      normalizeRights(
+        set.flatMap((each) => each.prefixes(action, right)).map((prefix) => ({ prefix, actions: ["get"] })),
+      ),
+    );
+    const prefixes = prefixesOf(others.reduce(intersectRights, first));
+    this.#prefixes.set(concerned, prefixes);
+    return prefixes;
+  }
+
+  /** A summary for people and programs: where each right is allowed, at least for some names or requests. */
+  get rights(): Rights {
+    this.#rights ??= this.rightsWhere((allows) => allows !== "none");
+    return this.#rights;
+  }
+
+  rightsWhere(isEnough: (allows: Decision["allows"]) => boolean): Rights {
+    const factOf = (key: string) => (key === "s3:prefix" || key === "s3:delimiter" ? undefined : "unknown");
+    const has = (right: Action, name: string) =>
+      actionsOfRight[right].every((action) =>
+        isEnough(this.decide({ action, right, name, isPrefix: true, factOf }).allows),
+      );
+    const found = actions.flatMap((right) => {
+      const { sets } = this.#concerning(actionsOfRight[right][0], right);
+      const candidates = new Set(sets.flat().flatMap((each) => each.prefixes(actionsOfRight[right][0], right)));
+      const possible = normalizeRights(
+        this.prefixes(actionsOfRight[right][0], right).map((prefix) => ({ prefix, actions: [right] })),
+      );
+      const inside = intersectRights(
+        possible,
+        normalizeRights([...candidates].map((prefix) => ({ prefix, actions: [right] }))),
+      );
+      return inside.filter(({ prefix }) => has(right, prefix));
+    });
+    return normalizeRights(found);
+  }
+
+  #concerning(action: S3Action | undefined, right: RightName): Concerned {
+    const known = this.#concerned.get(action)?.get(right);
+    if (known !== undefined) return known;
+    const sets = this.parts.sets.map((set) => set.filter((statement) => statement.concerns(action, right)));
+    const concerned = {
+      denies: sets.flat().filter(({ effect }) => effect === "Deny"),
+      sets: sets.map((set) => set.filter(({ effect }) => effect === "Allow")),
+    };
+    this.#concerned.set(action, (this.#concerned.get(action) ?? new Map()).set(right, concerned));
+    return concerned;
+  }
+}

@@ -1,0 +1,202 @@
+/** Builds the principal of a key, a user, a service account or an anonymous caller from the catalog. */
+
+import type { ClientId } from "../../base/ids.ts";
+import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { matchesPublicReads, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
+import { readFolderRow } from "../../catalog/folders/read-folders.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { allRights, normalizeRights, presetActions, type Rights } from "../../catalog/model/rights.ts";
+import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
+import {
+  type AccessKey,
+  foldersOf,
+  isFullAccess,
+  publicIdOf,
+  readAccessKey,
+} from "../../catalog/tables/access-keys.ts";
+import { attachedPolicies } from "../../catalog/tables/key-rights.ts";
+import { builtInRights, readPolicy } from "../../catalog/tables/policies.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
+import { policyActions } from "./actions.ts";
+import { bindStatement } from "./bind-statement.ts";
+import { anonymousStatements, type BucketPolicy, readBucketPolicy, signedStatements } from "./bucket-policy.ts";
+import type { Statement } from "./decide.ts";
+import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
+import { allOrNone } from "./patterns.ts";
+import { presetExceptions, statementOfRights } from "./presets.ts";
+import { Principal } from "./principal.ts";
+
+/** A policy's document if it counts as written, and otherwise the rights that it was compiled to. */
+export interface Source {
+  readonly origin: string;
+  readonly written: Written;
+}
+
+interface Written {
+  readonly rights?: Rights | undefined;
+  readonly document?: string | undefined;
+  readonly isExact?: true | undefined;
+}
+
+/** Everything that a key's own rights are made of. Equal ones give the same rights. */
+export interface Holding {
+  /** The key whose rights these are: a service account's parent, and otherwise the key itself. Undefined for the client. */
+  readonly holder: AccessKey | undefined;
+  /** Undefined if the key has no rights at all. */
+  readonly sets: readonly (readonly Source[])[] | undefined;
+}
+
+const everything = statementOfRights(allRights, "full access", Object.values(presetExceptions).flat());
+
+/** Acts for a client whatever its bucket policies say. */
+export const clientPrincipal: Principal = new Principal({ sets: [[everything]] });
+
+export function readHolding(view: CatalogView, key: AccessKey | undefined): Holding {
+  const holder = key?.parent === undefined ? key : readAccessKey(view, key.parent);
+  const attached = holder?.isUser ? attachedPolicies(view, holder) : [];
+  if (attached === undefined || key?.hasPublishedPassword) return { holder, sets: undefined };
+  const own = attached.flatMap(({ name }): Source | readonly [] => {
+    const written = builtIn.get(name) ?? (holder && readPolicy(view, holder.clientId, name));
+    return written === undefined ? [] : { origin: name, written };
+  });
+  if (key?.parent === undefined || key.rights === undefined) return { holder, sets: [own] };
+  const written = { rights: key.rights, document: key.policyDocument, isExact: key.isPolicyExact };
+  return { holder, sets: [own, [{ origin: `of the service account ${publicIdOf(key)}`, written }]] };
+}
+
+const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
+
+interface Cached {
+  readonly holding: Holding;
+  readonly buckets: readonly string[];
+  readonly principal: Principal;
+}
+
+/** Rows are decoded once, so their identity shows whether a principal is current. */
+const ofKey = new WeakMap<object, Cached>();
+
+export function readPrincipal(view: CatalogView, client: ClientRecord, key: AccessKey | undefined): Principal {
+  const buckets = readBucketsWithPolicy(view, client);
+  if (key === undefined && buckets.length === 0) return clientPrincipal;
+  const holding = readHolding(view, key);
+  const known = ofKey.get(key ?? buckets);
+  if (known?.buckets === buckets && isSameRows(known.holding, holding)) return known.principal;
+  const principal = principalOf(holding, key, client.clientId, bucketPolicies(view, client.clientId, buckets));
+  ofKey.set(key ?? buckets, { holding, buckets, principal });
+  return principal;
+}
+
+/** The second set comes from the key's own row. */
+function isSameRows(one: Holding, other: Holding): boolean {
+  const [before, after] = [one.sets?.[0], other.sets?.[0]];
+  const isSame = ({ written, origin }: Source, at: number) =>
+    written === after?.[at]?.written && origin === after[at].origin;
+  return one.holder === other.holder && before?.length === after?.length && before?.every(isSame) !== false;
+}
+
+function principalOf(
+  { holder, sets }: Holding,
+  key: AccessKey | undefined,
+  clientId: ClientId,
+  policies: readonly StoredBucketPolicy[],
+): Principal {
+  const userName = holder === undefined ? clientId : publicIdOf(holder);
+  const canChange = key?.isUser === true || key?.parent !== undefined;
+  if (sets === undefined) return new Principal({ sets: [[]], userName, canChange });
+  const [attached = [], ...narrowing] = sets.map((set) => set.flatMap((source) => statementsOf(source, userName)));
+  const documents = sets.flat().flatMap(({ written }) => (written.isExact && written.document) ?? []);
+  const ofBuckets = policies.flatMap((policy) => {
+    const statements = signedStatements(policy, userName, holder?.isUser === true);
+    if (statements.length > 0) documents.push(policy.document);
+    return statements;
+  });
+  const isOwner = key === undefined || isFullAccess(key);
+  const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(sparingThePolicy) : ofBuckets)];
+  const limit = canChange || key === undefined ? undefined : limits[key.can];
+  return new Principal({ sets: [own, ...narrowing], userName, canChange, limit, documents });
+}
+
+const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;
+
+function ownStatement(holder: AccessKey | undefined): Statement {
+  if (holder === undefined || isFullAccess(holder)) return everything;
+  if (holder.isUser) return statementOfRights(holder.rights ?? [], `the rights of the user ${publicIdOf(holder)}`);
+  const rights = foldersOf(holder).map((prefix) => ({ prefix, actions: presetActions[holder.can] }));
+  return statementOfRights(rights, `the key's preset ${holder.can}`, presetExceptions[holder.can]);
+}
+
+function sparingThePolicy(statement: Statement): Statement {
+  return {
+    ...statement,
+    concerns: (action, right) => !policyActions.some((each) => each === action) && statement.concerns(action, right),
+  };
+}
+
+const parsed = new WeakMap<Written, readonly PolicyStatement[]>();
+
+function statementsOf({ origin: name, written }: Source, userName: string): readonly Statement[] {
+  const origin = `the policy ${name}`;
+  if (written.isExact !== true || written.document === undefined)
+    return [statementOfRights(written.rights ?? [], origin)];
+  const statements = parsed.get(written) ?? parsePolicy(JSON.parse(written.document), "user");
+  parsed.set(written, statements);
+  return statements.map((statement) => bindStatement(statement, { origin, userName }));
+}
+
+type StoredBucketPolicy = BucketPolicy & { readonly document: string };
+const ofBucketList = new WeakMap<readonly string[], readonly StoredBucketPolicy[]>();
+
+function bucketPolicies(
+  view: CatalogView,
+  clientId: ClientId,
+  buckets: readonly string[],
+): readonly StoredBucketPolicy[] {
+  const read = (bucket: string) => {
+    const document = readFolderRow(view, clientId, bucket)?.policy;
+    return document === undefined ? [] : { document, ...readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)) };
+  };
+  const policies = ofBucketList.get(buckets) ?? buckets.flatMap(read);
+  ofBucketList.set(buckets, policies);
+  return policies;
+}
+
+const ofPolicy = new WeakMap<BucketPolicy, readonly Statement[]>();
+
+/** A publication stands for statements too. Its `reads` and `lists` only bound a policy that says more than they can. */
+export function readAnonymous(view: CatalogView, client: ClientRecord, access: PublicAccess): Principal {
+  const { clientId } = client;
+  const { folder, followsPolicy } = access;
+  const policy = bucketPolicies(view, clientId, readBucketsWithPolicy(view, client)).find(
+    ({ bucket }) => `${bucket}/` === bucketOf(folder),
+  );
+  const ofBucket = policy === undefined ? [] : (ofPolicy.get(policy) ?? anonymousStatements(policy));
+  if (policy !== undefined) ofPolicy.set(policy, ofBucket);
+  const published = followsPolicy ? { ...access, reads: [], lists: followsPolicy.lists } : access;
+  const source = `the publication of ${folder}`;
+  const lists = statementOfRights(
+    normalizeRights(published.lists.map((prefix) => ({ prefix: folder + prefix, actions: ["list"] }))),
+    source,
+  );
+  const reads: Statement = {
+    effect: "Allow",
+    source,
+    concerns: (action) => action === "s3:GetObject" || action === undefined,
+    applies({ name, isPrefix }) {
+      if (!name.startsWith(folder)) return "none";
+      if (isPrefix) return "some";
+      const file = access.aclEpoch === undefined ? undefined : readFile(view, clientId, name as FileName);
+      return allOrNone(
+        file === undefined ? matchesPublicReads(published, name.slice(folder.length)) : mayRead(published, file),
+      );
+    },
+    prefixes: () => [folder],
+  };
+  const listing: Statement = { ...lists, concerns: (action) => action === "s3:ListBucket" || action === undefined };
+  const statements = [reads, listing, ...ofBucket.filter(({ effect }) => followsPolicy || effect === "Deny")];
+  return new Principal({
+    sets: [statements],
+    limit: "only read",
+    documents: policy === undefined ? [] : [policy.document],
+  });
+}

@@ -1,0 +1,71 @@
+/** Checks a user's or a service account's policy, and makes the fields that store it. */
+
+import { isDeepStrictEqual } from "node:util";
+import { DepositoError } from "../../base/errors.ts";
+import { currentLevel, hasFeature } from "../../catalog/model/level.ts";
+import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
+import { builtInRights } from "../../catalog/tables/policies.ts";
+import { bindStatement } from "./bind-statement.ts";
+import { type PolicyStatement, parsePolicy, userVariable } from "./parse-policy.ts";
+import { literalStart } from "./patterns.ts";
+import { Principal } from "./principal.ts";
+
+export interface StoredFields {
+  readonly document: string;
+  /** With `isExact`, only a summary for the log, which evaluates no documents. */
+  readonly rights: Rights;
+  readonly isExact: true | undefined;
+}
+
+/**
+ * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those.
+ * @throws {DepositoError} `invalid-body`
+ */
+export function storedPolicy(document: string, level: number): StoredFields {
+  if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
+    throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
+  const statements = parsePolicy(JSON.parse(document), "user");
+  const isExact = hasFeature(level, "exactPolicies");
+  const inexact = isExact ? undefined : statements.find((statement) => !isOnFolders(statement));
+  const anyName = (text: string) => text.replaceAll(userVariable, "*");
+  const bound = statements.map((each) =>
+    bindStatement({ ...each, resources: each.resources.map(anyName) }, { origin: "", userName: undefined }),
+  );
+  const principal = new Principal({ sets: [bound.filter(({ effect }) => effect === "Allow")] });
+  const rights = isExact ? principal.rights : principal.rightsWhere((allows) => allows === "all");
+  const fits =
+    rights.length <= maxRights &&
+    rights.reduce((sum, { prefix }) => sum + Buffer.byteLength(prefix), 0) <= maxRightsBytes;
+  if (!isExact && (inexact !== undefined || !fits))
+    throw new DepositoError(
+      "invalid-body",
+      `${inexact?.label ?? "the policy"} needs feature level 6, and the cluster is at level ${level}: finish its upgrade, and run deposito node raise-level`,
+    );
+  return {
+    document,
+    rights: fits ? rights : normalizeRights(rights.map(({ actions }) => ({ prefix: "", actions }))),
+    isExact: isExact || undefined,
+  };
+}
+
+function isOnFolders({ effect, resources, isNotResource, conditions }: PolicyStatement): boolean {
+  const isFolder = (pattern: string) =>
+    !pattern.includes("${") && /^(?:\*+(?:\/\*+)?)?$/.test(pattern.slice(literalStart(pattern).length));
+  return (
+    effect === "Allow" &&
+    !isNotResource &&
+    resources.every((pattern) => isFolder(pattern) && (pattern.endsWith("*") || !/\/./s.test(pattern))) &&
+    conditions.every(
+      ({ operator, key, values }) =>
+        /^String(?:Equals|Like)$/.test(operator) && /^s3:(?:prefix|delimiter)$/.test(key) && values.every(isFolder),
+    )
+  );
+}
+
+/** Whether a document says what the built-in policy of this name does. */
+export function isBuiltInAs(name: string, document: string): boolean {
+  const statements = parsePolicy(JSON.parse(document), "user");
+  const isPlain = statements.every((statement) => isOnFolders(statement) && statement.conditions.length === 0);
+  return isPlain && isDeepStrictEqual(storedPolicy(document, currentLevel).rights, builtInRights.get(name));
+}
