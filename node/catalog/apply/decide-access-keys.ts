@@ -5,7 +5,6 @@
 
 import type { Command } from "../commands/command-types.ts";
 import type { KeyName } from "../model/key-names.ts";
-import { hasFeature } from "../model/level.ts";
 import { type FileName, originalName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { allows, type Rights } from "../model/rights.ts";
@@ -20,8 +19,8 @@ import {
   readKeyBySecret,
 } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
-import { readRights } from "../tables/key-rights.ts";
-import { readClient, readLevel } from "../tables/read-rows.ts";
+import { followsDocument, readRights } from "../tables/key-rights.ts";
+import { readClient } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 import {
   countAttachments,
@@ -143,11 +142,7 @@ function mayPropose(view: CatalogView, key: AccessKey, rights: Rights, command: 
   if (isFullAccess(key)) return true;
   const { type } = command;
   if (type === "set-rules" || type === "set-bucket-rules" || type === "set-publication")
-    // The log evaluates no documents, and a policy can allow one setting alone.
-    return (
-      allows(rights, "configure", command.folder) ||
-      (hasChangingRights(key) && hasFeature(readLevel(view), "exactPolicies"))
-    );
+    return allows(rights, "configure", command.folder) || followsDocument(view, key, command.folder);
   if (type === "end-sessions") return command.keyId === key.keyId;
   if (type === "edit-user") return isOwnPasswordChange(key, command);
   return !fullAccessCommands.includes(type);

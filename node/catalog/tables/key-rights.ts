@@ -1,9 +1,11 @@
-/** Works out what an access key, a user or a service account may do. The log and every request ask here. */
+/** Works out the rights on folders that the log knows of an access key, a user or a service account. */
 
+import { bucketOf } from "../folders/folder.ts";
+import { readFolderRow } from "../folders/read-folders.ts";
 import { allRights, intersectRights, normalizeRights, presetActions, type Rights } from "../model/rights.ts";
 import type { CatalogView } from "../model/types.ts";
 import { type AccessKey, foldersOf, isFullAccess, readAccessKey } from "./access-keys.ts";
-import { readPolicyRights } from "./policies.ts";
+import { readPolicy, readPolicyRights } from "./policies.ts";
 
 const noRights: Rights = [];
 /** Rows are decoded once, so the identity of the lists that a result was made from shows whether it is current. */
@@ -42,6 +44,16 @@ export function attachedPolicies(
   user: AccessKey,
 ): readonly { readonly name: string }[] | undefined {
   return user.hasPublishedPassword ? undefined : (user.policies ?? []).map((name) => ({ name }));
+}
+
+/** Whether a policy's document may allow the key what `readRights` does not show, such as one setting of a folder. */
+export function followsDocument(view: CatalogView, key: AccessKey, folder: string): boolean {
+  const { clientId, parent, isPolicyExact } = key;
+  const holder = parent === undefined ? key : readAccessKey(view, parent);
+  if (isPolicyExact) return true;
+  if (holder?.isUser !== true) return false;
+  if (readFolderRow(view, clientId, bucketOf(folder))?.policy !== undefined) return true;
+  return attachedPolicies(view, holder)?.some(({ name }) => readPolicy(view, clientId, name)?.isExact) === true;
 }
 
 function cached(key: AccessKey, sources: readonly Rights[], compute: () => Rights): Rights {
