@@ -100,6 +100,9 @@ export const historyQuery = z.strictObject({
 export const versionsQuery = z.strictObject({
   prefix: z.string().default("").meta({ description: "Only names that start with this prefix" }),
   deleted: flag("If true, list only the last version of each file that was deleted and has not been re-created"),
+  leftBehind: flag(
+    "If true, list only the versions of files that were moved or deleted, also if another file has their name now",
+  ),
   ...pageQuery,
 });
 

@@ -1,5 +1,7 @@
 /** The texts of `deposito user`, in both languages. */
 
+import { englishLeftBehind, portugueseLeftBehind } from "./left-behind.ts";
+
 export const englishUsers = {
   loggedIn: (name: string, endpoints: readonly string[], profile: string) =>
     `You are the user ${name} at ${endpoints.join(", ")} (profile ${profile}).`,
@@ -34,6 +36,8 @@ export const englishUsers = {
   updateVariable: "DEPOSITO_CLIENT_SECRET still has the old password: change it.",
   publishedPassword: "no rights until the password changes",
   policy: (name: string) => `policy ${name}`,
+  group: (name: string) => `group ${name}`,
+  leftBehind: englishLeftBehind,
 };
 
 export const portugueseUsers: typeof englishUsers = {
@@ -69,4 +73,6 @@ export const portugueseUsers: typeof englishUsers = {
   updateVariable: "DEPOSITO_CLIENT_SECRET ainda contém a senha antiga: altere-a.",
   publishedPassword: "sem direitos até a troca da senha",
   policy: (name) => `política ${name}`,
+  group: (name) => `grupo ${name}`,
+  leftBehind: portugueseLeftBehind,
 };

@@ -108,17 +108,37 @@ export class Versions {
 
   /**
    * Yields noncurrent versions in name order, newest first within each name. With `deleted`, yields only the last
-   * version of each deleted file.
+   * version of each deleted file. With `leftBehind`, which older nodes refuse, yields only the versions of files that
+   * were moved or deleted.
    */
   list({
     prefix = "",
     deleted = false,
+    leftBehind = false,
     ...options
   }: Abortable & {
     readonly prefix?: string | undefined;
     readonly deleted?: boolean | undefined;
+    readonly leftBehind?: boolean | undefined;
   } = {}): AsyncGenerator<FileVersion> {
-    return this.#versions("/v1/versions", { prefix, deleted: String(deleted) }, options);
+    return this.#versions(
+      "/v1/versions",
+      { prefix, deleted: String(deleted), ...(leftBehind && { leftBehind: "true" }) },
+      options,
+    );
+  }
+
+  /**
+   * Names some files that were moved or deleted, and of which versions remain under `prefix`. It makes one request, so
+   * `isComplete` is false if there is more history than a node reads for one page. Older nodes refuse the request.
+   */
+  async sampleLeftBehind({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<{
+    readonly names: readonly string[];
+    readonly isComplete: boolean;
+  }> {
+    const path = `/v1/versions?${new URLSearchParams({ prefix, leftBehind: "true", limit: "20" }).toString()}`;
+    const { versions, next } = await this.#connection.requestJson({ method: "GET", path, signal }, versionPage);
+    return { names: [...new Set(versions.map(({ name }) => name))], isComplete: next === null };
   }
 
   /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */

@@ -90,6 +90,13 @@ export const rulesEn = {
     },
     public: { all: "Public", some: "Partly public", none: "Private", hidden: "Not shown to this key" },
   },
+  leftBehind: {
+    found: (example: string) =>
+      `Whoever may read this folder can also read old versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
+    unchecked:
+      "Whoever may read this folder can also read its old versions. Not all could be checked for files that were moved or deleted.",
+    advice: "To delete those for good:",
+  },
   fields: {
     replicas: "Replica count",
     after: "after",

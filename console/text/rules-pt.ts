@@ -88,6 +88,13 @@ export const rulesPt: RulesText = {
     },
     public: { all: "Pública", some: "Pública em parte", none: "Privada", hidden: "Não é mostrado a esta chave" },
   },
+  leftBehind: {
+    found: (example) =>
+      `Quem pode ler esta pasta também pode ler versões antigas de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
+    unchecked:
+      "Quem pode ler esta pasta também pode ler suas versões antigas. Não foi possível procurar arquivos movidos ou excluídos em todas.",
+    advice: "Para excluí-las de vez:",
+  },
   fields: {
     replicas: "Número de réplicas",
     after: "após",

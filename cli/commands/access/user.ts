@@ -25,6 +25,7 @@ import {
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { warnOfLeftBehind } from "./left-behind.ts";
 
 type AddOptions = CommonOptions & RightOptions & PasswordOptions;
 
@@ -119,6 +120,11 @@ async function add(session: Session, name: string, options: AddOptions): Promise
   await printUser(output, await client.addUser({ name, password: chosen.password, rights }, { signal }), chosen);
   if (rights.length === 0) output.note(users.noRights(shellQuote(name)));
   output.note(users.signIn(`deposito login ${shellQuote(session.endpoints[0] ?? "")} --user ${shellQuote(name)}`));
+  await warnOfLeftBehind(session, readablePrefixes(rights));
+}
+
+function readablePrefixes(rights: readonly Right[]): readonly string[] {
+  return rights.filter((right) => right.actions.includes("get")).map(({ prefix }) => prefix);
 }
 
 async function list(session: Session): Promise<void> {
@@ -153,6 +159,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   const user = await client.setUser(name, edit, { signal });
   await printUser(output, user, chosen);
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
+  await warnOfLeftBehind(session, readablePrefixes(given));
 }
 
 /** Rights only add up, so a folder cannot be closed below one that is open. A revocation has then failed. */

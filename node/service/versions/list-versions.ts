@@ -9,7 +9,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { periodOf } from "../../catalog/versions/expiry.ts";
-import type { HistoryEntry, HistoryEvent } from "../../catalog/versions/history-entries.ts";
+import { type HistoryEntry, type HistoryEvent, namedAtOf } from "../../catalog/versions/history-entries.ts";
 import { entryOf, followMoves } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -34,6 +34,8 @@ export interface VersionsRequest {
   readonly of: { readonly prefix: string } | { readonly name: FileName };
   /** Lists the trash: only the newest version of each name whose last entry is a deletion. */
   readonly onlyRemoved: boolean;
+  /** Lists only the versions of files that have lost their name since: by a move, or by a deletion. */
+  readonly onlyLeftBehind?: boolean | undefined;
   readonly after: VersionRef | undefined;
   readonly limit: number;
   /** Whether the client has disconnected. If omitted, the listing always runs to completion. */
@@ -114,10 +116,20 @@ export async function listVersions(source: HistorySource, request: VersionsReque
     if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
     if (onlyRemoved && entry.type !== "marker") reader.skipName(name);
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;
-    if (entry.type === "version" && (!onlyRemoved || isInTrash()))
+    if (
+      entry.type === "version" &&
+      (!onlyRemoved || isInTrash()) &&
+      (request.onlyLeftBehind !== true || isLeftBehind(source.catalog, entry))
+    )
       versions.push(toListedVersion(source.catalog, entry));
     if (entry.type !== "version" && isSingleName) events.push(entry);
   }
+}
+
+/** Whether the version is not part of the history of the file that has its name now. */
+function isLeftBehind(view: CatalogView, { name, record }: Extract<HistoryEntry, { type: "version" }>): boolean {
+  const current = readFile(view, record.clientId, name);
+  return current === undefined || record.ended?.how === "removed" || namedAtOf(record) < namedAtOf(current);
 }
 
 function scopeOf(

@@ -90,8 +90,15 @@ function listRoute({ service }: ApiOptions): Route {
       responses: { 200: jsonResponse("One page of versions", versionPage) },
     },
     async handle(exchange, grant) {
-      const { prefix, deleted, after, limit } = readQuery(exchange, versionsQuery);
-      const request = { grant, of: { prefix }, onlyRemoved: deleted, after: parseCursor(after), limit };
+      const { prefix, deleted, leftBehind, after, limit } = readQuery(exchange, versionsQuery);
+      const request = {
+        grant,
+        of: { prefix },
+        onlyRemoved: deleted,
+        onlyLeftBehind: leftBehind,
+        after: parseCursor(after),
+        limit,
+      };
       sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
     },
   };

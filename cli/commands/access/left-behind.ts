@@ -1,0 +1,25 @@
+/** Warns, when somebody gets to read a folder, of the files that only its trash and version history still hold. */
+
+import { purgeCommandFor } from "../../../client/display/purge-command.ts";
+import { DepositoProblem } from "../../../client/index.ts";
+import type { Session } from "../../session.ts";
+
+export async function warnOfLeftBehind(session: Session, prefixes: readonly string[]): Promise<void> {
+  const { output, signal } = session;
+  const texts = output.texts.users.leftBehind;
+  for (const prefix of prefixes) {
+    // The right has been given by now, so a refusal of the check must not make the command look failed.
+    const { names, isComplete } = await session
+      .client()
+      .versions.sampleLeftBehind({ prefix, signal })
+      .catch((error: unknown) =>
+        error instanceof DepositoProblem ? { names: [], isComplete: false } : Promise.reject(error),
+      );
+    const [example] = names;
+    if (example === undefined && isComplete) continue;
+    const folder = prefix || "/";
+    const finding = example === undefined ? texts.unchecked(folder) : texts.found(folder, example);
+    const command = purgeCommandFor(prefix);
+    output.warning({ warning: "leftBehind", folder: prefix, names, isComplete }, `${finding} ${texts.advice(command)}`);
+  }
+}

@@ -1,0 +1,61 @@
+/** `deposito purge`: permanently deletes the noncurrent versions in a folder, and keeps its files. */
+
+import type { Command } from "commander";
+import type { FileVersion } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { parseFolder } from "../../options/right-options.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { isForbidden, unlessNotFound } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
+import { inParallel } from "../../transfer/in-parallel.ts";
+
+interface PurgeOptions extends CommonOptions {
+  readonly leftBehind?: boolean;
+  readonly force?: boolean;
+}
+
+export function addPurge(program: Command): void {
+  withCommonOptions(
+    program
+      .command("purge")
+      .argument("<folder>", "the folder, or / for all files", parseFolder)
+      .summary("delete a folder's trash and old versions")
+      .description(
+        "Permanently deletes the trash and the old versions in a folder. Current files and locked versions stay.",
+      )
+      .option("--left-behind", "only the versions of files that were moved, renamed or deleted")
+      .option("-f, --force", "skip the confirmation"),
+    { "--left-behind": "always", "--force": "always" },
+  ).action((prefix: string, options: PurgeOptions) => inSession(options, (session) => purge(session, prefix, options)));
+}
+
+async function purge(session: Session, prefix: string, { leftBehind, force }: PurgeOptions): Promise<void> {
+  const { output, signal } = session;
+  const texts = output.texts.users.leftBehind;
+  const { versions } = session.client();
+  const folder = prefix || "/";
+  // Only the versions that are counted here are deleted, whatever enters the trash during the confirmation.
+  const chosen: Pick<FileVersion, "name" | "version">[] = [];
+  for await (const { name, version } of versions.list({ prefix, leftBehind, signal })) chosen.push({ name, version });
+  if (force !== true && chosen.length > 0) {
+    const effect = texts.purgeCount(folder, chosen.length);
+    if (!canPrompt(session)) throw new CommandError("usage", effect, output.texts.needsForceHint);
+    if (!(await confirm(session, `${effect}. ${texts.confirm}`))) return;
+  }
+  let deleted = 0;
+  await inParallel(chosen, new AdaptiveConcurrency(), ({ name, version }) =>
+    session.attempt(name, async () => {
+      try {
+        await unlessNotFound(versions.remove(name, { version, signal }));
+        deleted += 1;
+      } catch (error) {
+        // Thrown, the refusal of one locked version would stop the whole command.
+        if (!isForbidden(error)) throw error;
+        session.fail(error, name);
+      }
+    }),
+  );
+  output.result({ folder: prefix, versions: deleted }, texts.purged(folder, deleted));
+}
