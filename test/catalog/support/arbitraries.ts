@@ -445,7 +445,7 @@ const userCommands = [
       rights: anyRights,
       at: anyInteger,
     },
-    userRequest,
+    { ...userRequest, isExact: anyTrue },
   ),
   withOptional(
     { type: fc.constant("remove-policy" as const), clientId: anyClientId, policy: anyPolicyName },
@@ -462,6 +462,7 @@ const userKey = {
   parent: anyClientId,
   description: anyText,
   policyDocument: anyText,
+  isPolicyExact: anyTrue,
 };
 
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
@@ -562,6 +563,8 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       policy: orNull(anyText),
       blocks: orNull(fc.array(anyText, { maxLength: 3 })),
       hasNoAcls: anyTrue,
+      byPolicy: orNull(fc.constantFrom("reads" as const, "writes" as const)),
+      bucketPolicy: orNull(anyText),
       provenBy: anyFingerprint,
       storesResponse: fc.constant(true as const),
     },
