@@ -6,23 +6,29 @@ import { type Call, ignoring, type McCommands, McError } from "./command.ts";
 import { readExposures, requireOnlyPolicy } from "./exposure.ts";
 import { callS3 } from "./requests.ts";
 
-/** The patterns of the keys that everybody may read, and the prefixes that everybody may list. */
-interface Permissions {
-  readonly reads: readonly string[];
-  readonly lists: readonly string[];
-}
+/** The patterns of the keys that everybody may read and write, and the prefixes that everybody may list. */
+type Permissions = Readonly<Record<"reads" | "lists" | "writes", readonly string[]>>;
+
+const fieldsOfAccess: ReadonlyMap<string, readonly (keyof Permissions)[]> = new Map([
+  ["download", ["reads", "lists"]],
+  ["upload", ["writes"]],
+  ["public", ["reads", "lists", "writes"]],
+  ["private", []],
+  ["none", []],
+]);
 
 const query = { policy: "" };
 
 export const anonymousCommands: McCommands = {
-  "anonymous set": { usage: "download|private|none ALIAS/BUCKET[/PREFIX]", run: setAccess },
+  "anonymous set": { usage: "download|upload|public|private|none ALIAS/BUCKET[/PREFIX]", run: setAccess },
   "anonymous get": {
     usage: "ALIAS/BUCKET[/PREFIX]",
     async run(call) {
       const [bucket] = call.operands;
       const target = bucketOf(call, bucket, { mayHaveKey: true });
-      const { document, ...permissions } = await readPolicy(call, target);
-      const permission = accessOf(permissions, target, await readExposures(call, target));
+      const text = await readPolicy(call, target);
+      const permission = await accessOf(text, target, await readExposures(call, target));
+      const document: unknown = text === undefined ? undefined : JSON.parse(text);
       const fields = { operation: "get", bucket, permission, anonymous: document };
       call.print(`Access permission for \`${bucket}\` is \`${permission}\``, fields);
     },
@@ -44,30 +50,30 @@ function olderPolicy({ operands }: Call): void {
 
 async function setAccess(call: Call): Promise<void> {
   const [wanted = "", bucket = ""] = call.operands;
-  if (!["download", ...closing].includes(wanted))
+  const fields = fieldsOfAccess.get(wanted);
+  if (fields === undefined)
     throw new McError(
-      `anonymous set ${wanted} is not supported, and nothing has changed: use download or private. Writing always needs a key`,
+      `anonymous set ${wanted} is not supported, and nothing has changed: use download, upload, public or private`,
     );
   const target = bucketOf(call, bucket, { mayHaveKey: true });
-  const { formatBucketPolicy } = await s3Codecs();
   const before = await readPolicy(call, target);
-  // In the form in which a stored policy is read, so that equal patterns are equal texts.
-  const ownPolicy = formatBucketPolicy(target.bucket, { reads: [`${target.key}*`], lists: [target.key] });
-  const own = await parsePolicy(ownPolicy, target);
-  const edit = (field: keyof Permissions) => {
-    const [old, changed] = [new Set(before[field]), new Set(own[field])];
-    return [...(wanted === "download" ? old.union(changed) : old.difference(changed))];
-  };
-  const after = { reads: edit("reads"), lists: edit("lists") };
-  if (countOf(after) !== countOf(before)) {
-    const put = { method: "PUT", query, body: formatBucketPolicy(target.bucket, after) } as const;
-    await callS3(call, { ...target, key: "" }, countOf(after) === 0 ? { method: "DELETE", query } : put);
+  const after = await editPolicy(before, target, fields);
+  if (after !== before) {
+    const request = after === undefined ? ({ method: "DELETE" } as const) : ({ method: "PUT", body: after } as const);
+    await callS3(call, { ...target, key: "" }, { ...request, query });
   }
   const exposures = closing.includes(wanted) ? await readExposures(call, target) : [];
-  if (closing.includes(wanted)) checkClosed(call, bucket, target, after);
+  if (after !== undefined) {
+    const { reads, lists, writes } = await withCodecs(target, (codecs) =>
+      codecs.parseBucketPolicy(after, target.bucket),
+    );
+    const reading = closing.includes(wanted) ? [...reads, ...lists.map((prefix) => `${prefix}*`)] : [];
+    const warning = checkClosed(bucket, target, [...reading, ...(fields.includes("writes") ? [] : writes)]);
+    if (warning !== undefined && closing.includes(wanted)) call.warn(warning);
+  }
   if (exposures === undefined) call.warn(`this key may not ask whether \`${bucket}\` is public in another way`);
   else requireOnlyPolicy(bucket, target, exposures);
-  const permission = accessOf(after, target, exposures);
+  const permission = await accessOf(after, target, exposures);
   call.print(`Access permission for \`${bucket}\` is set to \`${permission}\``, {
     operation: "set",
     bucket,
@@ -75,48 +81,76 @@ async function setAccess(call: Call): Promise<void> {
   });
 }
 
+/** Gives the target exactly the permissions in `fields`. Returns the same text if it has them already. */
+function editPolicy(
+  text: string | undefined,
+  target: Target,
+  fields: readonly (keyof Permissions)[],
+): Promise<string | undefined> {
+  const { bucket, key } = target;
+  return withCodecs(target, ({ splitPolicy, joinPolicy }) => {
+    const { canned: before, rest } = splitPolicy(text, bucket, key);
+    // In the form in which a stored policy is read, so that equal patterns are equal texts.
+    const all = { reads: [`${key}*`], lists: [key], writes: [`${key}*`] };
+    const own = splitPolicy(joinPolicy(bucket, { canned: all, rest: { Statement: [] } }), bucket, key).canned;
+    const edit = (field: keyof Permissions) => {
+      const [old, changed] = [new Set(before[field]), new Set(own[field])];
+      return [...(fields.includes(field) ? old.union(changed) : old.difference(changed))];
+    };
+    const canned = { reads: edit("reads"), lists: edit("lists"), writes: edit("writes") };
+    const after = joinPolicy(bucket, { canned, rest });
+    return after === joinPolicy(bucket, { canned: before, rest }) ? text : after;
+  });
+}
+
 /**
- * Fails if another rule applies to the whole target. A rule for a part of it gets only a warning, because jobs close a
- * bucket and then open one folder, on every run.
+ * Fails if another rule applies to the whole target. For a part of it, it only returns a warning, because jobs close
+ * a bucket and then open one folder, on every run.
  */
-function checkClosed(call: Call, operand: string, { bucket, key }: Target, { reads, lists }: Permissions): void {
+function checkClosed(operand: string, { bucket, key }: Target, all: readonly string[]): string | undefined {
   const folder = key.replace(/[^/]$/, "$&/");
   // Only the text before a rule's first wildcard is compared, which errs on the side of failing.
   const reachesAll = (rule: string) =>
     /[*?]/.test(rule) ? folder.startsWith(rule.replace(/[*?].*/s, "")) : rule === key;
-  const rules = [...new Set([...reads, ...lists.map((prefix) => `${prefix}*`)])].filter(
-    (rule) => reachesAll(rule) || rule.startsWith(key),
-  );
-  if (rules.length === 0) return;
+  const rules = [...new Set(all)].filter((rule) => reachesAll(rule) || rule.startsWith(key));
+  if (rules.length === 0) return undefined;
   const [alias] = operand.split("/");
   const names = rules.map((rule) => `\`${alias}/${bucket}/${rule}\``).join(", ");
   const problem = `\`${operand}\` is still public through ${names}: run mc anonymous set none on the text before a final *, or use deposito unpublish`;
   if (rules.some(reachesAll)) throw new McError(problem);
-  call.warn(`a part of ${problem}`);
+  return `a part of ${problem}`;
 }
 
-async function readPolicy(call: Call, target: Target): Promise<Permissions & { readonly document?: unknown }> {
+async function readPolicy(call: Call, target: Target): Promise<string | undefined> {
   const body = await callS3(call, { ...target, key: "" }, { query }).catch(ignoring("NoSuchBucketPolicy"));
-  if (body === undefined) return { reads: [], lists: [] };
-  return { ...(await parsePolicy(body.toString(), target)), document: JSON.parse(body.toString()) };
+  return body?.toString();
 }
 
-async function parsePolicy(text: string, { bucket }: Target): Promise<Permissions> {
-  const { parseBucketPolicy } = await s3Codecs();
+async function withCodecs<Result>(
+  { bucket }: Target,
+  use: (codecs: Awaited<ReturnType<typeof s3Codecs>>) => Result,
+): Promise<Result> {
+  const codecs = await s3Codecs();
   try {
-    return parseBucketPolicy(text, bucket);
+    return use(codecs);
   } catch (error) {
     throw new McError(`deposito does not accept this policy for ${bucket}: ${(error as Error).message}`);
   }
 }
 
 /** Only the server can say that a target is private. */
-function accessOf(permissions: Permissions, { key }: Target, exposures: readonly unknown[] | undefined): string {
-  if (countOf(permissions) === 0) return exposures?.length === 0 ? "private" : "custom";
-  const isRead = permissions.reads.some((pattern) => pattern.endsWith("*") && key.startsWith(pattern.slice(0, -1)));
-  return isRead && permissions.lists.some((prefix) => prefix === "" || prefix === key) ? "download" : "custom";
-}
-
-function countOf({ reads, lists }: Permissions): number {
-  return reads.length + lists.length;
+function accessOf(
+  text: string | undefined,
+  target: Target,
+  exposures: readonly unknown[] | undefined,
+): Promise<string> {
+  const { bucket, key } = target;
+  return withCodecs(target, ({ splitPolicy }) => {
+    if (text === undefined) return exposures?.length === 0 ? "private" : "custom";
+    const { reads, lists, writes } = splitPolicy(text, bucket, key).canned;
+    const covers = (pattern: string) => pattern.endsWith("*") && key.startsWith(pattern.slice(0, -1));
+    const isRead = reads.some(covers) && lists.some((prefix) => prefix === "" || prefix === key);
+    if (writes.some(covers)) return isRead ? "public" : "upload";
+    return isRead ? "download" : "custom";
+  });
 }

@@ -7,10 +7,11 @@ import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
 import { lockDocument, parseDefaultRetention } from "../../api/s3/operations/bucket/lock.ts";
 import { parseVersioning, versioningDocument } from "../../api/s3/operations/bucket/versioning.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations/tagging.ts";
-import { type PolicyPermissions, parseBucketPolicy } from "../../api/s3/public/bucket-policy.ts";
+import { parseBucketPolicy } from "../../api/s3/public/bucket-policy.ts";
 import { parseXml } from "../../api/s3/xml/reader.ts";
 import { documentShape, text } from "../../api/s3/xml/shape.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import type { PublicationSettings } from "../../catalog/tables/publications.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
@@ -27,7 +28,7 @@ export interface Bucket {
   readonly hasLocks: boolean;
   readonly retention: DefaultRetention | undefined;
   readonly tags: Tags | undefined;
-  readonly publication: (Pick<PolicyPermissions, "reads" | "lists"> & { readonly policy: string }) | undefined;
+  readonly publication: Pick<PublicationSettings, "reads" | "lists" | "policy"> | undefined;
   readonly lifecycle: LifecycleConfiguration | undefined;
 }
 

@@ -4,7 +4,7 @@ import type { ClientId } from "../../base/ids.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
-import { publicReads, publicWrites } from "./actions.ts";
+import { factsOf, publicReads, publicWrites, type S3Action } from "./actions.ts";
 import { bindStatement } from "./bind-statement.ts";
 import type { Statement } from "./decide.ts";
 import { type PolicyStatement, parsePolicy, policyRefusal, userVariable } from "./parse-policy.ts";
@@ -20,6 +20,9 @@ export interface BucketPolicy {
 export interface PublicPart {
   readonly reads: readonly string[];
   readonly lists: readonly string[];
+  /** Patterns like `reads`, of the keys that they may upload to or delete. */
+  readonly writes: readonly string[];
+  /** Whether they may do more than read and list, if only to see an upload. */
   readonly allowsWrites: boolean;
   /** Whether `reads` and `lists` say all that the policy does. */
   readonly isWholePolicy: boolean;
@@ -78,26 +81,56 @@ export function usersNamedIn({ statements }: BucketPolicy, clientId: ClientId): 
 
 /** @throws {DepositoError} `invalid-body` */
 export function publicPartOf({ bucket, statements }: BucketPolicy): PublicPart {
-  const open = statements.filter(isPublic);
-  const reads = open.flatMap(({ actions, resources, isNotResource }) => {
-    if (!actions.has("s3:GetObject")) return [];
-    return isNotResource ? "*" : resources.flatMap((each) => (each.includes("${") ? [] : keyPatternsOf(each, bucket)));
-  });
-  const distinctReads = [...new Set(reads)];
-  // Only a `*` followed by many `?` in place of the bucket's name turns one resource into more than two patterns.
-  if (distinctReads.reduce((length, pattern) => length + pattern.length, 0) > 2 * maxPolicyBytes)
+  const open = statements.filter(isPublic).map((statement) => forEveryone(statement, bucket));
+  const keysOf = (...wanted: readonly S3Action[]) => {
+    const all = open.flatMap(({ actions, resources, isNotResource }) => {
+      if (!wanted.some((action) => actions.has(action))) return [];
+      if (isNotResource) return "*";
+      return resources.flatMap((each) => (each.includes("${") ? [] : keyPatternsOf(each, bucket)));
+    });
+    const patterns = [...new Set(all)];
+    // Only a `*` followed by many `?` in place of the bucket's name turns one resource into more than two patterns.
+    if (patterns.reduce((length, pattern) => length + pattern.length, 0) <= 2 * maxPolicyBytes) return patterns;
     throw policyRefusal("the policy", `the resources are too ambiguous: start each with arn:aws:s3:::${bucket}/`);
+  };
   const lists = open.flatMap((statement) =>
     bind(statement, bucket, undefined)
       .prefixes("s3:ListBucket", "list")
       .filter((name) => mayList(statement, bucket, name)),
   );
   return {
-    reads: distinctReads,
+    reads: keysOf("s3:GetObject"),
+    writes: keysOf("s3:PutObject", "s3:DeleteObject"),
     lists: [...new Set(lists.map((prefix) => prefix.slice(bucket.length + 1)))],
     allowsWrites: open.some(({ actions }) => publicWrites.some((action) => actions.has(action))),
-    isWholePolicy: statements.every(isPlainRead),
+    isWholePolicy: statements.every(
+      (statement) => isPlain(statement) && [...statement.actions].every((action) => publicReads.includes(action)),
+    ),
   };
+}
+
+/**
+ * Leaves the actions that everyone can be allowed. As at Amazon, `photos/*` does not let everyone list the bucket, which
+ * it does for a user.
+ */
+function forEveryone(statement: PolicyStatement, bucket: string): PolicyStatement {
+  const namesBucket = statement.isNotResource || new PatternSet(statement.resources).matches(bucket);
+  const actions = [...publicActions.intersection(statement.actions)];
+  return { ...statement, actions: new Set(actions.filter((each) => namesBucket || factsOf(each).on === "object")) };
+}
+
+/** Whether a `Deny` keeps everyone from reading some files, or in some requests. */
+export function deniesReads({ statements }: BucketPolicy): boolean {
+  return statements.some(
+    ({ effect, principals, actions }) => effect === "Deny" && principals.includes("*") && actions.has("s3:GetObject"),
+  );
+}
+
+/** Whether the policy's `Allow` statements let everyone read less than its `reads`. */
+export function narrowsReads({ statements }: BucketPolicy): boolean {
+  return statements.some(
+    (each) => isPublic(each) && each.actions.has("s3:GetObject") && (each.isNotResource || each.conditions.length > 0),
+  );
 }
 
 function mayList(statement: PolicyStatement, bucket: string, name: string): boolean {
@@ -111,8 +144,8 @@ function mayList(statement: PolicyStatement, bucket: string, name: string): bool
   return statement.actions.has(question.action) && bind(statement, bucket, undefined).applies(question) !== "none";
 }
 
-/** `mc` makes a folder public with one condition on the prefix of a listing. */
-function isPlainRead(statement: PolicyStatement): boolean {
+/** Whether it only allows everyone its actions on its resources. `mc` adds one condition on the prefix of a listing. */
+export function isPlain(statement: PolicyStatement): boolean {
   const { principals, actions, resources, isNotResource, conditions } = statement;
   const isPlainPrefix = ({ operator, key, values }: (typeof conditions)[number]) =>
     key === "s3:prefix" &&
@@ -122,10 +155,9 @@ function isPlainRead(statement: PolicyStatement): boolean {
   return (
     isPublic(statement) &&
     principals.every((principal) => principal === "*") &&
-    [...actions].every((action) => publicReads.includes(action)) &&
     !isNotResource &&
     !resources.some((resource) => resource.includes("${")) &&
-    conditions.length <= 1 &&
+    conditions.length <= (actions.has("s3:GetObject") ? 0 : 1) &&
     conditions.every(isPlainPrefix)
   );
 }
@@ -146,10 +178,7 @@ export function signedStatements(
 export function anonymousStatements({ bucket, statements }: BucketPolicy): readonly Statement[] {
   return statements
     .filter(({ principals }) => principals.includes("*"))
-    .map((each) => {
-      const actions = each.effect === "Deny" ? each.actions : publicActions.intersection(each.actions);
-      return bind({ ...each, actions }, bucket, undefined);
-    });
+    .map((each) => bind(isPublic(each) ? forEveryone(each, bucket) : each, bucket, undefined));
 }
 
 function bind(statement: PolicyStatement, bucket: string, userName: string | undefined): Statement {

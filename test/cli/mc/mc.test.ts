@@ -139,6 +139,38 @@ test("mc: a command fails if it leaves its target without the protection that it
   await succeed("anonymous set none s/mixed/other/", "mb --with-lock s/vault/a", "mb --with-lock s/vault/b");
 });
 
+test("mc: anonymous set edits the statements of its prefix, and keeps every other as written", async (t) => {
+  const { server, mc, succeed } = await started(t);
+  const everyone = (Effect: string, Action: string, key: string, more: object = {}) => {
+    return { Effect, Principal: "*", Action, Resource: `arn:aws:s3:::site/${key}`, ...more };
+  };
+  const Statement = [
+    everyone("Deny", "s3:GetObject", "secret/*"),
+    everyone("Allow", "s3:GetObject", "linked/*", { Condition: { StringLike: { "aws:Referer": "https://a.test/*" } } }),
+    everyone("Allow", "s3:PutObject", "drop/*"),
+  ];
+  const status = async (method: string, key: string) => {
+    const response = await fetch(`${server.s3Url}/site/${key}`, { method });
+    await response.arrayBuffer();
+    return response.status;
+  };
+  await succeed("mb s/site");
+  await server.s3("PUT", "/site?policy", { body: JSON.stringify({ Version: "2012-10-17", Statement }) });
+
+  await succeed("anonymous set upload s/site/in/", "anonymous set download s/site");
+  const requests = [status("PUT", "in/a"), status("PUT", "a"), status("GET", "a"), status("GET", "secret/a")];
+  assert.deepEqual(await Promise.all(requests), [200, 403, 404, 403]);
+  assert.match((await mc("anonymous get s/site/in/")).stdout, /`public`/);
+
+  assert.equal((await mc("anonymous set none s/site")).code, 0);
+  assert.equal(await status("GET", "a"), 403);
+  assert.match((await mc("anonymous set download s/site/in/deeper/")).stderr, /still public.*`s\/site\/in\/\*`/);
+  const closed = await mc("anonymous set none s/site/drop/");
+  assert.deepEqual([closed.code, /still public.*`s\/site\/drop\/\*`/.test(closed.stderr)], [1, true]);
+  const { anonymous } = JSON.parse((await mc("anonymous get s/site --json")).stdout);
+  assert.deepEqual(anonymous.Statement.slice(0, Statement.length), Statement);
+});
+
 test("mc: a bucket is not called private while an ACL or a published folder keeps it open", async (t) => {
   const { server, mc, succeed } = await started(t);
   const headers = { "x-amz-acl": "public-read" };
@@ -173,7 +205,7 @@ test("mc: what it cannot do is refused by name, before any request and without r
     ["admin user svcacct add s ana --policy null.json", /null.json is not a policy/],
     ["version enable s/photos --excluded-prefixes tmp/", /`mc version enable --excluded-prefixes`/],
     ["version enable s/photos/tmp", /is not a bucket/],
-    ["anonymous set public s/photos", /Writing always needs a key/],
+    ["anonymous set custom s/photos", /use download, upload, public or private/],
     ["mb --with-lock=false s/photos", /--with-lock takes no value/],
     ["mb -p photos", /no alias `photos`.*DEPOSITO_BUCKETS/],
     ["admin user add s ana -ha-secret", /argument 6 is not a flag.* put -- before/],

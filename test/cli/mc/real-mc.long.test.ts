@@ -58,7 +58,18 @@ const lines = `
   anonymous get s/%-one
   policy set download s/%-one --json
   anonymous set public s/%-one
+  real anonymous get s/%-one
   anonymous set upload s/%-one
+  real anonymous get s/%-one
+  anonymous set none s/%-one
+  anonymous set upload s/%-one/in/
+  anonymous set public s/%-one/open/
+  real anonymous get s/%-one/in/
+  real anonymous get s/%-one/open/
+  anonymous get s/%-one/open/
+  anonymous set download s/%-one/open/
+  anonymous set none s/%-one/in/
+  anonymous set none s/%-one/open/
   anonymous set none s/%-one
   anonymous set download s/%-one
   real anonymous get s/%-one

@@ -101,22 +101,22 @@ describe("bucket policy: resources", () => {
   test("what cannot be honoured is refused, and the previous policy stays", async () => {
     await fill("strict", keys);
     await setPolicy("strict", allow("strict/a.jpg"));
-    const variable = "$".concat("{aws:username}");
-    const onPrefix = (value: string) => ({ Condition: { StringLike: { "s3:prefix": value } } });
+    const onPrefix = { Condition: { StringLike: { "s3:prefix": "u/*" } } };
     const ambiguous = Array.from({ length: 15 }, (_, at) => `*${"?".repeat(7)}${at}${"x".repeat(1000)}`);
-    const refused: readonly (readonly [object, string])[] = [
-      ...["s3:PutObject", "s3:*", "s3:Get*"].map((action) => [allow("strict/*", action), "NotImplemented"] as const),
-      [allow(`strict/${variable}/*`), "NotImplemented"],
-      [allow("strict", "s3:ListBucket", onPrefix(`${variable}/*`)), "NotImplemented"],
-      [allow("strict", "s3:ListBucket", onPrefix("*/pictures/*")), "NotImplemented"],
-      [allow("strict/*", "s3:getobject", onPrefix("u/*")), "NotImplemented"],
-      [allow("strict/*/private/*", "s3:GetObject", { Effect: "Deny" }), "NotImplemented"],
-      [allow(["strict/*", "other/*"]), "MalformedPolicy"],
-      [allow(`strict/${"x".repeat(1089)}`), "MalformedPolicy"],
-      [allow(ambiguous), "MalformedPolicy"],
+    const refused: readonly (readonly [object, RegExp])[] = [
+      [allow("strict/*", "s3:PutObjectAcl"), /cannot be allowed to everyone/],
+      [allow("strict/*", "s3:GetObjectVersion"), /cannot be allowed to everyone/],
+      [allow(`strict/${"$".concat("{jwt:sub}")}/*`), /unknown variable/],
+      [allow("strict/*", "s3:getobject", onPrefix), /does not apply to the Action/],
+      [allow(["strict/*", "other/*"]), /invalid resource/],
+      [allow(`strict/${"x".repeat(1089)}`), /invalid resource/],
+      [allow(ambiguous), /too ambiguous/],
     ];
-    for (const [statement, code] of refused)
-      assert.equal(await outcome("PUT", "/strict?policy", { body: policyOf(statement) }), code, policyOf(statement));
+    for (const [statement, reason] of refused) {
+      const { text } = await s3.request("PUT", "/strict?policy", { body: policyOf(statement) });
+      assert.match(text, /MalformedPolicy/);
+      assert.match(text, reason);
+    }
     assert.deepEqual(await readable("strict", keys), ["a.jpg"]);
   });
 });
