@@ -235,6 +235,9 @@ async function checkChange(
   { acceptsEarlierExpiry }: RulesContext,
 ): Promise<readonly KeptPeriod[]> {
   requireConfigure(grant, folder, rulesAction);
+  if (change.hasLocks !== undefined)
+    requireConfigure(grant, folder, rulesAction, "s3:PutBucketObjectLockConfiguration");
+  else if (change.s3Versions !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutBucketVersioning");
   const { catalog } = options.replication;
   const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
   const changesRetention = change.retention !== undefined && !isDeepStrictEqual(change.retention, retention);

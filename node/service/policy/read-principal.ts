@@ -55,7 +55,8 @@ export const clientPrincipal: Principal = new Principal({ sets: [[everything]] }
 export function readHolding(view: CatalogView, key: AccessKey | undefined): Holding {
   const holder = key?.parent === undefined ? key : readAccessKey(view, key.parent);
   const attached = holder?.isUser ? attachedPolicies(view, holder) : [];
-  if (attached === undefined || key?.hasPublishedPassword) return { holder, sets: undefined };
+  const isOrphan = key !== undefined && holder === undefined && key.parent !== key.clientId;
+  if (attached === undefined || isOrphan || key?.hasPublishedPassword) return { holder, sets: undefined };
   const own = attached.flatMap(({ name }): Source | readonly [] => {
     const written = builtIn.get(name) ?? (holder && readPolicy(view, holder.clientId, name));
     return written === undefined ? [] : { origin: name, written };
