@@ -6,6 +6,7 @@
 import type { Command } from "commander";
 import { version } from "../node/base/version.ts";
 import { exitCodes } from "../node/process/exit-codes.ts";
+import { addGroup } from "./commands/access/group.ts";
 import { addKey } from "./commands/access/key.ts";
 import { addLogin } from "./commands/access/login.ts";
 import { addProfile } from "./commands/access/profile.ts";
@@ -66,7 +67,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addUnpublish,
     addCheck,
   ],
-  "Access:": [addLogin, addProfile, addUser, addKey],
+  "Access:": [addLogin, addProfile, addUser, addGroup, addKey],
   "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addClient, addBench],
   "On this machine:": [addDev, addInit, addReset, addCompletion],
 };

@@ -40,8 +40,10 @@ import {
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
+import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 import { createBucket, deleteBucket, listBuckets } from "./operations/buckets.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
+import { addGroup, listGroups, removeGroup, setGroup } from "./operations/groups.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { registerClient } from "./operations/register-client.ts";
@@ -151,14 +153,14 @@ export class DepositoClient extends ClusterView {
     return this.connection.requestJson(request, newSecret);
   }
 
-  /** Lists this client's additional keys, oldest first. A key that may not manage keys sees only itself. */
+  /** Lists this client's additional keys, oldest first. A user sees its own, and a restricted key only itself. */
   async keys(options: Abortable = {}): Promise<readonly ClientKey[]> {
     return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, clientKeys)).keys;
   }
 
   /**
    * Creates a key that is limited by folder, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not
-   * shown again.
+   * shown again. A `write` key without limits also administers, unless `admin` is false. A user gets a service account.
    */
   addKey(key: NewKey, options: Abortable = {}): Promise<MadeKey> {
     return this.connection.requestJson(
@@ -190,6 +192,26 @@ export class DepositoClient extends ClusterView {
   /** Removes a user with its sessions and service accounts. The files stay. */
   removeUser(name: string, options: Abortable = {}): Promise<void> {
     return removeUser(this.connection, name, options);
+  }
+
+  /** Lists this client's groups in name order, with their members and policies. */
+  groups(options: Abortable = {}): Promise<readonly Group[]> {
+    return listGroups(this.connection, options);
+  }
+
+  /** Adds a group, whose members get its policies. */
+  addGroup(group: NewGroup, options: Abortable = {}): Promise<Group> {
+    return addGroup(this.connection, group, options);
+  }
+
+  /** Changes a group's members or policies, or disables it, which takes all rights from its members. */
+  setGroup(name: string, edit: GroupEdit, options: Abortable = {}): Promise<Group> {
+    return setGroup(this.connection, name, edit, options);
+  }
+
+  /** Removes a group. @throws {DepositoProblem} `precondition-failed` if it has members */
+  removeGroup(name: string, options: Abortable = {}): Promise<void> {
+    return removeGroup(this.connection, name, options);
   }
 
   /**

@@ -38,6 +38,7 @@ export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
 export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { DomainCostJson, FailureCostJson } from "./failure-cost-wire.ts";
+export type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 export type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 export type { ClusterJobsJson, JobJson } from "./jobs-wire.ts";
 export type { ClusterEvent } from "./operations/cluster-events.ts";

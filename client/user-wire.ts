@@ -18,7 +18,7 @@ const givenRights = z
   .max(maxRights)
   .readonly()
   .meta({ description: "The prefixes can have 8,192 bytes together" });
-const givenPolicies = z
+export const givenPolicies = z
   .array(z.string())
   .max(maxPolicies)
   .readonly()
@@ -29,7 +29,11 @@ export const user = z
     name,
     rights: rights.meta({ description: "The user's own rights" }),
     policies: z.array(z.string()).readonly().meta({ description: "The names of the attached policies" }),
-    effectiveRights: rights.meta({ description: "The user's own rights and those of the attached policies" }),
+    groups: z.array(z.string()).readonly().optional().meta({ description: "The names of the user's groups, if any" }),
+    effectiveRights: rights.meta({
+      description:
+        "The user's own rights and those of its policies and groups. Empty while one of its groups is disabled",
+    }),
     disabled: z.boolean().meta({ description: "If true, the user's credentials are refused as if they were unknown" }),
     hasPublishedPassword: z.boolean().meta({
       description: "True if the password is a well-known default. The user has no rights until it is replaced",

@@ -374,6 +374,10 @@ const chosenKeyFields = {
   secret: z.string().optional().meta({
     description: "The key's secret, 8 to 200 bytes. Requires `keyId`. Default: a generated secret",
   }),
+  admin: z.boolean().optional().meta({
+    description:
+      "Whether the key also manages users and keys, sets rules and publishes. Only a `write` key for all files without an expiry can, and it does unless this is false",
+  }),
 };
 
 /** The body of `POST /v1/keys`. */
@@ -397,6 +401,10 @@ export const clientKey = z
     folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
     root: rootFlag,
     user: z.string().optional().meta({ description: "For the service account of a user: that user" }),
+    parentKey: z.string().optional().meta({ description: "For a service account that ends with a key: that key" }),
+    admin: z.boolean().optional().meta({
+      description: "Whether the key manages users and keys, sets rules and publishes. Older releases omit it",
+    }),
     rights: rights.optional().meta({
       description:
         "For a service account: what it may do. `can` and `folder` are then only a summary. Omitted once a listing has about 2 MiB of rights: `folder` then only counts the prefixes",

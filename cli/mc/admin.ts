@@ -2,11 +2,19 @@
 
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { actions } from "../../client/base/rights.ts";
+import { describeRight } from "../options/right-options.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { type Call, ignoring, type McCommand, type McCommands, McError } from "./command.ts";
+import { readGroup } from "./groups.ts";
 import { readKeys } from "./keys.ts";
 
-const user = z.object({ status: z.string(), policyName: z.string().optional() });
+const user = z.object({
+  status: z.string(),
+  policyName: z.string().optional(),
+  memberOf: z.array(z.string()).optional(),
+  rights: z.array(z.object({ prefix: z.string(), actions: z.array(z.enum(actions)) })).optional(),
+});
 const count = z.looseObject({ count: z.number() });
 const serverInfo = z.looseObject({
   servers: z.array(z.looseObject({ endpoint: z.string(), state: z.string() })),
@@ -36,15 +44,7 @@ export const adminCommands: McCommands = {
       call.print(`Added user \`${accessKey}\` successfully.`, { accessKey, secretKey, userStatus: "enabled" });
     },
   },
-  "admin user info": {
-    usage: "ALIAS USER",
-    async run(call) {
-      const [, accessKey = ""] = call.operands;
-      const { status, policyName } = await readAdmin(call, "user-info", { query: { accessKey } }, user);
-      const lines = [`AccessKey: ${accessKey}`, `Status: ${status}`, `PolicyName: ${policyName ?? ""}`, "MemberOf: []"];
-      call.print(lines, { accessKey, policyName, userStatus: status });
-    },
-  },
+  "admin user info": { usage: "ALIAS USER", run: showUser },
   "admin user ls": {
     usage: "ALIAS",
     async run(call) {
@@ -85,7 +85,7 @@ export const adminCommands: McCommands = {
   },
   "admin policy attach": changeAttachments("attach", "Attached", "To"),
   "admin policy detach": changeAttachments("detach", "Detached", "From"),
-  "admin policy set": { usage: "ALIAS POLICY user=USER", run: replacePolicies },
+  "admin policy set": { usage: "ALIAS POLICY user=USER|group=GROUP", run: replacePolicies },
   "admin info": {
     usage: "ALIAS",
     async run(call) {
@@ -95,6 +95,34 @@ export const adminCommands: McCommands = {
     },
   },
 };
+
+async function showUser(call: Call): Promise<void> {
+  const [, accessKey = ""] = call.operands;
+  const {
+    status,
+    policyName,
+    memberOf = [],
+    rights,
+  } = await readAdmin(call, "user-info", { query: { accessKey } }, user);
+  const lines = [
+    `AccessKey: ${accessKey}`,
+    `Status: ${status}`,
+    `PolicyName: ${policyName ?? ""}`,
+    `MemberOf: [${memberOf.join(" ")}]`,
+    ...(rights === undefined ? [] : [`Rights: ${rights.map(describeRight).join(", ")}`]),
+  ];
+  const groups = await Array.fromAsync(memberOf, async (name) => {
+    const { policy } = await readGroup(call, name);
+    return { name, policies: policy === "" ? undefined : policy.split(",") };
+  });
+  call.print(lines, {
+    accessKey,
+    policyName,
+    userStatus: status,
+    memberOf: groups.length > 0 ? groups : undefined,
+    rights,
+  });
+}
 
 function changeUser(done: string, method: "PUT" | "DELETE", name: string, query = {}): McCommand {
   return {
@@ -110,29 +138,36 @@ function changeUser(done: string, method: "PUT" | "DELETE", name: string, query 
 function changeAttachments(change: string, done: string, preposition: string): McCommand {
   return {
     usage: "ALIAS POLICY...",
-    flags: { user: { type: "string", short: "u" } },
+    flags: { user: { type: "string", short: "u" }, group: { type: "string", short: "g" } },
     async run(call) {
-      const user = call.valueOf("user");
-      if (user === undefined) throw new McError("name the user with --user");
+      const [user, group] = [call.valueOf("user"), call.valueOf("group")];
+      if ((user === undefined) === (group === undefined))
+        throw new McError("name either the user with --user, or the group with --group");
       const policies = call.operands.slice(1);
-      await callAdmin(call, `idp/builtin/policy/${change}`, { method: "POST", sealed: { policies, user } }).catch(
-        ignoring("XMinioAdminPolicyChangeAlreadyApplied"),
-      );
-      const lines = [`${done} Policies: [${policies.join(" ")}]`, `${preposition} User: ${user}`];
-      call.print(lines, { [`policies${done}`]: policies, user });
+      await callAdmin(call, `idp/builtin/policy/${change}`, {
+        method: "POST",
+        sealed: { policies, user, group },
+      }).catch(ignoring("XMinioAdminPolicyChangeAlreadyApplied"));
+      const lines = [
+        `${done} Policies: [${policies.join(" ")}]`,
+        `${preposition} ${user === undefined ? `Group: ${group}` : `User: ${user}`}`,
+      ];
+      call.print(lines, { [`policies${done}`]: policies, user, group });
     },
   };
 }
 
-/** The older command, which detaches the user's other policies. */
+/** The older command, which detaches the other policies of the user or group. */
 async function replacePolicies(call: Call): Promise<void> {
   const [, policyName = "", subject = ""] = call.operands;
-  const [, userOrGroup] = /^user=(.+)$/s.exec(subject) ?? [];
-  if (userOrGroup === undefined) throw new McError(`${subject} is not supported: write user=USER. There are no groups`);
-  const query = { policyName, userOrGroup, isGroup: "false" };
+  const [, kind, userOrGroup] = /^(user|group)=(.+)$/s.exec(subject) ?? [];
+  if (userOrGroup === undefined) throw new McError(`${subject} is not supported: write user=USER or group=GROUP`);
+  const isGroup = kind === "group";
+  const query = { policyName, userOrGroup, isGroup: String(isGroup) };
   await callAdmin(call, "set-user-or-group-policy", { method: "PUT", query });
-  call.print(`Policy \`${policyName}\` is set on user \`${userOrGroup}\``, {
-    ...policyFields(policyName),
+  call.print(`Policy \`${policyName}\` is set on ${kind} \`${userOrGroup}\``, {
+    policy: policyName,
+    isGroup,
     userOrGroup,
   });
 }

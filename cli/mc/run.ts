@@ -54,7 +54,6 @@ const alternatives: readonly (readonly [refused: RegExp, advice: string])[] = [
   [/^ping\b/, "use mc ready"],
   [/^anonymous\b/, "use mc anonymous set download, or deposito publish"],
   [/^admin accesskey\b/, "use mc admin user svcacct"],
-  [/group/, "there are no groups, so attach the policy to each user"],
 ];
 
 /** Sets the exit code to 1 after any failure. */
@@ -94,6 +93,7 @@ async function allCommands(): Promise<McCommands> {
     ...(await import("./anonymous.ts")).anonymousCommands,
     ...readyCommands,
     ...(await import("./admin.ts")).adminCommands,
+    ...(await import("./groups.ts")).groupCommands,
     ...(await import("./service-accounts.ts")).serviceAccountCommands,
   };
 }

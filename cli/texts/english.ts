@@ -5,7 +5,9 @@
 
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishBuckets } from "./buckets.ts";
+import { englishGroups } from "./groups.ts";
 import { englishJoining } from "./joining.ts";
+import { englishKeys } from "./keys.ts";
 import { englishLending } from "./lending.ts";
 import { englishLocal } from "./local.ts";
 import { englishRemotes } from "./remotes.ts";
@@ -160,6 +162,10 @@ export const english = {
     keptUntil: "kept until",
     file: "file",
     user: "user",
+    parentKey: "parent key",
+    group: "group",
+    members: "members",
+    policies: "policies",
     rights: "rights",
   },
   now: "now",
@@ -510,6 +516,8 @@ export const english = {
 
   buckets: englishBuckets,
   users: englishUsers,
+  groups: englishGroups,
+  keys: englishKeys,
   joining: englishJoining,
   nodePrune: {
     nothing: "nothing is set aside",

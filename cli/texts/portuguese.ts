@@ -3,7 +3,9 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { portugueseBuckets } from "./buckets.ts";
 import type { Texts } from "./english.ts";
+import { portugueseGroups } from "./groups.ts";
 import { portugueseJoining } from "./joining.ts";
+import { portugueseKeys } from "./keys.ts";
 import { portugueseLending } from "./lending.ts";
 import { portugueseLocal } from "./local.ts";
 import { portugueseRemotes } from "./remotes.ts";
@@ -159,6 +161,10 @@ export const portuguese: Texts = {
     keptUntil: "mantida até",
     file: "arquivo",
     user: "usuário",
+    parentKey: "chave de origem",
+    group: "grupo",
+    members: "membros",
+    policies: "políticas",
     rights: "direitos",
   },
   now: "agora",
@@ -509,6 +515,8 @@ export const portuguese: Texts = {
 
   buckets: portugueseBuckets,
   users: portugueseUsers,
+  groups: portugueseGroups,
+  keys: portugueseKeys,
   joining: portugueseJoining,
   nodePrune: {
     nothing: "nada foi posto de lado",

@@ -7,6 +7,7 @@
 import { parseDigestHeader } from "../base/sha256.ts";
 import type { Bucket, BucketPage } from "../bucket-wire.ts";
 import { unexpectedResponse } from "../errors.ts";
+import type { Group, GroupList } from "../group-wire.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesMovedJson, RulesPlanJson } from "../rules-wire.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
@@ -48,6 +49,8 @@ export const clientPage: Shape<ClientPage> = { clients: "list" };
 export const clusterStatus: Shape<ClusterStatusJson> = { nodes: "list" };
 export const editPlan: Shape<EditPlanJson> = { copyTo: "list", freeOn: "list" };
 export const clusterLevel: Shape<GroupLevel> = { level: "number" };
+export const group: Shape<Group> = { name: "string", members: "list" };
+export const groupList: Shape<GroupList> = { groups: "list" };
 export const leadership: Shape<Leadership> = { term: "number" };
 export const machineRemoval: Shape<MachineRemovalJson> = { membership: "string", nodes: "list" };
 export const membership: Shape<NodeMembershipJson> = { id: "string", membership: "string" };

@@ -1,6 +1,6 @@
 /**
- * The console's Access page. A client sees its users, keys and public folders, a user sees their own rights, and an
- * operator sees all clients.
+ * The console's Access page. A client sees its users, groups, keys and public folders, a user sees their own rights and
+ * keys, and an operator sees all clients.
  */
 
 import { useEffect, useState } from "preact/hooks";
@@ -17,6 +17,7 @@ import { filesLink } from "../state/route.ts";
 import { account, client, operator, owner, refreshAccount } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Clients } from "./clients.tsx";
+import { Groups } from "./groups.tsx";
 import { Keys } from "./keys.tsx";
 import { RightsList } from "./rights-list.tsx";
 import { Users } from "./users.tsx";
@@ -43,7 +44,9 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
   return (
     <>
       {hasFullAccess.value && <Users {...lists} />}
-      {isUser ? <OwnRights /> : <Keys {...lists} />}
+      {hasFullAccess.value && <Groups {...lists} />}
+      {isUser && <OwnRights />}
+      <Keys {...lists} />
       {mayAnywhere("configure") && <PublicFolders />}
     </>
   );

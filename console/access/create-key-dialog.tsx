@@ -8,6 +8,7 @@ import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
 import { S3AddressField } from "../components/s3-address-field.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
+import { hasFullAccess } from "../state/access/own-key.ts";
 import { type Program, programSettings, programs } from "../state/access/program-settings.ts";
 import { cluster } from "../state/cluster.ts";
 import { s3Address } from "../state/s3-address.ts";
@@ -25,8 +26,11 @@ interface CreateKeyDialogProps {
 
 export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
   const [folder, setFolder] = useState("");
+  const [can, setCan] = useState("read");
+  const [days, setDays] = useState("");
   const [isBrowsing, setBrowsing] = useState(false);
   const { access: strings, actions } = text.value;
+  const canBeAdmin = hasFullAccess.value && can === "write" && ["", "/"].includes(folder.trim()) && days === "";
   return (
     <>
       <Confirm
@@ -42,7 +46,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         </label>
         <label>
           <span>{strings.can}</span>
-          <select name="can">
+          <select name="can" onChange={({ currentTarget }) => setCan(currentTarget.value)}>
             {Object.entries(strings.rights).map(([right, optionLabel]) => (
               <option key={right} value={right}>
                 {optionLabel}
@@ -72,14 +76,20 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         </p>
         <label>
           <span>{strings.expires}</span>
-          <select name="days">
-            {Object.entries(strings.expiryOptions).map(([days, optionLabel]) => (
-              <option key={days} value={days} selected={days === ""}>
+          <select name="days" onChange={({ currentTarget }) => setDays(currentTarget.value)}>
+            {Object.entries(strings.expiryOptions).map(([value, optionLabel]) => (
+              <option key={value} value={value} selected={value === days}>
                 {optionLabel}
               </option>
             ))}
           </select>
         </label>
+        {canBeAdmin && (
+          <label class="choice">
+            <input type="checkbox" name="admin" />
+            <span>{strings.adminChoice}</span>
+          </label>
+        )}
       </Confirm>
       {isBrowsing && (
         <ChooseFolderDialog action={actions.picker.choose} onChoose={setFolder} onClose={() => setBrowsing(false)} />
@@ -95,6 +105,7 @@ function readKeyForm(form: HTMLFormElement): NewKey {
     can: fieldValue(form, "can") as NewKey["can"],
     folder: folder === "" || folder.endsWith("/") ? folder : `${folder}/`,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
+    admin: new FormData(form).has("admin"),
   };
 }
 

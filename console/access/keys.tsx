@@ -9,7 +9,7 @@ import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
-import { owner } from "../state/session.ts";
+import { account, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 import { lastUseText } from "./last-use.ts";
@@ -22,14 +22,15 @@ interface KeysProps {
   readonly onChange: () => void;
 }
 
-/** A restricted key gets no create or remove buttons. */
+/** A user manages their own keys. A restricted key gets no create or remove buttons. */
 export function Keys({ client, changes, onChange }: KeysProps) {
   const { access: strings } = text.value;
   const [isCreating, setCreating] = useState(false);
   const [created, setCreated] = useState<CreatedKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
   const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
-  const isLimited = !hasFullAccess.value;
+  const isUser = account.value?.user !== undefined;
+  const isLimited = !hasFullAccess.value && !isUser;
   return (
     <section>
       <div class="section-head">
@@ -40,7 +41,7 @@ export function Keys({ client, changes, onChange }: KeysProps) {
           </button>
         )}
       </div>
-      <p class="dim">{isLimited ? strings.limited : strings.help}</p>
+      <p class="dim">{isLimited ? strings.limited : strings[isUser ? "ownHelp" : "help"]}</p>
       <ErrorMessage error={error} />
       {keys?.length === 0 && <p>{strings.none}</p>}
       {keys !== undefined && keys.length > 0 && (
@@ -95,17 +96,21 @@ function KeyRow({
   readonly onRemove: (() => void) | undefined;
 }) {
   const { access: strings } = text.value;
-  const { keyId, label, can, folder, endsAt, lastUsedAt, user, rights } = key;
+  const { keyId, label, can, folder, endsAt, lastUsedAt, user, parentKey, admin, rights } = key;
   return (
     <tr>
       <th scope="row">
         {label !== null && escapeUnprintable(label)}
         <small class="mono">{keyId}</small>
         {user !== undefined && <small>{strings.ofUser(escapeUnprintable(user))}</small>}
+        {parentKey !== undefined && <small>{strings.ofKey(parentKey)}</small>}
       </th>
       {rights === undefined ? (
         <>
-          <td data-title={strings.can}>{strings.rights[can]}</td>
+          <td data-title={strings.can}>
+            {strings.rights[can]}
+            {admin === true && <small>{strings.admin}</small>}
+          </td>
           <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
         </>
       ) : (

@@ -21,7 +21,7 @@ export function RightsList({ rights }: { readonly rights: readonly Right[] }) {
 
 /** A published password suspends the rights. They are listed nevertheless, because a new password puts them in force. */
 export function UserRights({ user }: { readonly user: User }) {
-  const { policies } = user;
+  const { policies, groups } = user;
   const rights = user.hasPublishedPassword ? user.rights : user.effectiveRights;
   return (
     <>
@@ -29,6 +29,7 @@ export function UserRights({ user }: { readonly user: User }) {
       {policies.length > 0 && (
         <small>{text.value.access.users.withPolicies(escapeUnprintable(policies.join(", ")))}</small>
       )}
+      {groups !== undefined && <small>{text.value.access.groups.memberOf(escapeUnprintable(groups.join(", ")))}</small>}
     </>
   );
 }

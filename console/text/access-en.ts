@@ -1,12 +1,14 @@
 /** English UI strings for users, access keys, clients and the "what if" panel. Part of `en.ts`. */
 
 import { bytes, count, percent } from "../format.ts";
+import { groupsEn } from "./groups-en.ts";
 import { publishingEn } from "./publish-en.ts";
 import { usersEn } from "./users-en.ts";
 
 export const accessEn = {
   publishing: publishingEn,
   users: usersEn,
+  groups: groupsEn,
   consoleAddress: "Console",
   whatIf: {
     title: "What if nodes go offline?",
@@ -28,6 +30,11 @@ export const accessEn = {
   none: "No access keys yet.",
   name: "Key",
   ofUser: (user: string) => `Service account of ${user}`,
+  ofKey: (key: string) => `Service account of the key ${key}`,
+  ownHelp:
+    "Create a key for each of your programs, so that none needs your password. A key never has more rights than you.",
+  admin: "Administrator",
+  adminChoice: "Administrator: also manages users, passwords and keys, sets rules and publishes",
   can: "Permissions",
   rights: {
     read: "read only",

@@ -2,12 +2,14 @@
 
 import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
+import { groupsPt } from "./groups-pt.ts";
 import { publishingPt } from "./publish-pt.ts";
 import { usersPt } from "./users-pt.ts";
 
 export const accessPt: AccessText = {
   publishing: publishingPt,
   users: usersPt,
+  groups: groupsPt,
   consoleAddress: "Console",
   whatIf: {
     title: "E se alguns nós ficarem fora do ar?",
@@ -30,6 +32,11 @@ export const accessPt: AccessText = {
   none: "Ainda não há chaves de acesso.",
   name: "Chave",
   ofUser: (user) => `Conta de serviço de ${user}`,
+  ofKey: (key) => `Conta de serviço da chave ${key}`,
+  ownHelp:
+    "Crie uma chave para cada programa seu, para que nenhum precise da sua senha. Uma chave nunca tem mais direitos do que você.",
+  admin: "Administrador",
+  adminChoice: "Administrador: também gerencia usuários, senhas e chaves, define regras e publica",
   can: "Permissões",
   rights: {
     read: "somente leitura",

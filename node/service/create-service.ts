@@ -24,6 +24,7 @@ import {
 } from "./access/authentication.ts";
 import { ChosenSecrets } from "./access/chosen-secrets.ts";
 import { editClient, listClients } from "./access/client-admin.ts";
+import { groupOperations } from "./access/groups.ts";
 import { GuessLimit } from "./access/guess-limit.ts";
 import { policyOperations } from "./access/policies.ts";
 import { startResealing } from "./access/reseal-secrets.ts";
@@ -138,6 +139,7 @@ export function createService(node: ServiceOptions): RunningService {
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
     ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle, closing: closing.signal }),
     users: userOperations({ ...options, signers, chosenSecrets, guesses, ticks }),
+    groups: groupOperations({ ...options, ticks }),
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders),

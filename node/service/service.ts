@@ -17,6 +17,7 @@ import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { KeyOperations } from "./access/access-keys.ts";
 import type { RegisterClientContext } from "./access/authentication.ts";
 import type { ClientEdit, ClientPage, ClientPageRequest } from "./access/client-admin.ts";
+import type { GroupOperations } from "./access/groups.ts";
 import type { GuessLimit, Sender } from "./access/guess-limit.ts";
 import type { PolicyOperations } from "./access/policies.ts";
 import type { UserOperations } from "./access/users.ts";
@@ -76,6 +77,7 @@ export interface Service extends KeyOperations, BatchOperations {
   /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
   authenticateOptimistically(credentials: Proof, sender?: Sender): Promise<OptimisticGrant>;
   readonly users: UserOperations;
+  readonly groups: GroupOperations;
   readonly policies: PolicyOperations;
   /** Limits the guesses at chosen secrets. The two methods above apply it; whoever uses `signer` must do so too. */
   readonly guesses: Pick<GuessLimit, "gate">;

@@ -50,20 +50,74 @@ test("Console: the owner manages users, who see only what they may use", async (
     await page.keyboard.press("Escape");
   });
 
-  await t.test("the user signs in by name, and gets no controls for users, keys or the cluster", async () => {
+  await t.test("the user signs in by name, and gets no controls for users, groups or the cluster", async () => {
     await ana.assertAccessible();
     await ana.signInAsClient({ clientId: "ana", secret: password });
     await ana.page.getByRole("link", { name: "photos/" }).waitFor();
     assert.equal(await ana.page.getByText("taxes").count(), 0);
     await ana.goTo("Access");
     await ana.page.getByText("photos/: read only").waitFor();
-    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), ["Your rights"]);
-    assert.equal(await ana.page.getByRole("main").getByRole("button").count(), 0);
+    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), [
+      "Your rights",
+      "Access keys",
+    ]);
+    await ana.page.getByText("No access keys yet.").waitFor();
+    assert.deepEqual(await ana.page.getByRole("main").getByRole("button").allTextContents(), ["Create key"]);
     await ana.page.getByRole("button", { name: "ana", exact: true }).click();
     assert.equal(await ana.page.getByText("operator").count(), 0);
     await ana.assertAccessible();
     await ana.screenshot("own-rights");
     ana.assertNoErrors();
+  });
+
+  await t.test("the user makes and removes a key, and only the owner's tick makes an administrator's", async () => {
+    const create = async ({ page: on }: ConsoleUser, label: string, tick = false) => {
+      const form = on.getByRole("dialog");
+      await on.getByRole("button", { name: "Create key" }).click();
+      await form.getByLabel("Name").fill(label);
+      await form.getByLabel("Permissions").selectOption("read, write and delete");
+      if (tick) await form.getByLabel("Administrator").check();
+      await form.getByRole("button", { name: "Create key" }).click();
+      await form.getByRole("button", { name: "I have saved it" }).click();
+    };
+    await ana.page.keyboard.press("Escape");
+    await create(ana, "hers");
+    await create(owner, "plain");
+    await create(owner, "ticked", true);
+    const made = (await api.keys()).filter((key) => !key.root);
+    assert.deepEqual(
+      made.map(({ label, user, admin }) => [label, user, admin]),
+      [
+        ["hers", "ana", false],
+        ["plain", undefined, false],
+        ["ticked", undefined, true],
+      ],
+    );
+    await ana.page.getByRole("row", { name: "hers" }).getByRole("button").click();
+    await ana.page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+    await ana.page.getByText("No access keys yet.").waitFor();
+    await ana.page.getByRole("button", { name: "ana", exact: true }).click();
+  });
+
+  await t.test("a group is added, edited and removed", async () => {
+    await page.getByRole("button", { name: "Add group" }).click();
+    await dialog.getByLabel("Name").fill("staff");
+    await dialog.getByLabel("Policies").fill("writeonly");
+    await dialog.getByLabel("ana").check();
+    await owner.assertAccessible();
+    await owner.screenshot("add-group");
+    await dialog.getByRole("button", { name: "Add group" }).click();
+    await row("ana").getByText("Groups: staff").waitFor();
+    await owner.screenshot("groups");
+    await page.getByRole("button", { name: "Edit group staff" }).click();
+    await dialog.getByLabel("ana").uncheck();
+    await dialog.getByLabel("Disabled").check();
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await row("ana").getByText("Groups: staff").waitFor({ state: "detached" });
+    assert.deepEqual(await api.groups(), [{ name: "staff", members: [], policies: ["writeonly"], disabled: true }]);
+    await page.getByRole("button", { name: "Remove group staff" }).click();
+    await dialog.getByRole("button", { name: "Remove" }).click();
+    await page.getByText("No groups yet.").waitFor();
   });
 
   await t.test("the user changes the password, and stays signed in in every tab", async () => {

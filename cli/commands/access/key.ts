@@ -4,7 +4,7 @@
 
 import { type Command, Option } from "commander";
 import { timeText } from "../../../client/display/format.ts";
-import type { NewKey } from "../../../client/index.ts";
+import type { ClientKey, NewKey } from "../../../client/index.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
@@ -16,15 +16,23 @@ interface AddOptions extends CommonOptions {
   readonly id?: string;
   readonly secretFile?: string;
   readonly expires?: number;
+  readonly admin?: boolean;
 }
 
 const maxDays = 3650;
+
+/** Nodes of older releases do not say. There, every plain key that writes without a limit administers. */
+function isAdmin({ admin, can, folder, endsAt, rights }: ClientKey): boolean {
+  return admin ?? (can === "write" && folder === "" && endsAt === null && rights === undefined);
+}
 
 export function addKey(program: Command): void {
   const key = program
     .command("key")
     .summary("create, list and remove limited access keys")
-    .description("Manages access keys for programs and people that should not have the client's full-access secret.");
+    .description(
+      "Manages access keys for programs and people that should not have the client's full-access secret. A user manages keys for their own programs, which never have more rights than the user.",
+    );
   withCommonOptions(
     key
       .command("add [label]")
@@ -33,7 +41,7 @@ export function addKey(program: Command): void {
         "Creates a key and prints its id and, unless you chose it, its secret. Use them in place of the client's id and secret, also for S3.",
       )
       .addOption(
-        new Option("--can <right>", "read: read-only; add: create new files only; write: full access")
+        new Option("--can <right>", "read: read-only; add: create new files only; write: also replace and delete")
           .choices(["read", "add", "write"])
           .makeOptionMandatory(),
       )
@@ -47,17 +55,24 @@ export function addKey(program: Command): void {
         "--secret-file <file>",
         "choose its secret, 8 or more characters: read it from this file, or with - from standard input or a prompt",
       )
-      .option("--expires <time>", "expire the key after this time, such as 12h or 30d", durationParser(maxDays)),
+      .option("--expires <time>", "expire the key after this time, such as 12h or 30d", durationParser(maxDays))
+      .option(
+        "--admin",
+        "let the key manage users and keys, set rules and publish; the default for --can write without other limits",
+      )
+      .option("--no-admin", "do not let it"),
     {
       "--can": "always",
       "--folder": "always",
       "--id": "always",
       "--secret-file": { needs: ["--id"] },
       "--expires": "always",
+      "--admin": "always",
+      "--no-admin": "always",
     },
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
-      const { can, folder: folders = [], id: keyId, secretFile, expires } = options;
+      const { can, folder: folders = [], id: keyId, secretFile, expires, admin } = options;
       const secret =
         secretFile === undefined
           ? undefined
@@ -70,30 +85,37 @@ export function addKey(program: Command): void {
       const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
       const created = await session
         .client()
-        .addKey({ label, can, ...scope, endsAt, keyId, secret }, { signal: session.signal });
+        .addKey({ label, can, ...scope, endsAt, keyId, secret, admin }, { signal: session.signal });
       // Whoever chose the secret has it, and the output may go to a log.
       if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
       else session.output.result({ ...created, secret: undefined }, created.keyId);
+      const { keys } = session.output.texts;
+      if (admin === undefined && can === "write")
+        session.output.note(isAdmin(created) ? keys.isAdmin : keys.isNotAdmin);
     }),
   );
   withCommonOptions(
     key
       .command("ls")
       .summary("list the keys")
-      .description("Lists the client's keys, without their secrets. A restricted key sees only its own permissions."),
+      .description(
+        "Lists the client's keys, without their secrets. A user sees their own keys, and a restricted key only its own permissions.",
+      ),
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
       const keys = await session.client().keys({ signal });
       const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
-      await output.list(keys, ({ keyId, label, can, folder, endsAt, lastUsedAt, user }) => ({
-        key: keyId,
-        label,
-        can,
-        folder: folder || null,
-        ends: endsAt && timeText(endsAt),
-        lastUsed: lastUsedAt && timeText(lastUsedAt),
-        ...(hasServiceAccounts && { user }),
+      const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);
+      await output.list(keys, (listed) => ({
+        key: listed.keyId,
+        label: listed.label,
+        can: isAdmin(listed) ? `${listed.can}, admin` : listed.can,
+        folder: listed.folder || null,
+        ends: listed.endsAt && timeText(listed.endsAt),
+        lastUsed: listed.lastUsedAt && timeText(listed.lastUsedAt),
+        ...(hasServiceAccounts && { user: listed.user }),
+        ...(hasParentKeys && { parentKey: listed.parentKey }),
       }));
     }),
   );
@@ -101,7 +123,9 @@ export function addKey(program: Command): void {
     key
       .command("remove <key>")
       .summary("remove a key")
-      .description("Removes a key by its id. The key stops working, and its requests in flight are aborted."),
+      .description(
+        "Removes a key by its id. The key and its service accounts stop working, and their requests in flight are aborted.",
+      ),
   ).action((id: string, options: CommonOptions) =>
     inSession(options, async (session) => {
       await session.client().removeKey(id, { signal: session.signal });

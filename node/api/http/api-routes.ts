@@ -11,6 +11,7 @@ import type { Authenticator } from "./authenticator.ts";
 import type { EventStreams } from "./event-streams.ts";
 import type { Route } from "./route.ts";
 import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
+import { groupRoutes } from "./routes/clients/groups.ts";
 import { keyRoutes } from "./routes/clients/keys.ts";
 import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
 import { sessionRoute, signOutRoute } from "./routes/clients/sessions.ts";
@@ -93,6 +94,7 @@ export function apiRoutes(
     rotateSecretRoute(options),
     ...keyRoutes(options),
     ...userRoutes(options),
+    ...groupRoutes(options),
     passwordRoute(options),
     sessionRoute(options, authenticator),
     signOutRoute(options),

@@ -22,18 +22,14 @@ import type { Draft } from "../tables/draft.ts";
 import { followsDocument, readRights } from "../tables/key-rights.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
-import {
-  countAttachments,
-  isOwnPasswordChange,
-  readUser,
-  refuseMissingPolicy,
-  refuseMissingUser,
-} from "./decide-users.ts";
+import { leaveGroups } from "./decide-groups.ts";
+import { countAttachments, isOwnPasswordChange, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
+import { canBeParent, countMadeKey, isOwnAccountChange } from "./service-accounts.ts";
 
 /**
  * Adds an access key. A retry is idempotent: it does not create the key again, even if the key was removed in between.
  */
-export function decideAddKey(draft: Draft, command: Extract<Command, { type: "add-key" }>): Outcome {
+export function decideAddKey(draft: Draft, actor: Actor, command: Extract<Command, { type: "add-key" }>): Outcome {
   const { keyId, clientId, secretHash, label, can, folder, endsAt, at, sealedSecret } = command;
   const client = readClient(draft, clientId);
   const refusal = refuseByClient(client, command);
@@ -47,24 +43,22 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
     readKeyBySecret(draft, clientId, fingerprint) !== undefined ||
     (client !== undefined && secretFingerprint(client.secretHash) === fingerprint);
   if (isTaken) return refuse("unauthenticated", "this key's id is taken: request another key");
-  const { name, isSecretChosen, otherFolders } = command;
+  const { name, isSecretChosen, otherFolders, isNotAdmin } = command;
   if (name !== undefined && readKeyByName(draft, name) !== undefined) return refuseTakenName(name);
   const { isUser, rights, policies, isDisabled, hasPublishedPassword, parent, description, policyDocument } = command;
-  const missing = refuseMissingParent(draft, command) ?? refuseMissingPolicy(draft, clientId, policies);
-  if (missing !== undefined) return missing;
+  const parentKey = parent === undefined ? undefined : readAccessKey(draft, parent);
+  const hasParent = parentKey?.clientId === clientId && canBeParent(draft, parentKey);
+  if (parent !== undefined && parent !== clientId && !hasParent) return refuseMissingUser();
+  const obstacle =
+    refuseMissingPolicy(draft, clientId, policies) ??
+    (actor.isLimited && hasParent ? countMadeKey(draft, parentKey, command) : undefined);
+  if (obstacle !== undefined) return obstacle;
   const key = { keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret };
   const user = { isUser, rights, policies, isDisabled, hasPublishedPassword, parent, description, policyDocument };
-  draft.putAccessKey({ ...key, isPolicyExact: command.isPolicyExact, name, isSecretChosen, otherFolders, ...user });
+  const { isPolicyExact } = command;
+  draft.putAccessKey({ ...key, isPolicyExact, name, isSecretChosen, otherFolders, isNotAdmin, ...user });
   countAttachments(draft, clientId, { after: policies });
   return { type: "done" };
-}
-
-function refuseMissingParent(
-  view: CatalogView,
-  { clientId, parent }: Pick<AccessKey, "clientId" | "parent">,
-): Outcome | undefined {
-  if (parent === undefined || parent === clientId || readUser(view, clientId, parent) !== undefined) return undefined;
-  return refuseMissingUser();
 }
 
 export function refuseTakenName(name: KeyName): Outcome {
@@ -80,6 +74,7 @@ export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: 
   if (existing.isRoot)
     return refuse("forbidden", "the root key cannot be removed: start the server with another root user or password");
   draft.removeAccessKey(existing);
+  leaveGroups(draft, existing);
   countAttachments(draft, existing.clientId, { before: existing.policies });
   return { type: "done" };
 }
@@ -115,7 +110,8 @@ export function resolveActor<C extends Command>(
   const key =
     clientFingerprint === command.provenBy ? undefined : readKeyBySecret(view, command.clientId, command.provenBy);
   const rights = key && readRights(view, key);
-  if (key === undefined || rights === undefined || !mayPropose(view, key, rights, command)) return unchanged;
+  if (key === undefined || rights === undefined) return unchanged;
+  if (!mayPropose(view, key, rights, command) && !isOwnAccountChange(view, key, command)) return unchanged;
   return { command: { ...command, provenBy: clientFingerprint }, actor: actorFor(key, rights, nameIn(command)) };
 }
 
@@ -154,4 +150,6 @@ const fullAccessCommands: readonly Command["type"][] = [
   "replace-rules",
   "set-policy",
   "remove-policy",
+  "set-group",
+  "remove-group",
 ];

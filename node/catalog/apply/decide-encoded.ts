@@ -104,6 +104,8 @@ const requestedTypes: ReadonlySet<Command["type"]> = new Set([
   "edit-user",
   "set-policy",
   "remove-policy",
+  "set-group",
+  "remove-group",
   "set-rules",
   "set-publication",
   "create-bucket",

@@ -3,7 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
-import type { EditUserCommand } from "../commands/user-commands.ts";
+import type { EditUserCommand, UserChange } from "../commands/user-commands.ts";
+import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { CatalogView, Outcome } from "../model/types.ts";
 import { type AccessKey, type KeyId, readAccessKey } from "../tables/access-keys.ts";
@@ -15,7 +16,7 @@ import { refuseByClient } from "./decide-client.ts";
 
 /** Disabling and a new password end the user's sessions, which must not come back with the old state. */
 export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
-  const { clientId, secretHash, attach = [], detach = [] } = edit;
+  const { clientId, secretHash } = edit;
   const refusal = refuseByClient(readClient(draft, clientId), edit);
   if (refusal !== undefined) return refusal;
   const user = readUser(draft, clientId, edit.keyId);
@@ -25,8 +26,8 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
       "precondition-failed",
       "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
     );
-  const { rights = user.rights, isDisabled = user.isDisabled, policies: base = user.policies ?? [] } = edit;
-  const policies = [...new Set([...base, ...attach])].filter((name) => !detach.includes(name)).sort();
+  const { rights = user.rights, isDisabled = user.isDisabled } = edit;
+  const policies = changedPolicies(user.policies, edit);
   if (policies.length > maxAttachedPolicies)
     return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
   const missing = refuseMissingPolicy(draft, clientId, policies);
@@ -44,6 +45,12 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   });
   countAttachments(draft, clientId, { before: user.policies, after: policies });
   return { type: "done" };
+}
+
+/** The sorted policies of a user or a group after a change. */
+export function changedPolicies(before: readonly string[] | undefined, change: UserChange): readonly string[] {
+  const { policies = before ?? [], attach = [], detach = [] } = change;
+  return [...new Set([...policies, ...attach])].filter((name) => !detach.includes(name)).sort();
 }
 
 function isAsSeen({ rights = [], policies = [] }: AccessKey, edit: EditUserCommand): boolean {
@@ -92,8 +99,9 @@ export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-poli
   if (refusal !== undefined) return refusal;
   const policy = readPolicy(draft, clientId, name);
   if (policy === undefined) return { type: "done" };
+  const holders = hasFeature(draft.cluster.level, "accounts") ? "users and groups" : "users";
   if (policy.userCount > 0)
-    return refuse("precondition-failed", `the policy ${name} is in use: detach it from its users first`);
+    return refuse("precondition-failed", `the policy ${name} is in use: detach it from its ${holders} first`);
   draft.write(policyKey(clientId, name), undefined);
   return { type: "done" };
 }
@@ -121,7 +129,7 @@ export function refuseMissingPolicy(
   return missing === undefined ? undefined : refuse("file-not-found", `there is no policy ${missing}: create it first`);
 }
 
-/** Keeps each policy's `userCount` true when one user's policies change. */
+/** Keeps each policy's `userCount` true when the policies of one user or group change. */
 export function countAttachments(
   draft: Draft,
   clientId: ClientId,

@@ -27,6 +27,7 @@ import {
 import { decideDeposit } from "./decide-deposit.ts";
 import { decideEdit, decideRestore } from "./decide-edit.ts";
 import { decideFolders, decideForgetPeriods } from "./decide-folders.ts";
+import { decideRemoveGroup, decideSetGroup } from "./decide-groups.ts";
 import { decideUseInvitation } from "./decide-invitations.ts";
 import {
   decideAddMember,
@@ -71,7 +72,7 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
     case "edit-client":
       return decideEditClient(draft, command);
     case "add-key":
-      return decideAddKey(draft, command);
+      return decideAddKey(draft, actor, command);
     case "remove-key":
       return decideRemoveKey(draft, command);
     case "edit-user":
@@ -80,6 +81,10 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideSetPolicy(draft, command);
     case "remove-policy":
       return decideRemovePolicy(draft, command);
+    case "set-group":
+      return decideSetGroup(draft, command);
+    case "remove-group":
+      return decideRemoveGroup(draft, command);
     case "end-sessions":
       return decideEndSessions(draft, command);
     case "set-root-key":

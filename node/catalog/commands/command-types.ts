@@ -118,7 +118,7 @@ export type Command =
       readonly at: WallMs;
       readonly provenBy?: SecretFingerprint | undefined;
       readonly storesResponse?: true | undefined;
-    } & Omit<AccessKey, "createdAt" | "usedAt" | "isRoot" | "sessionEpoch">)
+    } & Omit<AccessKey, "createdAt" | "usedAt" | "isRoot" | "sessionEpoch" | "groups" | "madeKeys">)
   | UserCommand
   | SetRootKeyCommand
   | RemoteCommand

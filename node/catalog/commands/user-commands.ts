@@ -1,4 +1,4 @@
-/** The types and layouts of the commands that change users, policies and sessions. `add-key` creates a user. */
+/** The types and layouts of the commands that change users, groups, policies and sessions. `add-key` creates a user. */
 
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { flagOf, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
@@ -7,6 +7,7 @@ import type { Rights } from "../model/rights.ts";
 import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { WallMs } from "../model/types.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
+import { groupNameField } from "../tables/groups.ts";
 import { policyDocumentField, policyNameField, rightsField } from "../tables/policies.ts";
 import { sealedSecretOf } from "../tables/row-codec.ts";
 
@@ -37,8 +38,23 @@ export interface EditUserCommand
   readonly secretHash?: Sha256 | undefined;
 }
 
+/** Creates or changes a group. The fields that it shares with `UserChange` mean the same. */
+export interface SetGroupCommand
+  extends ClientRequest,
+    Pick<UserChange, "isDisabled" | "policies" | "attach" | "detach"> {
+  readonly type: "set-group";
+  readonly group: string;
+  readonly at: WallMs;
+  /** A precondition: whether the group must exist already, or must not. */
+  readonly ifExists?: boolean | undefined;
+  readonly addMembers?: readonly KeyId[] | undefined;
+  readonly removeMembers?: readonly KeyId[] | undefined;
+}
+
 export type UserCommand =
   | EditUserCommand
+  | SetGroupCommand
+  | (ClientRequest & { readonly type: "remove-group"; readonly group: string })
   | (ClientRequest & {
       readonly type: "set-policy";
       readonly policy: string;
@@ -52,6 +68,7 @@ export type UserCommand =
   | (ClientRequest & { readonly type: "end-sessions"; readonly keyId: KeyId });
 
 const level = 5;
+const groupLevel = 6;
 const id: Field<ClientId> = { write: uuidField, read: idOf };
 const flag = { level, ...verbatim(flagOf) };
 const policyNames = { level, ...repeated(policyNameField) };
@@ -82,4 +99,19 @@ export const userCommandLayouts = {
   },
   "remove-policy": { level, fields: { clientId: id, policy: policyNameField }, extras: request },
   "end-sessions": { level, fields: { clientId: id, keyId: id }, extras: request },
+  "set-group": {
+    level: groupLevel,
+    fields: { clientId: id, group: groupNameField, at: integer },
+    extras: {
+      ...request,
+      ifExists: { number: 3, level: groupLevel, ...bool },
+      isDisabled: { number: 4, level: groupLevel, ...bool },
+      policies: { number: 5, ...policyNames },
+      attach: { number: 6, ...policyNames },
+      detach: { number: 7, ...policyNames },
+      addMembers: { number: 8, level: groupLevel, ...repeated(id) },
+      removeMembers: { number: 9, level: groupLevel, ...repeated(id) },
+    },
+  },
+  "remove-group": { level: groupLevel, fields: { clientId: id, group: groupNameField }, extras: request },
 } as const;

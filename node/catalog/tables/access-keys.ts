@@ -35,6 +35,7 @@ import { maxNameBytes } from "../model/names.ts";
 import { type Permission, permissions, type Rights } from "../model/rights.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, WallMs } from "../model/types.ts";
+import { groupNameField } from "./groups.ts";
 import { accessKeyKey, keyByNameKey, keyBySecretKey, rootKeyKey } from "./keys.ts";
 import { policyDocumentField, policyNameField, rightsField } from "./policies.ts";
 import { sealedSecretOf } from "./row-codec.ts";
@@ -76,7 +77,13 @@ export interface AccessKey {
   readonly isDisabled?: true | undefined;
   /** Set for a user or service account whose password everybody knows. It has no rights, and is not admitted. */
   readonly hasPublishedPassword?: true | undefined;
-  /** Set for a service account: the id of its user, or the client's. */
+  /** The names of a user's groups, sorted. */
+  readonly groups?: readonly string[] | undefined;
+  /** The service accounts that a user has made itself. Some may have been removed since. */
+  readonly madeKeys?: readonly KeyId[] | undefined;
+  /** Set for a plain key that would otherwise have full access. It keeps the rights of `write`. */
+  readonly isNotAdmin?: true | undefined;
+  /** Set for a service account: the id of its user, of a key with full access, or of the client. */
   readonly parent?: KeyId | undefined;
   /** A service account's description, and the IAM document that its `rights` were compiled from. */
   readonly description?: string | undefined;
@@ -86,8 +93,8 @@ export interface AccessKey {
 }
 
 /** Whether the key has all of the client's permissions, including the permission to create keys. */
-export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "folder" | "endsAt">): boolean {
-  return can === "write" && folder === "" && endsAt === undefined;
+export function isFullAccess(key: Pick<AccessKey, "can" | "folder" | "endsAt" | "isNotAdmin">): boolean {
+  return key.can === "write" && key.folder === "" && key.endsAt === undefined && key.isNotAdmin === undefined;
 }
 
 /** Whether the key is a user or a service account, and not a plain key. */
@@ -119,6 +126,7 @@ export const chosenKeyFields = {
     write: (folders: readonly string[]) => folders,
     read: (value: unknown): readonly string[] => listOf(value).map((folder) => textOf(folder, maxNameBytes)),
   },
+  isNotAdmin: { number: 15, ...flag, level: 6 },
 } as const;
 
 export const maxDescriptionLength = 1024;
@@ -136,13 +144,22 @@ export const userKeyFields = {
   isPolicyExact: { number: 18, ...flag, level: 6 },
 } as const;
 
-type ExtraName = "usedAt" | "isRoot" | "sessionEpoch" | keyof typeof chosenKeyFields | keyof typeof userKeyFields;
+type ExtraName =
+  | "usedAt"
+  | "isRoot"
+  | "sessionEpoch"
+  | "groups"
+  | "madeKeys"
+  | keyof typeof chosenKeyFields
+  | keyof typeof userKeyFields;
 const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
   usedAt: { number: 1, level: 3, write: (value) => value, read: integerOf },
   isRoot: { number: 2, ...flag },
   ...chosenKeyFields,
   ...userKeyFields,
   sessionEpoch: { number: 14, level: 5, ...integer },
+  groups: { number: 16, level: 6, ...repeated(groupNameField) },
+  madeKeys: { number: 17, level: 6, ...repeated<KeyId>({ write: uuidField, read: idOf }) },
 });
 const decodeCache = new DecodeCache<AccessKey>();
 /** Every request with a chosen id reads an index row. */

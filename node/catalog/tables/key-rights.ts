@@ -5,6 +5,7 @@ import { readFolderRow } from "../folders/read-folders.ts";
 import { allRights, intersectRights, normalizeRights, presetActions, type Rights } from "../model/rights.ts";
 import type { CatalogView } from "../model/types.ts";
 import { type AccessKey, foldersOf, isFullAccess, readAccessKey } from "./access-keys.ts";
+import { readGroup } from "./groups.ts";
 import { readPolicy, readPolicyRights } from "./policies.ts";
 
 const noRights: Rights = [];
@@ -13,7 +14,7 @@ const cache = new WeakMap<AccessKey, { readonly sources: readonly Rights[]; read
 
 /**
  * Returns the key's effective rights. Undefined if the key may not sign in: it is a disabled user, or the service
- * account of a user who is disabled or removed.
+ * account of a user who is disabled, or of a user or key that is removed.
  */
 export function readRights(view: CatalogView, key: AccessKey): Rights | undefined {
   if (key.isDisabled) return undefined;
@@ -38,12 +39,25 @@ export function readUserRights(view: CatalogView, user: AccessKey): Rights {
   return cached(user, attached, () => normalizeRights([user.rights ?? noRights, ...attached].flat()));
 }
 
-/** The policies that apply to a user. Undefined if the user has no rights at all, not even its own. */
-export function attachedPolicies(
-  _view: CatalogView,
-  user: AccessKey,
-): readonly { readonly name: string }[] | undefined {
-  return user.hasPublishedPassword ? undefined : (user.policies ?? []).map((name) => ({ name }));
+export interface AttachedPolicy {
+  readonly name: string;
+  /** Set if the user has the policy as a member of this group. */
+  readonly group?: string;
+}
+
+/**
+ * The policies that apply to a user: its own, and then those of its groups. Undefined if the user has no rights at all,
+ * not even its own, because its password is published or one of its groups is disabled.
+ */
+export function attachedPolicies(view: CatalogView, user: AccessKey): readonly AttachedPolicy[] | undefined {
+  if (user.hasPublishedPassword) return undefined;
+  const attached: AttachedPolicy[] = (user.policies ?? []).map((name) => ({ name }));
+  for (const group of user.groups ?? []) {
+    const stored = readGroup(view, user.clientId, group);
+    if (stored?.isDisabled !== false) return undefined;
+    for (const name of stored.policies) attached.push({ name, group });
+  }
+  return attached;
 }
 
 /** Whether a policy's document may allow the key what `readRights` does not show, such as one setting of a folder. */
@@ -58,7 +72,9 @@ export function followsDocument(view: CatalogView, key: AccessKey, folder: strin
 
 function cached(key: AccessKey, sources: readonly Rights[], compute: () => Rights): Rights {
   const known = cache.get(key);
-  if (known?.sources.every((source, at) => source === sources[at]) === true) return known.rights;
+  // A group can gain a policy while the rows of its members stay the same.
+  if (known?.sources.length === sources.length && known.sources.every((source, at) => source === sources[at]))
+    return known.rights;
   const rights = compute();
   cache.set(key, { sources, rights });
   return rights;

@@ -20,6 +20,7 @@
  *   24 clientId:16 fingerprint:8        keyId                          an access key, by its secret's fingerprint
  *   25 clientId:16 name:ASCII           document, rights, users        a policy, from level 5
  *   26 clientId:16                      time                           a removed client or key; its id is never reused
+ *   27 clientId:16 name:UTF-8           policies, state, member count  a group of users, from level 6
  *   28 clientId:16                      folders and their rules        a client with folder rules, up to level 3
  *   29 clientId:16                      index, buckets                 a client with bucket policies, from level 6
  *   2A clientId:16                      folders, public names …        a client with published folders, up to level 3
@@ -74,6 +75,7 @@ export const table = {
   keyBySecret: 0x24,
   policy: 0x25,
   clientTombstone: 0x26,
+  group: 0x27,
   rules: 0x28,
   bucketPolicies: 0x29,
   publications: 0x2a,

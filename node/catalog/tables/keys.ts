@@ -72,6 +72,18 @@ export function policyNameOfKey(key: Uint8Array): string {
   return asBuffer(key).toString("latin1", fileNameOffset);
 }
 
+export function groupKey(clientId: ClientId, name: string): Uint8Array {
+  return textKey(table.group, clientId, name);
+}
+
+export function groupRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.group, clientId));
+}
+
+export function groupNameOfKey(key: Uint8Array): string {
+  return asBuffer(key).toString("utf8", fileNameOffset);
+}
+
 export function clientTombstoneKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.clientTombstone, clientId);
 }

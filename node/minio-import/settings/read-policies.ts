@@ -1,9 +1,11 @@
-/** Compiles MinIO's canned policies, and works out which of them each user has, directly or through groups. */
+/** Compiles MinIO's canned policies, reads its groups, and works out which of both each user has. */
 
 import { z } from "zod";
 import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
+import { maxGroupsOfUser } from "../../catalog/tables/groups.ts";
 import { builtInRights, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
+import { checkGroupName, maxGroups } from "../../service/access/groups.ts";
 import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
 import { isBuiltInAs, storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Volume } from "../format/types.ts";
@@ -12,10 +14,23 @@ import { attempt, Refusal, readSystemFolder } from "./system-files.ts";
 
 export type NamedPolicy = Pick<Policy, "name" | "document">;
 
+export interface Group {
+  readonly name: string;
+  readonly policies: readonly string[];
+  readonly isDisabled: boolean;
+}
+
+/** The names of a user's own policies, and of its groups. */
+export interface Attachments {
+  readonly policies: readonly string[];
+  readonly groups: readonly string[];
+}
+
 export interface Policies {
   readonly policies: readonly NamedPolicy[];
-  /** The names of the policies to attach to a user. Reports what the user loses beyond the refused policies. */
-  readonly policiesOf: (user: string) => readonly string[];
+  readonly groups: readonly Group[];
+  /** Reports what the user loses beyond the refused policies and groups. */
+  readonly attachmentsOf: (user: string) => Attachments;
 }
 
 /** Early releases stored the document without a wrapper. */
@@ -59,31 +74,60 @@ export async function readPolicies(
     [...groups.files].flatMap(([name, group]) => group?.members?.map((user) => ({ user, name, ...group })) ?? []),
     ({ user }) => user,
   );
-  const policiesOf = (user: string): readonly string[] => {
-    const lose = (reason: string, kept: readonly string[] = []) => {
+  const renamed = (names: readonly string[]) => [...new Set(names)].sort().flatMap((name) => newNames.get(name) ?? []);
+  const keptGroups = await checkGroups(groups.files, (name) => renamed(ofGroups.files.get(name) ?? []), report);
+  const attachmentsOf = (user: string): Attachments => {
+    const lose = (reason: string): Attachments => {
       report({ kind: "policy", subject: `policies of user ${user}`, reason });
-      return kept;
+      return { policies: [], groups: [] };
     };
     if (![documents, groups, ofUsers, ofGroups].every(({ isComplete }) => isComplete))
       return lose("a file that cannot be read may restrict this user, who therefore gets no policy");
-    const own = memberships.get(user) ?? [];
-    const inherited = own.flatMap(({ name }) => ofGroups.files.get(name) ?? []);
-    const names = [...new Set([...(ofUsers.files.get(user) ?? []), ...inherited])].sort();
-    const disabled = own.find(({ status }) => status === "disabled");
-    // MinIO of 2025 denies such a member everything, and that of 2023 only the group's policies. The files do not tell.
-    if (disabled !== undefined && names.length > 0)
-      return lose(`the user gets no policy, because the group ${disabled.name} is disabled: enable or leave it`);
-    const restriction = names.find((name) => denying.has(name));
+    const ownGroups = memberships.get(user) ?? [];
+    const direct = ofUsers.files.get(user) ?? [];
+    const names = [...direct, ...ownGroups.flatMap(({ name }) => ofGroups.files.get(name) ?? [])];
+    const kept = {
+      policies: renamed(direct),
+      groups: [...new Set(ownGroups.map(({ name }) => name))].filter((name) => keptGroups.has(name)),
+    };
+    const surplus = [...kept.policies.splice(maxAttachedPolicies), ...kept.groups.splice(maxGroupsOfUser)];
+    // What is left out must not have restricted the user.
+    const disabled = ownGroups.find(({ name, status }) => status === "disabled" && !kept.groups.includes(name));
+    if (disabled !== undefined)
+      return lose(`the user gets no policy, because the disabled group ${disabled.name} is left out`);
+    const inForce = [...kept.policies, ...kept.groups.flatMap((name) => keptGroups.get(name)?.policies ?? [])];
+    const restriction = names.find((name) => denying.has(name) && !inForce.includes(newNames.get(name) ?? ""));
     if (restriction !== undefined)
-      return lose(`${restriction} has a Deny, so the user gets none of its other policies`);
+      return lose(`${restriction} has a Deny and is left out, so the user gets none of its other policies`);
     if (names.includes("diagnostics") && !documents.files.has("diagnostics"))
       lose("diagnostics is left out: only the root key may run mc admin");
-    const kept = names.flatMap((name) => newNames.get(name) ?? []);
-    if (kept.length <= maxAttachedPolicies) return kept;
-    const rest = kept.splice(maxAttachedPolicies).join(", ");
-    return lose(`a user can have at most ${maxAttachedPolicies} policies, so these are left out: ${rest}`, kept);
+    if (surplus.length > 0)
+      lose(
+        `a user can have at most ${maxAttachedPolicies} policies and ${maxGroupsOfUser} groups, so these are left out: ${surplus.join(", ")}`,
+      );
+    return kept;
   };
-  return { policies, policiesOf };
+  return { policies, groups: [...keptGroups.values()], attachmentsOf };
+}
+
+/** The groups that can be kept, by name. */
+async function checkGroups(
+  files: ReadonlyMap<string, z.infer<typeof groupSchema> | undefined>,
+  policiesOf: (group: string) => readonly string[],
+  report: ReportProblem,
+): Promise<ReadonlyMap<string, Group>> {
+  const groups = new Map<string, Group>();
+  for (const [name, file] of files) {
+    if (file === undefined) continue;
+    await attempt(report, "policy", `group ${name}`, () => {
+      const policies = policiesOf(name);
+      if (policies.length > maxAttachedPolicies)
+        throw new Refusal(`a group can have at most ${maxAttachedPolicies} policies`);
+      if (groups.size >= maxGroups) throw new Refusal(`deposito can have at most ${maxGroups} groups`);
+      groups.set(name, { name: checkGroupName(name), policies, isDisabled: file.status === "disabled" });
+    });
+  }
+  return groups;
 }
 
 /** `newNames` maps MinIO's name of each policy that can be attached to its name in deposito. */

@@ -1,4 +1,4 @@
-/** Reads MinIO's users and service accounts, and checks them as the service will. */
+/** Reads MinIO's users, groups and service accounts, and checks them as the service will. */
 
 import { z } from "zod";
 import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
@@ -11,7 +11,7 @@ import type { NewUser } from "../../service/access/users.ts";
 import { storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
-import { type NamedPolicy, readPolicies } from "./read-policies.ts";
+import { type Group, type NamedPolicy, readPolicies } from "./read-policies.ts";
 import { attempt, parseJson, Refusal, readSystemFolder } from "./system-files.ts";
 
 export interface ServiceAccount extends Omit<NewServiceAccount, "id" | "parent"> {
@@ -23,6 +23,7 @@ export interface ServiceAccount extends Omit<NewServiceAccount, "id" | "parent">
 export interface Identities {
   readonly policies: readonly NamedPolicy[];
   readonly users: readonly NewUser[];
+  readonly groups: readonly (Group & { readonly members: readonly string[] })[];
   readonly serviceAccounts: readonly ServiceAccount[];
 }
 
@@ -62,12 +63,13 @@ export async function readIdentities(
     });
   const { files: storedUsers } = await read("users");
   const { files: storedAccounts } = await read("service-accounts");
-  const { policies, policiesOf } = await readPolicies(
+  const { policies, groups, attachmentsOf } = await readPolicies(
     volume,
     report,
     (name) => name === rootUser || storedUsers.has(name),
   );
   const users = new Map<string, NewUser>();
+  const members = new Map(groups.map(({ name }): [string, string[]] => [name, []]));
   const serviceAccounts: ServiceAccount[] = [];
   const checkKey = (id: string, secret: string): void => {
     checkChosen({ id, secret });
@@ -91,7 +93,9 @@ export async function readIdentities(
     await attempt(report, "user", `user ${name}`, () => {
       const { secretKey: password } = identity;
       checkKey(name, password);
-      users.set(name, { name, password, isDisabled: isOff(identity), policies: policiesOf(name) });
+      const attached = attachmentsOf(name);
+      users.set(name, { name, password, isDisabled: isOff(identity), policies: attached.policies });
+      for (const group of attached.groups) members.get(group)?.push(name);
     });
   }
   for (const [id, identity] of storedAccounts) {
@@ -101,7 +105,8 @@ export async function readIdentities(
       serviceAccounts.push({ id, parent: parentOf(identity.parentUser ?? ""), ...accountFields(identity) });
     });
   }
-  return { policies, users: [...users.values()], serviceAccounts };
+  const withMembers = groups.map((group) => ({ ...group, members: members.get(group.name) ?? [] }));
+  return { policies, users: [...users.values()], groups: withMembers, serviceAccounts };
 }
 
 function accountFields(identity: Identity): Omit<ServiceAccount, "id" | "parent"> {

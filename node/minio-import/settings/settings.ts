@@ -71,6 +71,8 @@ async function addIdentities({ service, grant }: Context, identities: Identities
   for (const policy of identities.policies) await service.policies.set(grant, policy);
   // One command creates each key whole, so one that exists is from an interrupted run.
   for (const user of identities.users) if (!service.isKnownId(user.name)) await service.users.add(grant, user);
+  for (const { name, members: addMembers, ...group } of identities.groups)
+    await service.groups.set(grant, name, { ...group, addMembers });
   for (const { parent = grant.clientId, ...account } of identities.serviceAccounts) {
     if (service.isKnownId(account.id)) continue;
     await service.users.addServiceAccount(grant, { ...account, parent }).catch((error: unknown) => {

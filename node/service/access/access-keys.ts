@@ -9,25 +9,28 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
+import { canBeParent } from "../../catalog/apply/service-accounts.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import type { Action, Rights } from "../../catalog/model/rights.ts";
-import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
+import { type Action, presetActions, type Rights } from "../../catalog/model/rights.ts";
+import type { CatalogReader, CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
   decodeKeyId,
+  foldersOf,
+  isFullAccess,
   publicIdOf,
   readAccessKey,
   readKeyByPublicId,
   readRootKey,
 } from "../../catalog/tables/access-keys.ts";
-import { readRights } from "../../catalog/tables/key-rights.ts";
+import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts";
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Credentials, Grant } from "../request/grant.ts";
-import { requireFullAccess } from "../request/permissions.ts";
+import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
@@ -43,12 +46,30 @@ import {
 } from "./new-key.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
+import { checkRights, requireAccountsLevel } from "./user-input.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 export const maxKeys = 1000;
 
-const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] as const;
-export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
+/** Users cannot take the last places, so that the owner can still add users and keys. */
+const keysKeptForOwner = 100;
+
+const keyFields = [
+  "label",
+  "can",
+  "folder",
+  "otherFolders",
+  "endsAt",
+  "name",
+  "isNotAdmin",
+  "parent",
+  "rights",
+] as const;
+type KeySettings = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
+export interface NewKey extends KeySettings {
+  /** Whether the key has full access. By default, a key has it if nothing else limits it. */
+  readonly isAdmin?: boolean | undefined;
+}
 type ServiceAccountFields = Pick<
   AccessKey,
   "parent" | "rights" | "description" | "policyDocument" | "isPolicyExact" | "hasPublishedPassword" | "isDisabled"
@@ -67,9 +88,11 @@ export interface ListedKey extends AccessKey {
   readonly prefixCount?: number | undefined;
   /** Set for the service account of a user. */
   readonly user?: string | undefined;
+  /** Set for the service account of a key. */
+  readonly parentKey?: string | undefined;
 }
 
-/** Manages a client's access keys. Only a key with full access can create or remove keys. */
+/** Manages a client's access keys. A key with full access manages all, and a user its own service accounts. */
 export interface KeyOperations {
   /** @throws {DepositoError} `client-not-found` */
   client(clientId: ClientId): Promise<ClientRecord>;
@@ -78,16 +101,19 @@ export interface KeyOperations {
   /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
   keys(grant: Grant): Promise<readonly ListedKey[]>;
   /**
-   * Creates a key. Its secret is returned only to the caller. Pass `credentials` derived from the request to make
-   * retries create the same key.
+   * Creates a key. A user gets a service account, which `can` and the folders limit further. The secret is returned
+   * only to the caller. Pass `credentials` derived from the request to make retries create the same key.
    * @throws {DepositoError} `forbidden`, `invalid-header`, `invalid-body`, `name-taken`
    */
   addKey(
     grant: Grant,
     key: NewKey,
     context?: Partial<Pick<RequestContext, "isAborted">> & { readonly credentials?: Credentials | undefined },
-  ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
-  /** Removes a key and aborts its in-flight requests. @throws {DepositoError} `forbidden`, `key-not-found` */
+  ): Promise<{ readonly key: ListedKey; readonly secret: string }>;
+  /**
+   * Removes a key with its service accounts, and aborts their in-flight requests.
+   * @throws {DepositoError} `forbidden`, `key-not-found`
+   */
   removeKey(grant: Grant, keyId: string, context?: SettingContext): Promise<void>;
   /** See `ensureRootKey` in `root-key.ts`. */
   ensureRootKey(wanted: RootCredentials | undefined, onChange?: ChangeListener): Promise<RootKey>;
@@ -120,7 +146,11 @@ export function keyOperations(options: Options): KeyOperations {
     isKnownId: (id) => isKnownId(options, id),
     rootClientId: () => readRootKey(options.replication.catalog)?.clientId,
     recordUse: (grant) => uses.add(grant),
-    addKey: (grant, key, context) => addKey(options, grant, key, context),
+    async addKey(grant, wanted, context) {
+      const { catalog } = options.replication;
+      const { key, secret } = await addKey(options, grant, fieldsOfNewKey(catalog, grant, wanted), context);
+      return { key: describeKey(catalog, key), secret };
+    },
     removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
     ensureRootKey: (wanted, context) => ensureRootKey(options, wanted, context),
     account: (grant, context) => account(options, grant, context),
@@ -138,27 +168,51 @@ export function listedBytesOf(rights: Rights): number {
 }
 
 async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly ListedKey[]> {
-  const { catalog } = options.replication;
   const listed: ListedKey[] = [];
   let bytes = 0;
-  for (const key of grant.hasFullAccess ? await readKeys(options, grant.clientId) : [grant.key]) {
+  for (const key of managesKeys(grant) ? await readManagedKeys(options, grant) : [grant.key]) {
     if (key === undefined || key.isUser) continue;
-    if (key.parent === undefined) {
-      listed.push(key);
-      continue;
-    }
-    await options.ticks.acquire();
-    const rights = readRights(catalog, key) ?? [];
-    bytes += listedBytesOf(rights);
-    listed.push({
-      ...key,
-      can: permissionLike(rights),
-      effectiveRights: bytes > maxListedRightsBytes ? undefined : rights,
-      prefixCount: rights.length,
-      user: readAccessKey(catalog, key.parent)?.name,
-    });
+    if (key.parent !== undefined) await options.ticks.acquire();
+    const described = describeKey(options.replication.catalog, key);
+    bytes += listedBytesOf(described.effectiveRights ?? []);
+    listed.push(bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined } : described);
   }
   return listed;
+}
+
+function describeKey(catalog: CatalogView, key: AccessKey): ListedKey {
+  if (key.parent === undefined) return key;
+  const rights = readRights(catalog, key) ?? [];
+  const parent = readAccessKey(catalog, key.parent);
+  return {
+    ...key,
+    can: permissionLike(rights),
+    effectiveRights: rights,
+    prefixCount: rights.length,
+    ...(parent && (parent.isUser ? { user: publicIdOf(parent) } : { parentKey: publicIdOf(parent) })),
+  };
+}
+
+/** A service account manages none, or it could outlast its own removal and expiry through the keys that it made. */
+export function managesKeys(grant: Grant): boolean {
+  return grant.hasFullAccess || grant.key?.isUser === true;
+}
+
+/** @throws {DepositoError} `forbidden` */
+export function requireManagesKeys(grant: Grant): void {
+  if (!managesKeys(grant)) requireFullAccess(grant, "manage keys");
+}
+
+/** The refusal of a key that is not a user's own. It is the same whether or not the key exists. */
+export function notOwnKey(id: string): DepositoError {
+  return forbidden(`manage only its own keys, and ${id} is none of them: \`deposito key ls\` lists them`);
+}
+
+/** All keys and users for a key with full access, and its own service accounts for a user. */
+export async function readManagedKeys(options: ListingOptions, grant: Grant): Promise<readonly AccessKey[]> {
+  requireManagesKeys(grant);
+  const keys = await readKeys(options, grant.clientId);
+  return grant.hasFullAccess ? keys : keys.filter(({ parent }) => parent === grant.keyId);
 }
 
 function permissionLike(rights: Rights): AccessKey["can"] {
@@ -189,21 +243,52 @@ export async function readKeys(
 }
 
 /** @throws {DepositoError} `limit-reached` */
-export async function requireRoomForKey(catalog: CatalogReader, clientId: ClientId): Promise<void> {
-  if ((await catalog.range({ ...keyBySecretRange(clientId), limit: maxKeys })).length >= maxKeys)
-    throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
+export async function requireRoomForKey(catalog: CatalogReader, grant: Grant): Promise<void> {
+  const limit = grant.hasFullAccess ? maxKeys : maxKeys - keysKeptForOwner;
+  if ((await catalog.range({ ...keyBySecretRange(grant.clientId), limit })).length < limit) return;
+  throw new DepositoError(
+    "limit-reached",
+    grant.hasFullAccess
+      ? `the client has reached the limit of ${maxKeys} keys: remove some first`
+      : "the remaining keys are kept for the owner: remove one of yours, or ask the owner for a key",
+  );
 }
 
+type KeyFields = KeySettings & ServiceAccountFields & Pick<AccessKey, "isNotAdmin">;
+
+function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, ...given }: NewKey): KeyFields {
+  requireManagesKeys(grant);
+  const key = { ...given, ...normalizeFolders(given) };
+  if (isAdmin === true) requireFullAccess(grant, "create an administrator's key");
+  if (!grant.hasFullAccess) {
+    const rights = checkRights(foldersOf(key).map((prefix) => ({ prefix, actions: presetActions[key.can] })));
+    return { ...key, ...usesRightsOnly, otherFolders: undefined, parent: grant.keyId, rights };
+  }
+  if (isAdmin === undefined || isAdmin === isFullAccess(key)) return key;
+  if (isAdmin)
+    throw new DepositoError(
+      "invalid-body",
+      "an administrator's key could lift its own limits: let it write all files without an expiry, or do not make it an administrator",
+    );
+  requireAccountsLevel(catalog, "keys that write all files for ever without being administrators");
+  return { ...key, isNotAdmin: true };
+}
+
+/** The caller has checked that the grant may create a key with these fields. */
 export async function addKey(
   options: ServiceOptions & KeySecretOptions,
   grant: Grant,
-  { id, secret: chosenSecret, ...settings }: NewKey & ServiceAccountFields,
+  { id, secret: chosenSecret, ...settings }: KeyFields,
   { credentials, isAborted }: Parameters<KeyOperations["addKey"]>[2] = {},
-): ReturnType<KeyOperations["addKey"]> {
-  requireFullAccess(grant, "manage keys");
+): Promise<{ readonly key: AccessKey; readonly secret: string }> {
   const { replication, clock, random } = options;
-  const key = { ...settings, ...normalizeFolders(settings), name: checkChosen({ id, secret: chosenSecret }) };
-  await requireRoomForKey(replication.catalog, grant.clientId);
+  if (grant.key?.isUser) {
+    requireAccountsLevel(replication.catalog, "keys that users make");
+    if (attachedPolicies(replication.catalog, grant.key) === undefined)
+      throw forbidden("not create keys while its rights are suspended: ask the owner");
+  }
+  const key = { ...settings, name: checkChosen({ id, secret: chosenSecret }) };
+  await requireRoomForKey(replication.catalog, grant);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const { clientId } = grant;
   const secret = chosenSecret ?? credentials?.secret ?? newSecret(random);
@@ -218,6 +303,7 @@ export async function addKey(
   if (outcome.type === "refused") {
     if (outcome.code === "precondition-failed") throw new DepositoError("name-taken", outcome.detail);
     if (outcome.code === "file-not-found") throw new DepositoError("key-not-found", outcome.detail);
+    if (outcome.code === "forbidden") throw new DepositoError("limit-reached", outcome.detail);
     if (readAccessKey(replication.catalog, keyId) !== undefined) throw usedForAnotherKey();
     if (credentials === undefined || !isClientIdTaken(replication.catalog, keyId)) throw refusalError(outcome);
     throw new DepositoError(
@@ -237,23 +323,35 @@ function usedForAnotherKey(): DepositoError {
   );
 }
 
-async function removeKey(
-  { replication }: Options,
-  grant: Grant,
-  id: string,
-  context: SettingContext = {},
-): Promise<void> {
-  requireFullAccess(grant, "manage keys");
-  const { clientId } = grant;
-  const { catalog } = replication;
+async function removeKey(options: Options, grant: Grant, id: string, context: SettingContext = {}): Promise<void> {
+  requireManagesKeys(grant);
+  const { catalog } = options.replication;
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
   const key = readKeyByPublicId(catalog, id);
-  if (key?.clientId !== clientId) throw new DepositoError("key-not-found", `the client has no key ${id}`);
+  if (!grant.hasFullAccess) {
+    if (key?.parent !== grant.keyId) throw notOwnKey(id);
+    requireAccountsLevel(catalog, "keys that users remove");
+  }
+  if (key?.clientId !== grant.clientId) throw new DepositoError("key-not-found", `the client has no key ${id}`);
   if (key.isUser) throw new DepositoError("key-not-found", `${id} is a user: run \`deposito user remove ${id}\``);
+  await removeWithAccounts(options, grant, key, context);
+}
+
+/** The service accounts go first, so that a repeated request finds those that are left. */
+export async function removeWithAccounts(
+  options: ListingOptions,
+  grant: Grant,
+  key: AccessKey,
+  context: SettingContext,
+): Promise<void> {
+  const { replication } = options;
+  if (canBeParent(replication.catalog, key))
+    for (const each of await readKeys(options, key.clientId))
+      if (each.parent === key.keyId) await removeKeyRow(replication, grant, each, {});
   await removeKeyRow(replication, grant, key, context);
 }
 
-export async function removeKeyRow(
+async function removeKeyRow(
   replication: ServiceOptions["replication"],
   grant: Grant,
   key: AccessKey,

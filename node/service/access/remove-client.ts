@@ -13,7 +13,14 @@ import { configuredBuckets, readPrefixes } from "../../catalog/folders/read-fold
 import { hiddenPrefix } from "../../catalog/model/names.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { decodeKeyId } from "../../catalog/tables/access-keys.ts";
-import { fileRange, keyBySecretRange, policyNameOfKey, policyRange } from "../../catalog/tables/keys.ts";
+import {
+  fileRange,
+  groupNameOfKey,
+  groupRange,
+  keyBySecretRange,
+  policyNameOfKey,
+  policyRange,
+} from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
@@ -68,7 +75,7 @@ export async function removeClient(
 }
 
 /**
- * Yields the commands that remove the client's files, histories, folders, keys and policies, and then the client.
+ * Yields the commands that remove the client's files, histories, folders, keys, groups and policies, and then the client.
  * @throws {DepositoError} `forbidden` if some files are locked
  */
 async function* removalCommands(
@@ -107,6 +114,9 @@ async function* removalCommands(
   const keyOf = ({ value }: Row) => decodeKeyId(value);
   for await (const keys of throttledScan(options, { signal, range: keyBySecretRange(clientId), read: keyOf }))
     for (const keyId of keys) yield { type: "remove-key", clientId, keyId };
+  const groupOf = ({ key }: Row) => groupNameOfKey(key);
+  for await (const names of throttledScan(options, { signal, range: groupRange(clientId), read: groupOf }))
+    for (const group of names) yield { type: "remove-group", clientId, group };
   const nameOf = ({ key }: Row) => policyNameOfKey(key);
   for await (const names of throttledScan(options, { signal, range: policyRange(clientId), read: nameOf }))
     for (const policy of names) yield { type: "remove-policy", clientId, policy };

@@ -1,9 +1,10 @@
 /**
- * Service operations on service accounts: keys for programs, which have the rights of a user or of the client, and
- * follow when those change. A policy of their own can only narrow them.
+ * Service operations on service accounts: keys for programs, which have the rights of a user or of a key with full
+ * access, follow when those change, and end with that parent. A policy of their own can only narrow them.
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { canBeParent } from "../../catalog/apply/service-accounts.ts";
 import { maxLabelLength } from "../../catalog/model/limits.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import {
@@ -20,12 +21,12 @@ import type { ServiceOptions } from "../options.ts";
 import { storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
-import { addKey, type ListingOptions, readKeys, usesRightsOnly } from "./access-keys.ts";
+import { addKey, type ListingOptions, readManagedKeys, requireManagesKeys, usesRightsOnly } from "./access-keys.ts";
 import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
 import { markIfPublished, requireUserLevel } from "./user-input.ts";
 
 export interface NewServiceAccount extends ChosenCredentials {
-  /** A user's name, or the id that the caller signed in with. */
+  /** A user's name, or the id of a key with full access. */
   readonly parent: string;
   readonly label?: string | undefined;
   readonly description?: string | undefined;
@@ -40,11 +41,11 @@ export const expiryInPast = "the expiry is in the past: give a later time";
 
 export interface ServiceAccount {
   readonly key: AccessKey;
-  /** The user's name. For the client's own service accounts, the id of the root key or else of the client. */
+  /** The name of the user or key. For the client's own service accounts, the id of the root key or else of the client. */
   readonly parent: string;
 }
 
-/** `Service.removeKey` removes a service account. */
+/** A user manages its own, and a key with full access all. `Service.removeKey` removes a service account. */
 export interface ServiceAccountOperations {
   addServiceAccount(
     grant: Grant,
@@ -60,7 +61,8 @@ export function serviceAccountOperations(
   const { catalog } = options.replication;
   return {
     async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt, isDisabled }) {
-      requireFullAccess(grant, "manage keys");
+      requireManagesKeys(grant);
+      const parentId = parentIdOf(catalog, grant, parent);
       requireUserLevel(catalog);
       checkAccountTexts({ label, description });
       if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
@@ -82,24 +84,28 @@ export function serviceAccountOperations(
         rights,
         ...markIfPublished(options.logger, id, secret),
       };
-      return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentIdOf(catalog, grant, parent) });
+      return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentId });
     },
     async serviceAccounts(grant, parent) {
-      requireFullAccess(grant, "manage keys");
+      requireManagesKeys(grant);
       const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
-      return (await readKeys(options, grant.clientId))
+      return (await readManagedKeys(options, grant))
         .filter((key) => key.parent !== undefined && (wanted === undefined || key.parent === wanted))
         .map((key) => ({ key, parent: parentNameOf(catalog, key) ?? "" }));
     },
   };
 }
 
-/** The client stands for its keys with full access, so that a new root password does not end their service accounts. */
-function parentIdOf(catalog: CatalogView, { clientId, publicId }: Grant, name: string): KeyId {
-  const key = readKeyByPublicId(catalog, name);
-  if (name === publicId || name === clientId || (key?.clientId === clientId && key.isRoot)) return clientId;
-  if (key?.clientId !== clientId || !key.isUser) throw new DepositoError("key-not-found", `there is no user ${name}`);
-  return key.keyId;
+/** The client stands for the root key, so that a new root password does not end its service accounts. */
+function parentIdOf(catalog: CatalogView, grant: Grant, name: string): KeyId {
+  const { clientId, publicId } = grant;
+  if (name !== publicId) requireFullAccess(grant, "manage the service accounts of others");
+  const found = readKeyByPublicId(catalog, name);
+  const key = found?.clientId === clientId ? found : undefined;
+  if (key !== undefined && canBeParent(catalog, key)) return key.keyId;
+  // Below level 6, the client also stands for the key with full access that calls.
+  if (name === clientId || key?.isRoot || (name === publicId && grant.hasFullAccess)) return clientId;
+  throw new DepositoError("key-not-found", `there is no user ${name}`);
 }
 
 /** See `ServiceAccount.parent`. Undefined for other keys. */

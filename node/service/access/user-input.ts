@@ -20,6 +20,15 @@ export function requireUserLevel(catalog: CatalogView): void {
   );
 }
 
+/** Like `requireUserLevel`. `missing` completes "the cluster has no". @throws {DepositoError} `forbidden` */
+export function requireAccountsLevel(catalog: CatalogView, missing: string): void {
+  if (hasFeature(readLevel(catalog), "accounts")) return;
+  throw new DepositoError(
+    "forbidden",
+    `the cluster has no ${missing} until all its nodes are upgraded: see \`deposito status\``,
+  );
+}
+
 /** @throws {DepositoError} `invalid-body` */
 export function checkUserName(text: string): KeyName {
   const name = parseKeyName(text);

@@ -22,7 +22,7 @@ import {
   listedBytesOf,
   maxListedRightsBytes,
   readKeys,
-  removeKeyRow,
+  removeWithAccounts,
   requireRoomForKey,
   usesRightsOnly,
 } from "./access-keys.ts";
@@ -34,9 +34,10 @@ import { checkPassword, checkRights, checkUserName, markIfPublished, requireUser
 
 export interface User {
   readonly name: string;
-  /** The user's own rights, without those of its policies. */
+  /** The user's own rights, without those of its policies and groups. */
   readonly rights: Rights;
   readonly policies: readonly string[];
+  readonly groups: readonly string[];
   /** What the user may do while enabled. */
   readonly effectiveRights: Rights;
   readonly isDisabled: boolean;
@@ -132,9 +133,7 @@ export function userOperations(options: Options): UserOperations {
       requireFullAccess(grant, "manage users");
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
-      for (const key of await readKeys(options, grant.clientId))
-        if (key.parent === user.keyId) await removeKeyRow(replication, grant, key, {});
-      await removeKeyRow(replication, grant, user, context);
+      await removeWithAccounts(options, grant, user, context);
     },
     async changePassword(grant, { current, password }, sender, context = {}) {
       const { key } = grant;
@@ -176,7 +175,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
   const name = checkUserName(user.name);
   if (!(await isRetry(options, grant, user, context))) {
     const { rights = [], policies = [] } = checkChange(user);
-    await requireRoomForKey(catalog, grant.clientId);
+    await requireRoomForKey(catalog, grant);
     const ids = { keyId: newClientId(random), clientId: grant.clientId };
     const command = {
       type: "add-key",
@@ -266,12 +265,12 @@ async function isRetry(
   throw new DepositoError("precondition-failed", reusedKeyMessage);
 }
 
-function wasDone(catalog: CatalogView, { idempotency }: SettingContext): boolean {
+export function wasDone(catalog: CatalogView, { idempotency }: SettingContext): boolean {
   return idempotency?.storedResponse(catalog)?.type === "done";
 }
 
 /** The log refuses an unknown policy as something that was not found. */
-function requireDone(outcome: Outcome): void {
+export function requireDone(outcome: Outcome): void {
   if (outcome.type !== "refused") return;
   throw outcome.code === "file-not-found" ? new DepositoError("invalid-body", outcome.detail) : refusalError(outcome);
 }
@@ -284,14 +283,24 @@ async function readUsers(options: Options, grant: Grant): Promise<readonly Acces
 
 function storedUser(key: AccessKey): StoredUser {
   const { rights = [], policies = [], isDisabled = false, hasPublishedPassword = false, createdAt, usedAt } = key;
-  return { name: publicIdOf(key), rights, policies, isDisabled, hasPublishedPassword, createdAt, usedAt };
+  return {
+    name: publicIdOf(key),
+    rights,
+    policies,
+    groups: key.groups ?? [],
+    isDisabled,
+    hasPublishedPassword,
+    createdAt,
+    usedAt,
+  };
 }
 
 function describeUser(catalog: CatalogView, key: AccessKey): User {
   return { ...storedUser(key), effectiveRights: readUserRights(catalog, key) };
 }
 
-function requireUser(catalog: CatalogView, { clientId }: Grant, name: string): AccessKey {
+/** @throws {DepositoError} `key-not-found` */
+export function requireUser(catalog: CatalogView, { clientId }: Grant, name: string): AccessKey {
   const key = readKeyByPublicId(catalog, name);
   if (key?.clientId !== clientId || !key.isUser) throw userNotFound(name);
   return key;

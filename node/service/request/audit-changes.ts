@@ -26,6 +26,8 @@ export interface AuditChange {
     | "edit-user"
     | "set-policy"
     | "remove-policy"
+    | "set-group"
+    | "remove-group"
     | "set-root-key"
     | "add-remote"
     | "set-remote"
@@ -44,6 +46,7 @@ export interface AuditChange {
   readonly folder?: string;
   readonly keyId?: string;
   readonly policy?: string;
+  readonly group?: string;
 }
 
 /**
@@ -66,6 +69,8 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     return [{ change: command.type, keyId: command.keyId }];
   if (command.type === "set-policy" || command.type === "remove-policy")
     return [{ change: command.type, policy: command.policy }];
+  if (command.type === "set-group" || command.type === "remove-group")
+    return [{ change: command.type, group: command.group }];
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
   return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);

@@ -451,6 +451,23 @@ const userCommands = [
     { type: fc.constant("remove-policy" as const), clientId: anyClientId, policy: anyPolicyName },
     userRequest,
   ),
+  withOptional(
+    { type: fc.constant("set-group" as const), clientId: anyClientId, group: anyPolicyName, at: anyInteger },
+    {
+      ...userRequest,
+      ifExists: fc.boolean(),
+      isDisabled: fc.boolean(),
+      policies: anyPolicyNames,
+      attach: anyPolicyNames,
+      detach: anyPolicyNames,
+      addMembers: fc.array(anyClientId, { maxLength: 3 }),
+      removeMembers: fc.array(anyClientId, { maxLength: 3 }),
+    },
+  ),
+  withOptional(
+    { type: fc.constant("remove-group" as const), clientId: anyClientId, group: anyPolicyName },
+    userRequest,
+  ),
   withOptional({ type: fc.constant("end-sessions" as const), clientId: anyClientId, keyId: anyClientId }, userRequest),
 ];
 const userKey = {
@@ -500,7 +517,14 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       endsAt: optional(anyInteger),
       at: anyInteger,
     },
-    { sealedSecret: anySealed, ...userRequest, ...chosenKey, ...userKey, otherFolders: fc.array(anyText) },
+    {
+      sealedSecret: anySealed,
+      ...userRequest,
+      ...chosenKey,
+      ...userKey,
+      otherFolders: fc.array(anyText),
+      isNotAdmin: anyTrue,
+    },
   ),
   withOptional(
     {

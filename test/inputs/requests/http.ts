@@ -39,6 +39,11 @@ const userParams = async (account: Account) => {
   await account.credentials("user");
   return { params: { name: account.userName } };
 };
+const groupParams = async (account: Account) => {
+  const name = `group-of-${account.bucket}`;
+  await account.setUpJson("POST /v1/groups", { name });
+  return { params: { name } };
+};
 const newName = ({ bucket }: Account) => `${bucket}/folder/uniq.txt`;
 const sha256 = digestOfContent("sha256", "hex");
 
@@ -359,6 +364,17 @@ const clients = [
     { name: "conditional" },
   ),
   route("DELETE /v1/users/{name}", userParams),
+  route("GET /v1/groups"),
+  route("POST /v1/groups", async (account) =>
+    withJson({ name: "staff", members: [(await userParams(account)).params.name], policies: ["readonly"] }),
+  ),
+  route("PATCH /v1/groups/{name}", async (account) => {
+    const members = { addMembers: [(await userParams(account)).params.name], removeMembers: [`old-${account.bucket}`] };
+    await account.setUpJson("POST /v1/users", { name: `old-${account.bucket}`, password });
+    const policies = { attach: ["readonly"], detach: ["writeonly"] };
+    return withJson({ ...members, ...policies, disabled: true }, await groupParams(account));
+  }),
+  route("DELETE /v1/groups/{name}", groupParams),
   route("PUT /v1/password", () => withJson({ current: password, password: "another password" }), { key: "user" }),
   route("DELETE /v1/sessions"),
   route("POST /v1/sessions", () => withJson({ expiresInSeconds: 60 })),
@@ -367,7 +383,7 @@ const clients = [
   ),
   route("GET /v1/keys"),
   route("POST /v1/keys", ({ bucket }) =>
-    withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future }),
+    withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future, admin: false }),
   ),
   route(
     "POST /v1/keys",

@@ -4,6 +4,7 @@ import { root } from "../support/s3-port.ts";
 import { account, documentOf, group, importSettings, policy, read, secret, user, volumeOf } from "./system-volume.ts";
 
 const gets = (...prefixes: readonly string[]) => prefixes.map((prefix) => ({ prefix, actions: ["get"] }));
+const unknownCondition = { Condition: { StringEquals: { "ldap:user": "someone" } } };
 const policiesByUser = ({ settings }: Awaited<ReturnType<typeof read>>) =>
   Object.fromEntries(settings.users.map(({ name, policies }) => [name, policies]));
 
@@ -31,10 +32,10 @@ test("Import: a service account has no more than its user, and one that is disab
 test("Import: a user keeps its other policies beside a refused one, unless that one denies something", async () => {
   const result = await read(
     volumeOf(
-      policy("deny", "secret/*", { Effect: "Deny" }),
-      policy("single", "docs/a.txt"),
+      policy("deny", "secret/*", { Effect: "Deny", ...unknownCondition }),
+      policy("single", "docs/a.txt", unknownCondition),
       group("guests", "deny", ["carl"]),
-      group("paused", "", ["dora"], "disabled"),
+      group("paused,long", "", ["dora"], "disabled"),
       user("anna", "readwrite,single,removed"),
       ...["bob", "carl", "dora"].map((name) => user(name, name === "bob" ? "readwrite,deny" : "readwrite")),
       user("emil", "diagnostics,readonly"),
@@ -44,15 +45,31 @@ test("Import: a user keeps its other policies beside a refused one, unless that 
   assert.deepEqual(result.reported, [
     "policy: policy deny",
     "policy: policy single",
+    "policy: group paused,long",
     ...["bob", "carl", "dora", "emil"].map((name) => `policy: policies of user ${name}`),
   ]);
+});
+
+test("Import: groups keep their members, policies and status", async (t) => {
+  const { rightsOf, reported } = await importSettings(
+    t,
+    volumeOf(
+      policy("docs", "docs/*"),
+      policy("deny", "secret/*", { Effect: "Deny" }),
+      group("staff", "docs,deny", ["anna", "bob", "removed"]),
+      group("paused", "", ["bob"], "disabled"),
+      user("anna"),
+      user("bob", "readwrite"),
+    ),
+  );
+  assert.deepEqual([reported, await rightsOf("anna"), await rightsOf("bob")], [[], gets("docs/"), []]);
 });
 
 test("Import: a redefined built-in policy never gives the built-in rights", async () => {
   const result = await read(
     volumeOf(
       policy("readwrite", "docs/*"),
-      policy("writeonly", "docs/a.txt"),
+      policy("writeonly", "docs/a.txt", unknownCondition),
       policy("readonly", "*"),
       user("anna", "readonly,readwrite,writeonly"),
     ),
@@ -80,7 +97,7 @@ test("Import: users and service accounts that cannot be kept are reported, witho
       user("anna"),
       { "config/iam/users/cut/identity.json": Buffer.from(`{"credentials":{"secretKey":${secret}`) },
       { "config/iam/policydb/sts-users/uid=x.json": { policy: "readwrite" } },
-      account("denying", "anna", { own: documentOf("*", { Effect: "Deny" }) }),
+      account("denying", "anna", { own: documentOf("*", { Effect: "Deny", ...unknownCondition }) }),
       account("of-namesake", root.clientId),
       account("of-old-root", "minioadmin"),
       account("swapped", "other", { parentUser: "anna" }),

@@ -1,4 +1,4 @@
-/** Translates each step that changes users, policies or keys into a request. */
+/** Translates each step that changes users, groups, policies or keys into a request. */
 import { http } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";
 import type { AccountStep, Accounts } from "./accounts.ts";
@@ -47,6 +47,17 @@ export async function accountRequest(
     }
     case "detach":
       return edit({ policies: accounts.policiesOf(step.user).filter((each) => each !== step.policy) });
+    case "join":
+      return admin("PUT", "update-group-members", { group: "team", members: [step.user] });
+    case "leave":
+      return http("PATCH", "groups/team", { removeMembers: [step.user] });
+    case "setGroupPolicy":
+      return admin("PUT", `set-user-or-group-policy?isGroup=true&userOrGroup=team&policyName=${step.policy}`);
+    case "disableGroup":
+    case "enableGroup":
+      return http("PATCH", "groups/team", { disabled: step.account === "disableGroup" });
+    case "removeGroup":
+      return http("DELETE", "groups/team");
     case "addServiceAccount": {
       const policy = step.rights && policyDocument(step.rights);
       const account = { targetUser: step.user, accessKey: `${step.user}-bot`, secretKey: secret, policy };

@@ -1,4 +1,4 @@
-/** The reference model of users, policies, service accounts and keys: who may do what, and with which secret. */
+/** The reference model of users, groups, policies, service accounts and keys: who may do what, and with which secret. */
 import type { Credentials } from "../server.ts";
 import type { Prefix } from "./markers.ts";
 
@@ -41,6 +41,13 @@ interface Operations {
   removePolicy: { policy: (typeof customPolicies)[number] };
   attach: { user: UserName; policy: PolicyName };
   detach: { user: UserName; policy: PolicyName };
+  /** There is one group, which the first `join` creates. */
+  join: { user: UserName };
+  leave: { user: UserName };
+  setGroupPolicy: { policy: PolicyName };
+  disableGroup: object;
+  enableGroup: object;
+  removeGroup: object;
   /** `rights` is the account's own policy. */
   addServiceAccount: { user: UserName; rights?: Rights };
   removeServiceAccount: { user: UserName };
@@ -56,6 +63,7 @@ interface Account {
   rights: Rights | undefined;
   policies: readonly PolicyName[];
   isDisabled: boolean;
+  isMember?: boolean;
   readonly addedIn: number;
   /** Changes whenever the sessions end. */
   sessionEpoch: number;
@@ -85,6 +93,7 @@ export class Accounts {
   readonly #policies = new Map<PolicyName, Rights>(Object.entries(builtInPolicies) as [PolicyName, Rights][]);
   /** The last secret of each holder, even of a removed one. */
   readonly #secrets = new Map<Holder, string>();
+  #group: { policies: readonly PolicyName[]; isDisabled: boolean } | undefined;
 
   credentials(holder: Holder): Credentials {
     return { clientId: holder, secret: this.#secrets.get(holder) ?? "a secret that nobody has" };
@@ -115,7 +124,10 @@ export class Accounts {
   abilities(holder: Holder): Abilities {
     if (!this.isActive(holder)) return noAbilities;
     const limits = [holder, parentOf(holder)].flatMap((each) => {
-      const { rights, policies: attached = [] } = (each && this.#accounts.get(each)) ?? {};
+      const { rights, policies: own = [], isMember } = (each && this.#accounts.get(each)) ?? {};
+      const group = isMember ? this.#group : undefined;
+      if (group?.isDisabled) return [[]];
+      const attached = [...own, ...(group?.policies ?? [])];
       return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
     });
     const may = (action: Action, path: string) => limits.every((rights) => allows(rights, action, path));
@@ -153,9 +165,11 @@ export class Accounts {
       return "ok";
     }
     if (step.account === "removePolicy") {
-      if ([...this.#accounts.values()].some((each) => each.policies.includes(step.policy))) return "in use";
+      if ([...this.#accounts.values(), this.#group].some((each) => each?.policies.includes(step.policy)))
+        return "in use";
       return this.#policies.delete(step.policy) ? "ok" : "idle";
     }
+    if (!("user" in step)) return this.#changeGroup(step);
     const user = this.#accounts.get(step.user);
     if (user === undefined) return "no such user";
     const change = (fields: Partial<Account>) => {
@@ -186,10 +200,27 @@ export class Accounts {
       case "detach":
         if (!user.policies.includes(step.policy)) return "idle";
         return change({ policies: user.policies.filter((each) => each !== step.policy) });
+      case "join":
+        this.#group ??= { policies: [], isDisabled: false };
+        return change({ isMember: true });
+      case "leave":
+        return this.#group === undefined ? "no such group" : change({ isMember: false });
       case "addServiceAccount":
         return create(`${step.user}-bot`, step.rights);
       case "removeServiceAccount":
         return remove(`${step.user}-bot`);
     }
+  }
+
+  #changeGroup(step: AccountStep): string {
+    if (this.#group === undefined) return "no such group";
+    if (step.account === "setGroupPolicy") {
+      if (!this.#policies.has(step.policy)) return "no such policy";
+      this.#group.policies = [step.policy];
+    } else if (step.account === "removeGroup") {
+      if ([...this.#accounts.values()].some(({ isMember }) => isMember)) return "has members";
+      this.#group = undefined;
+    } else this.#group.isDisabled = step.account === "disableGroup";
+    return "ok";
   }
 }

@@ -25,6 +25,10 @@ test("Access: links, event streams, sessions and service accounts follow each ch
   const changes: readonly Step[] = [
     { account: "attach", user: "ann", policy: "first" },
     { account: "setPolicy", policy: "first", rights: [{ prefix: "apricots/", actions: ["get"] }] },
+    { account: "join", user: "ann" },
+    { account: "setGroupPolicy", policy: "readonly" },
+    { account: "disableGroup" },
+    { account: "leave", user: "ann" },
     { account: "setRights", user: "ann", rights: reader },
     { account: "disable", user: "ann" },
     { account: "enable", user: "ann" },

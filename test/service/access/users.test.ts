@@ -79,7 +79,7 @@ test("Users: another client neither sees nor changes them", async () => {
     await assert.rejects(attempt, { code: "key-not-found" });
 });
 
-test("Users: one with all rights manages no user, key or policy, and the log refuses that too", async () => {
+test("Users: one with all rights manages no user, group, policy or foreign key, and the log refuses that too", async () => {
   const grant = await newUser("mighty", allRights);
   const victim = await newUser("victim");
   for (const attempt of [
@@ -87,9 +87,10 @@ test("Users: one with all rights manages no user, key or policy, and the log ref
     () => users.get(grant, "victim"),
     () => users.set(grant, "mighty", { rights: [] }),
     () => users.remove(grant, "victim"),
-    () => users.addServiceAccount(grant, { parent: "mighty" }),
+    () => users.addServiceAccount(grant, { parent: "victim" }),
+    () => service.groups.set(grant, "own", { addMembers: ["mighty"] }),
     () => policies.list(grant),
-    () => service.addKey(grant, { label: undefined, can: "write", folder: "", endsAt: undefined }),
+    () => service.addKey(grant, { label: undefined, can: "write", folder: "", endsAt: undefined, isAdmin: true }),
   ])
     await assert.rejects(attempt, { code: "forbidden" });
   assert.deepEqual(

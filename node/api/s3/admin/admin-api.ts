@@ -1,11 +1,12 @@
 /**
  * The part of MinIO's admin API that manages users. Calls are signed like S3 requests, and arrive on the S3 port.
  *
- *   signature ─► full access? ─► known call? ─► query ─► body ─► decrypt ─► call ─► encrypt
+ *   signature ─► allowed? ─► known call? ─► query ─► body ─► decrypt ─► call ─► encrypt
  */
 
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
+import { managesKeys } from "../../../service/access/access-keys.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { requireFullAccess } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
@@ -21,7 +22,8 @@ import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import type { AdminCall } from "./call.ts";
 import { Envelopes } from "./envelope.ts";
 import { AdminError, invalidArgument } from "./errors.ts";
-import { groupsAdvice, policyCalls } from "./policies.ts";
+import { groupCalls } from "./groups.ts";
+import { policyCalls } from "./policies.ts";
 import { infoCalls } from "./server-info.ts";
 import { serviceAccountCalls } from "./service-accounts.ts";
 import { userCalls } from "./users.ts";
@@ -31,21 +33,20 @@ const callPath = /^\/minio\/(admin|kms)\/v(\d+)\/(.*)$/s;
 const maxBodyBytes = 32 * 1024;
 
 const calls: ReadonlyMap<string, AdminCall> = new Map(
-  Object.entries({ ...userCalls, ...policyCalls, ...serviceAccountCalls, ...infoCalls }),
+  Object.entries({ ...userCalls, ...groupCalls, ...policyCalls, ...serviceAccountCalls, ...infoCalls }),
 );
 
 const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
-  [/group/, groupsAdvice],
   [/^list-access-keys/, "use mc admin user svcacct ls"],
   [/^info-access-key/, "use mc admin user svcacct info"],
   [/^update-service-account/, "remove the service account, and add it again"],
-  [/policy-entities/, "mc admin user ls shows the policies of each user"],
+  [/policy-entities/, "mc admin user ls shows the policies of each user, and mc admin group info those of a group"],
   [/quota/, "deposito client set --quota limits all buckets together"],
   [/^tier/, "use deposito remote"],
   [/^pools/, "use deposito node"],
 ];
 const generalAdvice =
-  "mc admin works for users, policies, service accounts and info. For the rest, use deposito status, deposito client and deposito node";
+  "mc admin works for users, groups, policies, service accounts and info. For the rest, use deposito status, deposito client and deposito node";
 
 /** A request whose signature was verified with `secret`. */
 type SignedCall = Exchange & Pick<S3Exchange, "grant" | "query" | "signing" | "payload"> & { readonly secret: string };
@@ -70,8 +71,8 @@ export class AdminApi {
    * report success for a call that was not made.
    */
   async meansObject({ request, target }: Exchange, grant: Grant): Promise<boolean> {
-    const isKnown = calls.has(`${request.method} ${target.path.replace("/minio/admin/v3/", "")}`);
-    if (isKnown || (request.method !== "GET" && request.method !== "HEAD")) return false;
+    if (knownCall({ request, target }) !== undefined || (request.method !== "GET" && request.method !== "HEAD"))
+      return false;
     return await bucketExists(this.#options, { grant, bucket: "minio" });
   }
 
@@ -80,11 +81,11 @@ export class AdminApi {
     const { grant, secret, signing, response, query } = exchange;
     // Version 2 does not sign the query, which names the user or the policy.
     if (signing === undefined) throw new S3Error("AccessDenied", "admin calls need a signature of version 4");
-    requireFullAccess(grant, "make admin calls");
+    if (!(knownCall(exchange)?.isForUsers && managesKeys(grant))) requireFullAccess(grant, "make admin calls");
     const call = findCall(exchange);
     const run = call.withQuery(query);
     const context = connectionStateOf(response);
-    const caller = { clientId: grant.clientId, secret, onAbort: context.onAbort };
+    const caller = { clientId: grant.share, secret, onAbort: context.onAbort };
     const received = await readBody(this.#options, exchange);
     if (call.body === undefined && received.length > 0) throw invalidArgument("this call takes no body");
     const body = decodeText(call.body === "encrypted" ? await this.#envelopes.open(received, caller) : received);
@@ -100,6 +101,10 @@ export class AdminApi {
       body: call.encryptsResponse ? await this.#envelopes.seal(plain, caller) : plain,
     });
   }
+}
+
+function knownCall({ request, target }: Pick<Exchange, "request" | "target">): AdminCall | undefined {
+  return calls.get(`${request.method} ${target.path.replace("/minio/admin/v3/", "")}`);
 }
 
 function findCall({ request: { method }, target }: Exchange): AdminCall {

@@ -8,7 +8,7 @@ import type { S3Options } from "../exchange.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
 import { invalidArgument } from "./errors.ts";
 
-/** A request that was signed with a full-access key. */
+/** A request that was signed with a full-access key, or by a user if the call is for users. */
 export interface AdminRequest {
   readonly options: S3Options;
   readonly grant: Grant;
@@ -21,6 +21,8 @@ export interface CallForm {
   /** A call without this field refuses a body. */
   readonly body?: "plain" | "encrypted";
   readonly encryptsResponse?: true;
+  /** A user may make the call too. The service then confines it to the user's own service accounts. */
+  readonly isForUsers?: true;
   /** Defaults to 200. */
   readonly status?: 204;
 }
@@ -67,8 +69,10 @@ function parseFields<Value>(schema: z.ZodType<Value>, input: unknown, where: str
   throw invalidArgument(`${subject} ${message === missingMessage ? "is missing" : message}`);
 }
 
-/** The name of a user, a policy or a service account. The service knows the rules for each. */
+/** The name of a user, a group, a policy or a service account. The service knows the rules for each. */
 export const nameField = z.string().min(1).max(256);
+
+export const statusField = z.enum(["enabled", "disabled"]);
 
 /** Clients send a text that is not set as "", as null, or not at all. */
 export const optionalText = z

@@ -6,7 +6,9 @@ import { sendJson } from "../../response.ts";
 import { toS3Error } from "../errors.ts";
 
 const statusByCode = {
+  XMinioAdminGroupNotEmpty: 400,
   XMinioAdminInvalidArgument: 400,
+  XMinioAdminNoSuchGroup: 404,
   XMinioAdminNoSuchPolicy: 404,
   XMinioAdminNoSuchUser: 404,
   XMinioAdminPolicyChangeAlreadyApplied: 400,

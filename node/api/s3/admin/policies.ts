@@ -2,25 +2,25 @@
 
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
+import type { GroupChange } from "../../../service/access/groups.ts";
 import type { Policy } from "../../../service/access/policies.ts";
 import { parsePolicy } from "../../../service/policy/parse-policy.ts";
 import { isoTime } from "../../iso-time.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
-import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
-import { AdminError } from "./errors.ts";
-
-export const groupsAdvice = "there are no groups, so attach the policy to each user";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
+import { AdminError, invalidArgument } from "./errors.ts";
+import { requireGroup } from "./groups.ts";
 
 const maxNames = 100;
 const names = z.array(nameField).max(maxNames);
 const attachment = z.strictObject({
-  group: z.literal("", `is not supported: ${groupsAdvice}`).optional(),
+  group: optionalText,
   policies: names.min(1),
-  user: nameField,
+  user: optionalText,
 });
 const query = { name: nameField };
 const replacementQuery = {
-  isGroup: z.literal("false", `must be false: ${groupsAdvice}`),
+  isGroup: z.enum(["true", "false"]),
   userOrGroup: nameField,
   policyName: z
     .string()
@@ -52,10 +52,10 @@ export const policyCalls: AdminCalls = {
   "POST idp/builtin/policy/detach": adminCall(attachmentForm, (request) => changeAttachments(request, "detach")),
   "PUT set-user-or-group-policy": adminCall(
     { query: replacementQuery },
-    async (request, { userOrGroup, policyName }) => {
-      const { options, grant, context } = request;
+    async (request, { isGroup, userOrGroup, policyName }) => {
       for (const name of policyName) await requirePolicy(request, name);
-      await options.service.users.set(grant, userOrGroup, { policies: policyName }, context);
+      const holder = await findHolder(request, userOrGroup, isGroup === "true");
+      await holder.change({ policies: policyName });
     },
   ),
 };
@@ -90,22 +90,42 @@ async function removePolicy({ options, grant }: AdminRequest, name: string): Pro
   }
 }
 
-async function changeAttachments(request: AdminRequest, change: "attach" | "detach"): Promise<object> {
+/** A user or a group. */
+interface PolicyHolder {
+  readonly policies: readonly string[];
+  readonly change: (change: Pick<GroupChange, "policies" | "attach" | "detach">) => Promise<unknown>;
+}
+
+async function findHolder(request: AdminRequest, name: string, isGroup: boolean): Promise<PolicyHolder> {
   const { options, grant, context } = request;
-  const { users } = options.service;
-  const { user, policies } = parseBody(request, attachment);
+  const { users, groups } = options.service;
+  const { policies } = isGroup ? await requireGroup(request, name) : await users.get(grant, name);
+  return {
+    policies,
+    change: (change) =>
+      isGroup
+        ? groups.set(grant, name, { ...change, ifExists: true }, context)
+        : users.set(grant, name, change, context),
+  };
+}
+
+async function changeAttachments(request: AdminRequest, change: "attach" | "detach"): Promise<object> {
+  const { user, group, policies } = parseBody(request, attachment);
+  const subject = user ?? group;
+  if (subject === undefined || (user !== undefined && group !== undefined))
+    throw invalidArgument("name either a user or a group");
   const isAttaching = change === "attach";
-  const attached = (await users.get(grant, user)).policies;
+  const holder = await findHolder(request, subject, group !== undefined);
   const given = [...new Set(policies)];
   for (const name of given) await requirePolicy(request, name);
-  const changed = given.filter((name) => attached.includes(name) !== isAttaching);
+  const changed = given.filter((name) => holder.policies.includes(name) !== isAttaching);
   // mc takes this error for success.
   if (changed.length === 0)
     throw new AdminError(
       "XMinioAdminPolicyChangeAlreadyApplied",
-      `nothing changed: ${given.join(", ")} is ${isAttaching ? "already" : "not"} attached to ${user}`,
+      `nothing changed: ${given.join(", ")} is ${isAttaching ? "already" : "not"} attached to ${subject}`,
     );
-  await users.set(grant, user, isAttaching ? { attach: given } : { detach: given }, context);
-  const updatedAt = isoTime(options.clock.wallMs());
+  await holder.change(isAttaching ? { attach: given } : { detach: given });
+  const updatedAt = isoTime(request.options.clock.wallMs());
   return { [isAttaching ? "policiesAttached" : "policiesDetached"]: changed, updatedAt };
 }

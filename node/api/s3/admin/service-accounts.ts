@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { publicIdOf } from "../../../catalog/tables/access-keys.ts";
+import { notOwnKey } from "../../../service/access/access-keys.ts";
 import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
 import { isoTime } from "../../iso-time.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
@@ -24,27 +25,31 @@ const newAccount = z.strictObject({
   status: z.enum(["enabled", "on"], "must be enabled: a service account can be removed, but not disabled").optional(),
 });
 const query = { accessKey: nameField };
+const form = { encryptsResponse: true, isForUsers: true } as const;
 
 export const serviceAccountCalls: AdminCalls = {
-  "PUT add-service-account": adminCall({ query: {}, body: "encrypted", encryptsResponse: true }, addAccount),
-  "GET info-service-account": adminCall({ query, encryptsResponse: true }, async (request, { accessKey }) => {
+  "PUT add-service-account": adminCall({ query: {}, body: "encrypted", ...form }, addAccount),
+  "GET info-service-account": adminCall({ query, ...form }, async (request, { accessKey }) => {
     const account = await requireAccount(request, accessKey);
     const { endsAt, policyDocument = "" } = account.key;
     // Only here does `mc` take 1970 for a date, and not for "never".
     return { ...accountJson(account), ...(endsAt === undefined && { expiration: undefined }), policy: policyDocument };
   }),
   "GET list-service-accounts": adminCall(
-    { query: { user: optionalText }, encryptsResponse: true },
+    { query: { user: optionalText }, ...form },
     async ({ options, grant }, { user = grant.publicId }) => {
       const accounts = await options.service.users.serviceAccounts(grant, user);
       return { accounts: accounts.map(accountJson) };
     },
   ),
-  "DELETE delete-service-account": adminCall({ query, status: 204 }, async (request, { accessKey }) => {
-    // Otherwise this call would remove any key.
-    await requireAccount(request, accessKey);
-    await request.options.service.removeKey(request.grant, accessKey, request.context);
-  }),
+  "DELETE delete-service-account": adminCall(
+    { query, status: 204, isForUsers: true },
+    async (request, { accessKey }) => {
+      // Otherwise this call would remove any key.
+      await requireAccount(request, accessKey);
+      await request.options.service.removeKey(request.grant, accessKey, request.context);
+    },
+  ),
 };
 
 async function addAccount(request: AdminRequest): Promise<object> {
@@ -78,6 +83,7 @@ async function requireAccount({ options, grant }: AdminRequest, id: string): Pro
   const accounts = await options.service.users.serviceAccounts(grant);
   const account = accounts.find(({ key }) => publicIdOf(key) === id);
   if (account !== undefined) return account;
+  if (!grant.hasFullAccess) throw notOwnKey(id);
   const message = `there is no service account ${id}: mc admin user svcacct ls lists those of a user`;
   throw new AdminError("XMinioInvalidIAMCredentials", message);
 }
@@ -87,7 +93,7 @@ function accountJson({ key, parent }: ServiceAccount): object {
     accessKey: publicIdOf(key),
     parentUser: parent,
     accountStatus: key.isDisabled ? "off" : "on",
-    impliedPolicy: key.policyDocument === undefined,
+    impliedPolicy: key.policyDocument === undefined && key.rights === undefined,
     name: key.label,
     description: key.description,
     expiration: isoTime(key.endsAt ?? never),

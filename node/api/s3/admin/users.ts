@@ -3,9 +3,8 @@
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
 import type { StoredUser } from "../../../service/access/users.ts";
-import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody, statusField } from "./call.ts";
 
-const statusField = z.enum(["enabled", "disabled"]);
 const newUser = z.strictObject({
   secretKey: z.string(),
   status: statusField.default("enabled"),
@@ -15,9 +14,11 @@ const query = { accessKey: nameField };
 
 export const userCalls: AdminCalls = {
   "PUT add-user": adminCall({ query, body: "encrypted" }, (request, { accessKey }) => addUser(request, accessKey)),
-  "GET user-info": adminCall({ query }, async ({ options, grant }, { accessKey }) =>
-    userJson(await options.service.users.get(grant, accessKey)),
-  ),
+  "GET user-info": adminCall({ query }, async ({ options, grant }, { accessKey }) => {
+    const user = await options.service.users.get(grant, accessKey);
+    // MinIO has no such field. They stay out of `policyName`, which programs read and then write back.
+    return { ...userJson(user), ...(user.rights.length > 0 && { rights: user.rights }) };
+  }),
   "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) => {
     const users = await options.service.users.list(grant);
     return Object.fromEntries(users.map((user) => [user.name, userJson(user)]));
@@ -50,9 +51,10 @@ async function addUser(request: AdminRequest, name: string): Promise<void> {
   }
 }
 
-function userJson({ policies, isDisabled }: StoredUser): object {
+function userJson({ policies, groups, isDisabled }: StoredUser): object {
   return {
     ...(policies.length > 0 && { policyName: policies.join(",") }),
+    ...(groups.length > 0 && { memberOf: groups }),
     status: isDisabled ? "disabled" : "enabled",
   };
 }

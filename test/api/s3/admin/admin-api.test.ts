@@ -143,6 +143,37 @@ test("mc admin: info reports the nodes and the caller's files", async () => {
   );
 });
 
+test("mc admin: a group gives its policy to its members, and is removed only when it is empty", async () => {
+  const member = await addUser("member");
+  const update = (fields: object) => JSON.stringify({ group: "team", groupStatus: "", ...fields });
+  await refused(/^404 XMinioAdminNoSuchUser/, "PUT update-group-members", update({ members: ["nobody"] }));
+  await ok("PUT update-group-members", update({ members: ["member"], isRemove: false }));
+  await ok("POST idp/builtin/policy/attach", { group: "team", policies: ["readonly"] });
+  assert.equal(await read(member), 200);
+  assert.deepEqual(await ok("GET user-info?accessKey=member"), { memberOf: ["team"], status: "enabled" });
+  await ok("PUT set-group-status?group=team&status=disabled");
+  const { status, members, policy: attached } = await ok("GET group?group=team");
+  assert.deepEqual([status, members, attached], ["disabled", ["member"], "readonly"]);
+  assert.notEqual(await read(member), 200);
+  const removal = update({ members: null, isRemove: true });
+  await refused(/^400 XMinioAdminGroupNotEmpty/, "PUT update-group-members", removal);
+  await ok("PUT update-group-members", update({ members: ["member"], isRemove: true }));
+  await ok("PUT update-group-members", removal);
+  assert.deepEqual(await ok("GET groups"), []);
+});
+
+test("mc admin: a user manages its own service accounts, and no others", async () => {
+  const maker = await addUser("maker", "readonly");
+  const job = { clientId: "maker-job", secret: "a password" };
+  await ok("PUT add-service-account", { accessKey: job.clientId, secretKey: job.secret }, maker);
+  assert.deepEqual([await read(job), await write(job)], [200, 403]);
+  await refused(/^403/, "PUT add-service-account", {}, job);
+  await refused(/^403/, "PUT add-service-account", { targetUser: owner.clientId }, maker);
+  await refused(/^403/, "DELETE delete-service-account?accessKey=maker-job", undefined, await addUser("neighbour"));
+  await ok("DELETE delete-service-account?accessKey=maker-job", undefined, maker);
+  assert.deepEqual(await ok("GET list-service-accounts", undefined, maker), { accounts: [] });
+});
+
 test("mc admin: no key is derived for a caller without full access, or for a call that is refused anyway", async (t) => {
   const user = await addUser("boss", "consoleAdmin");
   const derivations = t.mock.method(crypto, "argon2");
@@ -180,9 +211,20 @@ test("mc admin: every call and field that is not honoured is refused by name", a
   await refused(/^400 .*must not contain "quota"/, "PUT add-service-account", { quota: 1 });
   await refused(/^400 .*not disabled/, "PUT add-service-account", { status: "off" });
   await refused(/^400 .*in the past/, "PUT add-service-account", { expiration: "1971-01-01T00:00:00Z" });
-  await refused(/^400 .*no groups/, "POST idp/builtin/policy/attach", { group: "staff", policies: ["readonly"] });
-  await refused(/^400 .*no groups/, "PUT set-user-or-group-policy?isGroup=true&policyName=readonly&userOrGroup=eva");
-  await refused(/^501 .*PUT update-group-members is not supported: there are no groups/, "PUT update-group-members");
+  await refused(/^404 XMinioAdminNoSuchGroup/, "POST idp/builtin/policy/attach", {
+    group: "staff",
+    policies: ["readonly"],
+  });
+  await refused(
+    /^404 XMinioAdminNoSuchGroup/,
+    "PUT set-user-or-group-policy?isGroup=true&policyName=readonly&userOrGroup=eva",
+  );
+  await refused(/^400 .*either a user or a group/, "POST idp/builtin/policy/attach", {
+    user: "eva",
+    group: "staff",
+    policies: ["readonly"],
+  });
+  await refused(/^501 .*POST update-service-account is not supported: remove/, "POST update-service-account");
   assert.equal((await s3.request("GET", "/minio/admin/v4/info")).status, 426);
   const nested = await sealed(`{"policy":${"[".repeat(15_000)}${"]".repeat(15_000)}}`);
   assert.equal((await s3.request("PUT", `${base}add-service-account`, { body: nested })).status, 400);

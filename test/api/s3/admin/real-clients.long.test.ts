@@ -68,7 +68,11 @@ test("mc admin: the real mc manages users, policies and service accounts", {
 
   const info = await sh("mc admin info store");
   assert.match(info, /Version: deposito.*1 Bucket, 1 Object/s);
-  await assert.rejects(sh("mc admin group add store staff ana"), /there are no groups/);
+  await sh("mc admin group add store staff ana; mc admin policy attach store writeonly --group staff");
+  assert.match(await sh("mc admin group ls store; mc admin group info store staff"), /staff.*writeonly.*ana/s);
+  assert.match(await sh("mc admin user info store ana"), /MemberOf: \[staff\]/);
+  assert.match(await sh("mc admin user svcacct add ana ana"), /Secret Key/);
+  await sh("mc admin group disable store staff; mc admin group rm store staff ana; mc admin group rm store staff");
   await assert.rejects(sh("mc admin policy rm store example"), /Unable to remove policy/);
   await sh("mc admin policy detach store example --user ana; mc admin policy rm store example");
   assert.doesNotMatch(await sh("mc admin user remove store ana >/dev/null; mc admin user ls store"), /ana/);

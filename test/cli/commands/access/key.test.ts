@@ -9,6 +9,13 @@ test("Command line: key ls names the user of a service account", async () => {
   assert.match((await run(["key", "ls"])).stdout, / user\n.* ann\n$/);
 });
 
+test("Command line: key add says whether it made an administrator's key, and key ls shows it", async () => {
+  const { run } = await startCliUser();
+  assert.match((await run(["key", "add", "first", "--can", "write"])).stderr, /is an administrator's.*--no-admin/);
+  assert.equal((await run(["key", "add", "second", "--can", "write", "--no-admin"])).stderr, "");
+  assert.match((await run(["key", "ls"])).stdout, /first +write, admin .*\n.*second +write +-/);
+});
+
 test("Command line: a key is created with its limits, listed without its secret, and removed", async () => {
   const { run } = await startCliUser();
   const made = await run(["key", "add", "phone", "--can", "read", "--folder", "photos", "--expires", "30d"]);

@@ -15,7 +15,7 @@ import {
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { prefixesOf } from "../../../../catalog/model/rights.ts";
-import { type AccessKey, foldersOf, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
+import { type AccessKey, foldersOf, isFullAccess, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import type { ListedKey } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
@@ -40,7 +40,7 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       auth: "client",
       doc: {
         summary:
-          "List the client's access keys and service accounts, oldest first. A key without full access sees only itself",
+          "List the client's access keys and service accounts, oldest first. A user sees its own service accounts, and another key without full access only itself",
         responses: { 200: jsonResponse("The keys, without their secrets", clientKeys) },
       },
       async handle(exchange, grant) {
@@ -54,7 +54,7 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       auth: "client",
       doc: {
         summary:
-          "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once",
+          "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once. A user gets a service account, which never has more rights than the user",
         request: {
           headers: secretIdempotencyHeader,
           body: jsonBody(newKey),
@@ -65,19 +65,19 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       async handle(exchange, grant) {
         const { request, response } = exchange;
         const body = await readJson(exchange, newKey, config.limits);
-        const { label, can, endsAt: end } = body;
+        const { label, can, endsAt: end, admin: isAdmin } = body;
         const endsAt = end === null ? undefined : Date.parse(end);
         if (endsAt !== undefined && endsAt <= clock.wallMs())
           throw new DepositoError("invalid-body", "endsAt is in the past: give a later time");
         const { key, secret } = await service.addKey(
           grant,
-          { label: label ?? undefined, can, ...foldersIn(body), endsAt, id: body.keyId, secret: body.secret },
+          { label: label ?? undefined, can, ...foldersIn(body), endsAt, id: body.keyId, secret: body.secret, isAdmin },
           {
             credentials: deriveKeyCredentials(idempotencyKeyOf(request), grant.clientId),
             isAborted: () => response.destroyed,
           },
         );
-        sendJson(exchange, 201, { ...keyJson(key), secret });
+        sendJson(exchange, 201, { ...listedKeyJson(key), secret });
       },
     },
     {
@@ -85,7 +85,8 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       path: `${path}/{id}`,
       auth: "client",
       doc: {
-        summary: "Revoke an access key. The key stops working, and its requests in flight are aborted",
+        summary:
+          "Revoke an access key. The key and its service accounts stop working, and their requests in flight are aborted. A user may revoke its own service accounts",
         request: {
           params: z.object({ id: clientKey.shape.keyId }),
           headers: idempotencyHeader,
@@ -118,14 +119,15 @@ function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "o
 /** A service account's row has no `can` or `folder`, so programs that know only those get a summary of its rights. */
 function listedKeyJson(key: ListedKey): ClientKey {
   if (key.parent === undefined) return keyJson(key);
-  const { user, effectiveRights: rights, prefixCount } = key;
-  if (rights === undefined) return { ...keyJson(key), folder: `(${prefixCount} prefixes)`, user };
+  const { user, parentKey, effectiveRights: rights, prefixCount } = key;
+  if (rights === undefined) return { ...keyJson(key), folder: `(${prefixCount} prefixes)`, user, parentKey };
   const folders = prefixesOf(rights);
   return {
     ...keyJson(key),
     folder: folders.length === 0 ? "(none)" : folders.join(", "),
     ...(folders.length > 1 && { folders: [...folders] }),
     user,
+    parentKey,
     rights,
   };
 }
@@ -141,6 +143,7 @@ function keyJson(key: AccessKey): ClientKey {
     folder: folders.join(", "),
     ...(folders.length > 1 && { folders: [...folders] }),
     ...(isRoot && { root: true }),
+    admin: key.parent === undefined && isFullAccess(key),
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),
     lastUsedAt: lastUseJson(key),

@@ -167,6 +167,7 @@ function userJson(described: User): UserJson {
     name,
     rights,
     policies,
+    ...(described.groups.length > 0 && { groups: described.groups }),
     effectiveRights,
     disabled: isDisabled,
     hasPublishedPassword,

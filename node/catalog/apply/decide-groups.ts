@@ -1,0 +1,74 @@
+/** Decides the commands that change groups of users. */
+
+import type { CommandOf } from "../commands/command-types.ts";
+import type { SetGroupCommand } from "../commands/user-commands.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { Outcome } from "../model/types.ts";
+import { type AccessKey, publicIdOf } from "../tables/access-keys.ts";
+import type { Draft } from "../tables/draft.ts";
+import { encodeGroup, maxGroupsOfUser, readGroup } from "../tables/groups.ts";
+import { groupKey } from "../tables/keys.ts";
+import { maxAttachedPolicies } from "../tables/policies.ts";
+import { readClient } from "../tables/read-rows.ts";
+import { refuseByClient } from "./decide-client.ts";
+import { changedPolicies, countAttachments, readUser, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
+
+export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome {
+  const { clientId, group: name, ifExists, addMembers = [], removeMembers = [], detach = [] } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command);
+  if (refusal !== undefined) return refusal;
+  const before = readGroup(draft, clientId, name);
+  if (ifExists === true && before === undefined) return refuse("file-not-found", `there is no group ${name}`);
+  if (ifExists === false && before !== undefined)
+    return refuse("precondition-failed", `the group ${name} exists: change it, or choose another name`);
+  const policies = changedPolicies(before?.policies, command);
+  if (policies.length > maxAttachedPolicies)
+    return refuse("precondition-failed", `a group can have at most ${maxAttachedPolicies} policies: detach some first`);
+  // A mistyped name must not look detached while the intended policy stays.
+  const missing = refuseMissingPolicy(draft, clientId, [...policies, ...detach]);
+  if (missing !== undefined) return missing;
+
+  const changedUsers: AccessKey[] = [];
+  let memberCount = before?.memberCount ?? 0;
+  const leaving = new Set(removeMembers);
+  for (const keyId of new Set([...addMembers, ...removeMembers])) {
+    const user = readUser(draft, clientId, keyId);
+    if (user === undefined) return refuseMissingUser();
+    const others = (user.groups ?? []).filter((each) => each !== name);
+    const groups = leaving.has(keyId) ? others : [...others, name].sort();
+    if (groups.length > maxGroupsOfUser)
+      return refuse(
+        "precondition-failed",
+        `${publicIdOf(user)} is in ${maxGroupsOfUser} groups, the limit: remove the user from one first`,
+      );
+    memberCount += groups.length - (user.groups?.length ?? 0);
+    changedUsers.push({ ...user, groups: groups.length === 0 ? undefined : groups });
+  }
+  for (const user of changedUsers) draft.putAccessKey(user);
+  const isDisabled = command.isDisabled ?? before?.isDisabled ?? false;
+  draft.write(groupKey(clientId, name), encodeGroup({ policies, isDisabled, memberCount, updatedAt: command.at }));
+  countAttachments(draft, clientId, { before: before?.policies, after: policies });
+  return { type: "done" };
+}
+
+/** A group with members stays: it may restrict them, and removing it would then give them rights as a side effect. */
+export function decideRemoveGroup(draft: Draft, command: CommandOf<"remove-group">): Outcome {
+  const { clientId, group: name } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command);
+  if (refusal !== undefined) return refusal;
+  const group = readGroup(draft, clientId, name);
+  if (group === undefined) return { type: "done" };
+  if (group.memberCount > 0) return refuse("precondition-failed", `the group ${name} has members: remove them first`);
+  draft.write(groupKey(clientId, name), undefined);
+  countAttachments(draft, clientId, { before: group.policies });
+  return { type: "done" };
+}
+
+/** Keeps each group's `memberCount` true when a user is removed. */
+export function leaveGroups(draft: Draft, { clientId, groups = [] }: AccessKey): void {
+  for (const name of groups) {
+    const group = readGroup(draft, clientId, name);
+    if (group !== undefined)
+      draft.write(groupKey(clientId, name), encodeGroup({ ...group, memberCount: group.memberCount - 1 }));
+  }
+}

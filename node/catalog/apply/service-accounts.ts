@@ -1,0 +1,37 @@
+/** The log's rules for service accounts: who can be a parent, and what a user may do with its own accounts. */
+
+import type { Command } from "../commands/command-types.ts";
+import { hasFeature } from "../model/level.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { CatalogView, Outcome } from "../model/types.ts";
+import { type AccessKey, isFullAccess, readAccessKey } from "../tables/access-keys.ts";
+import type { Draft } from "../tables/draft.ts";
+import { attachedPolicies } from "../tables/key-rights.ts";
+import { readLevel } from "../tables/read-rows.ts";
+
+/** How many service accounts a user can make itself. The log counts them, so concurrent requests cannot pass this. */
+export const maxMadeKeys = 20;
+
+/** The root key is no parent, because a new root password replaces it. The client stands for it. */
+export function canBeParent(view: CatalogView, key: AccessKey): boolean {
+  return key.isUser ?? (hasFeature(readLevel(view), "accounts") && isFullAccess(key) && key.isRoot === undefined);
+}
+
+/** Whether a user adds or removes a service account of its own. A user whose rights are suspended cannot add one. */
+export function isOwnAccountChange(view: CatalogView, key: AccessKey, command: Command): boolean {
+  if (!key.isUser || (command.type !== "add-key" && command.type !== "remove-key")) return false;
+  if (!hasFeature(readLevel(view), "accounts")) return false;
+  if (command.type === "add-key")
+    return command.parent === key.keyId && !command.isUser && attachedPolicies(view, key) !== undefined;
+  const account = readAccessKey(view, command.keyId);
+  return account === undefined || account.parent === key.keyId;
+}
+
+/** Notes in the user's row that it makes this account. Writes nothing if it returns a refusal. */
+export function countMadeKey(draft: Draft, user: AccessKey, { keyId }: Pick<AccessKey, "keyId">): Outcome | undefined {
+  const made = (user.madeKeys ?? []).filter((each) => readAccessKey(draft, each) !== undefined);
+  if (made.length >= maxMadeKeys)
+    return refuse("forbidden", `a user can make at most ${maxMadeKeys} keys: remove one first`);
+  draft.putAccessKey({ ...user, madeKeys: [...made, keyId] });
+  return undefined;
+}

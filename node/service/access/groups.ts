@@ -1,0 +1,161 @@
+/** Service operations on a client's groups. A group gives its policies to the users who are its members. */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
+import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
+import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
+import { groupNameOfKey, groupRange } from "../../catalog/tables/keys.ts";
+import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import { type ListingOptions, readKeys } from "./access-keys.ts";
+import { checkPolicyName } from "./policies.ts";
+import { requireAccountsLevel } from "./user-input.ts";
+import { requireDone, requireUser, wasDone } from "./users.ts";
+
+export interface Group extends Omit<StoredGroup, "memberCount"> {
+  readonly name: string;
+  /** The names of the users, sorted. */
+  readonly members: readonly string[];
+}
+
+/** Like the command, with the members by name. */
+export interface GroupChange
+  extends Pick<SetGroupCommand, "ifExists" | "isDisabled" | "policies" | "attach" | "detach"> {
+  readonly addMembers?: readonly string[] | undefined;
+  readonly removeMembers?: readonly string[] | undefined;
+}
+
+/** All need a key with full access. @throws {DepositoError} `forbidden`; `key-not-found`: no such group or user */
+export interface GroupOperations {
+  /** By name. */
+  list(grant: Grant): Promise<readonly Group[]>;
+  get(grant: Grant, name: string): Promise<Group>;
+  /**
+   * Changes a group, and creates it if `ifExists` allows that.
+   * @throws {DepositoError} `invalid-body`, also for an unknown policy; `name-taken`, `limit-reached`;
+   * `precondition-failed`: too many policies, or a user in too many groups
+   */
+  set(grant: Grant, name: string, change: GroupChange, context?: SettingContext): Promise<void>;
+  /** @throws {DepositoError} `precondition-failed`: the group has members */
+  remove(grant: Grant, name: string, context?: SettingContext): Promise<void>;
+}
+
+/** Small enough to list without paging. */
+export const maxGroups = 1000;
+
+type Options = ServiceOptions & ListingOptions;
+
+export function groupOperations(options: Options): GroupOperations {
+  const { replication } = options;
+  const { catalog } = replication;
+  return {
+    async list(grant) {
+      requireFullAccess(grant, "manage groups");
+      const members = membersByGroup(await readKeys(options, grant.clientId));
+      return (await storedNames(options, grant.clientId)).flatMap((name) => {
+        const group = readGroup(catalog, grant.clientId, name);
+        return group === undefined ? [] : describeGroup(name, group, members);
+      });
+    },
+    async get(grant, name) {
+      requireFullAccess(grant, "manage groups");
+      const group = requireGroup(options, grant, name);
+      return describeGroup(name, group, membersByGroup(await readKeys(options, grant.clientId)));
+    },
+    set: (grant, name, change, context = {}) => setGroup(options, grant, name, change, context),
+    async remove(grant, name, context = {}) {
+      requireFullAccess(grant, "manage groups");
+      if (wasDone(catalog, context)) return;
+      requireGroup(options, grant, name);
+      await proposeSetting(
+        replication,
+        { type: "remove-group", clientId: grant.clientId, group: name },
+        context,
+        grant,
+      );
+    },
+  };
+}
+
+async function setGroup(
+  options: Options,
+  grant: Grant,
+  name: string,
+  change: GroupChange,
+  context: SettingContext,
+): Promise<void> {
+  requireFullAccess(grant, "manage groups");
+  const { replication, clock } = options;
+  const { catalog } = replication;
+  const { clientId } = grant;
+  const { ifExists, isDisabled } = change;
+  requireAccountsLevel(catalog, "groups");
+  if (wasDone(catalog, context)) return;
+  if (ifExists === true) requireGroup(options, grant, name);
+  const exists = readGroup(catalog, clientId, checkGroupName(name)) !== undefined;
+  if (exists && ifExists === false)
+    throw new DepositoError("name-taken", `the group ${name} exists: change it, or choose another name`);
+  if (!exists && (await storedNames(options, clientId)).length >= maxGroups)
+    throw new DepositoError("limit-reached", `the client has ${maxGroups} groups, the limit: remove some first`);
+  refuseBoth(change.addMembers, change.removeMembers, "added and removed");
+  refuseBoth(change.attach, change.detach, "attached and detached");
+  const idsOf = (users: readonly string[] | undefined) =>
+    users && [...new Set(users)].map((user) => requireUser(catalog, grant, user).keyId);
+  const command = {
+    type: "set-group",
+    clientId,
+    group: name,
+    at: clock.wallMs(),
+    ifExists,
+    isDisabled,
+    policies: checkPolicies(change.policies),
+    attach: checkPolicies(change.attach),
+    detach: checkPolicies(change.detach),
+    addMembers: idsOf(change.addMembers),
+    removeMembers: idsOf(change.removeMembers),
+  } as const;
+  requireDone(await proposeOnce(replication, command, context, grant));
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkGroupName(name: string): string {
+  if (!isGroupName(name)) throw new DepositoError("invalid-body", `a group's name ${groupNameRule}`);
+  return name;
+}
+
+function checkPolicies(names: readonly string[] | undefined): readonly string[] | undefined {
+  if (names !== undefined && names.length > maxAttachedPolicies)
+    throw new DepositoError("invalid-body", `a group can have at most ${maxAttachedPolicies} policies`);
+  return names?.map(checkPolicyName);
+}
+
+function refuseBoth(given: readonly string[] | undefined, taken: readonly string[] | undefined, what: string): void {
+  const [both] = new Set(given).intersection(new Set(taken));
+  if (both !== undefined) throw new DepositoError("invalid-body", `${both} cannot be both ${what}: name it once`);
+}
+
+function requireGroup({ replication }: Options, { clientId }: Grant, name: string): StoredGroup {
+  const group = isGroupName(name) ? readGroup(replication.catalog, clientId, name) : undefined;
+  if (group === undefined) throw new DepositoError("key-not-found", `there is no group ${name}`);
+  return group;
+}
+
+async function storedNames({ replication }: Options, clientId: ClientId): Promise<readonly string[]> {
+  const rows = await replication.catalog.range({ ...groupRange(clientId), limit: 2 * maxGroups });
+  return rows.map(({ key }) => groupNameOfKey(key));
+}
+
+type Members = ReadonlyMap<string, readonly { readonly user: string }[]>;
+
+function membersByGroup(keys: readonly AccessKey[]): Members {
+  const memberships = keys.flatMap((key) => (key.groups ?? []).map((group) => ({ group, user: publicIdOf(key) })));
+  return Map.groupBy(memberships, ({ group }) => group);
+}
+
+function describeGroup(name: string, { policies, isDisabled, updatedAt }: StoredGroup, members: Members): Group {
+  return { name, policies, isDisabled, updatedAt, members: (members.get(name) ?? []).map(({ user }) => user).sort() };
+}

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { maxMadeKeys } from "../../../node/catalog/apply/service-accounts.ts";
+import { presetActions } from "../../../node/catalog/model/rights.ts";
+import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
+import type { NewKey } from "../../../node/service/access/access-keys.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import { proposeAs } from "../../../node/service/request/propose.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+const cluster = await InProcessCluster.start({ nodes: 1 });
+const { service, replication } = cluster.node(0);
+const { users } = service;
+const owner = cluster.grant;
+const password = "a long password";
+const writer = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+const forbidden = { code: "forbidden" };
+
+async function newKey(by: Grant, fields: Partial<NewKey> = {}): Promise<Grant> {
+  const { key, secret } = await service.addKey(by, { ...writer, ...fields });
+  return await service.authenticate({ clientId: publicIdOf(key), secret });
+}
+
+async function newUser(name: string): Promise<Grant> {
+  await users.add(owner, { name, password, rights: [{ prefix: "docs/", actions: presetActions.full }] });
+  return await service.authenticate({ clientId: name, secret: password });
+}
+
+test("Keys: a key that is no administrator writes everything, and neither manages nor publishes", async () => {
+  const key = await newKey(owner, { isAdmin: false });
+  assert.deepEqual(key.rights, [{ prefix: "", actions: presetActions.write }]);
+  await assert.rejects(users.add(key, { name: "eve", password }), forbidden);
+  await assert.rejects(service.addKey(key, writer), forbidden);
+  assert.equal((await newKey(owner)).hasFullAccess, true);
+  await assert.rejects(newKey(owner, { isAdmin: true, folder: "docs/" }), { code: "invalid-body" });
+});
+
+test("Keys: a user's key has what both allow, and cannot make further keys", async () => {
+  const anna = await newUser("anna");
+  const reader = await newKey(anna, { can: "read" });
+  assert.deepEqual(reader.rights, [{ prefix: "docs/", actions: presetActions.read }]);
+  assert.deepEqual((await newKey(anna, { folder: "other/" })).rights, []);
+  await assert.rejects(newKey(anna, { isAdmin: true }), forbidden);
+  await assert.rejects(newKey(reader), forbidden);
+  for (const parent of ["anna", reader.publicId])
+    await assert.rejects(users.addServiceAccount(reader, { parent }), forbidden);
+  await assert.rejects(users.addServiceAccount(anna, { parent: owner.clientId }), forbidden);
+});
+
+test("Keys: a user sees and removes only its own, and the log checks that too", async () => {
+  const [bert, carl] = [await newUser("bert"), await newUser("carl")];
+  const [own, foreign] = [await newKey(bert), await newKey(carl)];
+  assert.deepEqual((await service.keys(bert)).map(publicIdOf), [own.publicId]);
+  for (const id of [foreign.publicId, "carl", "bert", "unknown"])
+    await assert.rejects(service.removeKey(bert, id), forbidden);
+  await proposeAs(bert, replication, { type: "remove-key", clientId: owner.clientId, keyId: foreign.keyId });
+  await service.removeKey(bert, own.publicId);
+  assert.deepEqual([service.isValid(own), service.isValid(foreign)], [false, true]);
+});
+
+test("Keys: concurrent requests cannot pass a user's limit, and a removed key makes room", async () => {
+  const dora = await newUser("dora");
+  const results = await Promise.allSettled(Array.from({ length: maxMadeKeys + 5 }, () => service.addKey(dora, writer)));
+  const made = results.flatMap((result) => (result.status === "fulfilled" ? publicIdOf(result.value.key) : []));
+  assert.equal(made.length, maxMadeKeys);
+  await assert.rejects(service.addKey(dora, writer), { code: "limit-reached" });
+  await users.addServiceAccount(owner, { parent: "dora" });
+  await service.removeKey(dora, made[0] ?? "");
+  await service.addKey(dora, writer);
+});
+
+test("Keys: a service account ends with the key that is its parent", async () => {
+  const admin = await newKey(owner, { id: "second-admin" });
+  const { secret } = await users.addServiceAccount(admin, { parent: "second-admin", id: "job" });
+  const job = await service.authenticate({ clientId: "job", secret });
+  assert.equal((await service.keys(owner)).find(({ name }) => name === "job")?.parentKey, "second-admin");
+  await service.removeKey(owner, "second-admin");
+  assert.deepEqual([service.isValid(job), service.isKnownId("job")], [false, false]);
+});
