@@ -29,6 +29,7 @@ import { addHistory } from "./commands/files/history.ts";
 import { addLs } from "./commands/files/ls.ts";
 import { addMv } from "./commands/files/mv.ts";
 import { addPublish, addUnpublish } from "./commands/files/publish.ts";
+import { addPurge } from "./commands/files/purge-versions.ts";
 import { addPut } from "./commands/files/put.ts";
 import { addReplicas } from "./commands/files/replicas.ts";
 import { addRevert } from "./commands/files/revert.ts";
@@ -60,6 +61,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addRb,
     addHistory,
     addRevert,
+    addPurge,
     addReplicas,
     addRule,
     addShare,

@@ -11,7 +11,7 @@ import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
-import { hasFullAccess, mayAnywhere, ownRights } from "../state/access/own-key.ts";
+import { hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
 import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { account, client, operator, owner, refreshAccount } from "../state/session.ts";
@@ -68,7 +68,7 @@ function PublicFolders() {
   const [editing, setEditing] = useState<string>();
   const { error } = useQuery(owner.value ?? "", readPublicFolders);
   const { publish: strings, share } = text.value;
-  const folders = publicFolders.value;
+  const folders = publicFolders.value?.filter(({ folder }) => may("configure", folder));
   return (
     <section>
       <h1 class="section-head">{strings.all}</h1>

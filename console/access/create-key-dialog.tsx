@@ -13,6 +13,7 @@ import { type Program, programSettings, programs } from "../state/access/program
 import { cluster } from "../state/cluster.ts";
 import { s3Address } from "../state/s3-address.ts";
 import { text } from "../text/text.ts";
+import { LeftBehindNote } from "./left-behind-note.tsx";
 import { ShellCommands } from "./shell-commands.tsx";
 import { ShownOnce } from "./shown-once.tsx";
 
@@ -74,6 +75,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         <p id="folder-help" class="dim">
           {strings.folderHelp}
         </p>
+        <div role="status">{folder !== "" && <LeftBehindNote prefix={folder.replace(/\/?$/, "/").replace(/^\/$/, "")} />}</div>
         <label>
           <span>{strings.expires}</span>
           <select name="days" onChange={({ currentTarget }) => setDays(currentTarget.value)}>

@@ -4,9 +4,10 @@ import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { presetActions } from "../../client/base/rights.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Icon } from "../components/icon.tsx";
-import { allFiles, presetOf, presets, type RightRow, withNewRow } from "../state/access/rights-draft.ts";
+import { allFiles, presetOf, presets, type RightRow, rightsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";
 import { text } from "../text/text.ts";
+import { LeftBehindNote } from "./left-behind-note.tsx";
 import { actionsText } from "./rights-list.tsx";
 
 const maxSuggestions = 200;
@@ -44,6 +45,13 @@ export function RightsFields({ rows, onChange }: RightsFieldsProps) {
           onRemove={() => onChange(rows.toSpliced(index, 1))}
         />
       ))}
+      <div role="status">
+        {rightsOf(rows)
+          .filter(({ actions }) => actions.includes("get"))
+          .map(({ prefix }) => (
+            <LeftBehindNote key={prefix} prefix={prefix} />
+          ))}
+      </div>
       <button ref={addButton} type="button" class="button" onClick={() => onChange(withNewRow(rows))}>
         {strings.addFolder}
       </button>

@@ -9,6 +9,7 @@ import { toFolderPrefix, withCommonOptions } from "../../options/common-options.
 import { durationParser } from "../../options/duration.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
+import { warnOfLeftBehind } from "./left-behind.ts";
 
 interface AddOptions extends CommonOptions {
   readonly can: NewKey["can"];
@@ -89,6 +90,7 @@ export function addKey(program: Command): void {
       // Whoever chose the secret has it, and the output may go to a log.
       if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
       else session.output.result({ ...created, secret: undefined }, created.keyId);
+      await warnOfLeftBehind(session, folders);
       const { keys } = session.output.texts;
       if (admin === undefined && can === "write")
         session.output.note(isAdmin(created) ? keys.isAdmin : keys.isNotAdmin);
