@@ -305,7 +305,17 @@ export const english = {
       "You reach the server through a proxy or a port mapping, so this link may have the wrong address. An operator can set MINIO_SERVER_URL (s3.url) to the public S3 address.",
     noS3: "No node has S3 enabled, so the folder is not reachable yet.",
   },
-  publicAccess: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
+  publicAccess: {
+    title: "public",
+    all: "all files",
+    some: "some files",
+    none: "no files",
+    list: "the list of names",
+    exceptions: "with exceptions",
+    write: "anyone may write",
+    writeWarning: (bucket: string, command: string) =>
+      `anyone can upload, replace or delete files in ${bucket} without a key, because its bucket policy allows it. To end all public access to it: ${command}`,
+  },
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
   memberships: {

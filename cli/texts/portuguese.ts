@@ -309,6 +309,10 @@ export const portuguese: Texts = {
     some: "alguns arquivos",
     none: "nenhum arquivo",
     list: "a lista de nomes",
+    exceptions: "com exceções",
+    write: "qualquer pessoa pode gravar",
+    writeWarning: (bucket, command) =>
+      `qualquer pessoa pode enviar, substituir ou apagar arquivos em ${bucket} sem chave, porque a política do bucket permite. Para encerrar todo o acesso público a ele: ${command}`,
   },
   notVerifiedYet: "na criação",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },

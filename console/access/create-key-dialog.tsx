@@ -75,7 +75,9 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         <p id="folder-help" class="dim">
           {strings.folderHelp}
         </p>
-        <div role="status">{folder !== "" && <LeftBehindNote prefix={folder.replace(/\/?$/, "/").replace(/^\/$/, "")} />}</div>
+        <div role="status">
+          {folder !== "" && <LeftBehindNote prefix={folder.replace(/\/?$/, "/").replace(/^\/$/, "")} />}
+        </div>
         <label>
           <span>{strings.expires}</span>
           <select name="days" onChange={({ currentTarget }) => setDays(currentTarget.value)}>
