@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { maxMadeKeys } from "../../../node/catalog/apply/service-accounts.ts";
 import { presetActions } from "../../../node/catalog/model/rights.ts";
 import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
-import type { NewKey } from "../../../node/service/access/access-keys.ts";
+import { maxKeys, type NewKey } from "../../../node/service/access/access-keys.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -76,4 +76,32 @@ test("Keys: a service account ends with the key that is its parent", async () =>
   assert.equal((await service.keys(owner)).find(({ name }) => name === "job")?.parentKey, "second-admin");
   await service.removeKey(owner, "second-admin");
   assert.deepEqual([service.isValid(job), service.isKnownId("job")], [false, false]);
+});
+
+test("Keys: the last places are kept for the owner", async (t) => {
+  const emil = await newUser("emil");
+  const { catalog } = replication;
+  const row = { key: Buffer.of(), value: Buffer.of() };
+  t.mock.method(catalog, "range", async () => Array.from({ length: maxKeys - 100 }, () => row));
+  await assert.rejects(service.addKey(emil, writer), { code: "limit-reached", message: /kept for the owner/ });
+  await service.addKey(owner, writer);
+});
+
+test("Keys: at level 5, released requests work as before, and new ones wait for the upgrade", async () => {
+  const old = await InProcessCluster.start({ nodes: 1, level: 5 });
+  const { service: before } = old.node(0);
+  const { key, secret } = await before.addKey(old.grant, writer);
+  const admin = await before.authenticate({ clientId: key.keyId, secret });
+  assert.equal((await before.users.addServiceAccount(admin, { parent: key.keyId })).key.parent, old.grant.clientId);
+  await before.addKey(old.grant, { ...writer, can: "read", isAdmin: false });
+  await before.users.add(old.grant, { name: "anna", password });
+  await before.users.addServiceAccount(old.grant, { parent: "anna", id: "job" });
+  const anna = await before.authenticate({ clientId: "anna", secret: password });
+  for (const attempt of [
+    () => before.addKey(old.grant, { ...writer, isAdmin: false }),
+    () => before.addKey(anna, writer),
+    () => before.removeKey(anna, "job"),
+    () => before.groups.set(old.grant, "staff", {}),
+  ])
+    await assert.rejects(attempt, { code: "forbidden", message: /upgraded/ });
 });
