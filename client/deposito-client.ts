@@ -3,6 +3,7 @@
  * lists and manages its files and keys.
  */
 
+import type { AccessAnswer, AccessQuestion } from "./access-check-wire.ts";
 import { basic, bearer, rangeHeader } from "./base/headers.ts";
 import { encodeName } from "./base/names.ts";
 import { runtimeModule } from "./base/runtime-module.ts";
@@ -50,7 +51,16 @@ import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
-import { addUser, changePassword, endSessions, getUser, listUsers, removeUser, setUser } from "./operations/users.ts";
+import {
+  addUser,
+  changePassword,
+  checkAccess,
+  endSessions,
+  getUser,
+  listUsers,
+  removeUser,
+  setUser,
+} from "./operations/users.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
 import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
@@ -177,6 +187,11 @@ export class DepositoClient extends ClusterView {
   /** One user. A user may ask only for itself. @throws {DepositoProblem} `key-not-found` */
   user(name: string, options: Abortable = {}): Promise<User> {
     return getUser(this.connection, name, options);
+  }
+
+  /** Whether a user or a service account may do something, and which statement decides. A user may ask for itself. */
+  userCan(name: string, question: AccessQuestion, options: Abortable = {}): Promise<AccessAnswer> {
+    return checkAccess(this.connection, name, question, options);
   }
 
   /** Adds a user, who signs in with the name as `clientId` and the password as `secret`. */

@@ -6,6 +6,7 @@ import type { FailedAttempt } from "./errors.ts";
 import type { Publishing as PublishOptions } from "./publish-wire.ts";
 import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
+export type { AccessAnswer, AccessQuestion } from "./access-check-wire.ts";
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
 export type { Right } from "./base/rights.ts";
 export { type Action, allows, presetActions } from "./base/rights.ts";

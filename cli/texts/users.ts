@@ -1,5 +1,6 @@
 /** The texts of `deposito user`, in both languages. */
 
+import { englishReasons, portugueseReasons } from "../../client/display/access-answer.ts";
 import { englishLeftBehind, portugueseLeftBehind } from "./left-behind.ts";
 
 export const englishUsers = {
@@ -36,6 +37,11 @@ export const englishUsers = {
   updateVariable: "DEPOSITO_CLIENT_SECRET still has the old password: change it.",
   publishedPassword: "no rights until the password changes",
   policy: (name: string) => `policy ${name}`,
+  can: {
+    answers: { allowed: "allowed", refused: "refused", depends: "depends" },
+    reasons: englishReasons,
+    forbiddenHint: "ask about your own name, or log in with an administrator's key",
+  },
   group: (name: string) => `group ${name}`,
   leftBehind: englishLeftBehind,
 };
@@ -73,6 +79,11 @@ export const portugueseUsers: typeof englishUsers = {
   updateVariable: "DEPOSITO_CLIENT_SECRET ainda contém a senha antiga: altere-a.",
   publishedPassword: "sem direitos até a troca da senha",
   policy: (name) => `política ${name}`,
+  can: {
+    answers: { allowed: "permitido", refused: "recusado", depends: "depende" },
+    reasons: portugueseReasons,
+    forbiddenHint: "pergunte sobre o seu próprio nome, ou faça login com uma chave de administrador",
+  },
   group: (name) => `grupo ${name}`,
   leftBehind: portugueseLeftBehind,
 };

@@ -4,6 +4,7 @@
  * newer nodes.
  */
 
+import type { AccessAnswer } from "../access-check-wire.ts";
 import { parseDigestHeader } from "../base/sha256.ts";
 import type { Bucket, BucketPage } from "../bucket-wire.ts";
 import { unexpectedResponse } from "../errors.ts";
@@ -39,6 +40,7 @@ import type {
 /** The members that a JSON response must have, with their types. */
 export type Shape<T> = { readonly [Member in keyof T]?: "string" | "number" | "list" };
 
+export const accessAnswer: Shape<AccessAnswer> = { answer: "string", action: "string", path: "string" };
 export const account: Shape<ClientAccount> = { clientId: "string" };
 export const bucket: Shape<Bucket> = { name: "string", trashDays: "number" };
 export const bucketPage: Shape<BucketPage> = { buckets: "list" };

@@ -1,9 +1,10 @@
 /** Implements the library's calls on users, their passwords and sessions. */
 
+import type { AccessAnswer, AccessQuestion } from "../access-check-wire.ts";
 import { basic } from "../base/headers.ts";
 import { encodeName } from "../base/names.ts";
 import type { Abortable, Connection, RequestOptions } from "../connection/connection.ts";
-import { account, hasNodeHeaders, user, userList } from "../connection/response-checks.ts";
+import { accessAnswer, account, hasNodeHeaders, user, userList } from "../connection/response-checks.ts";
 import { DepositoProblem, unexpectedResponse } from "../errors.ts";
 import type { NewUser, PasswordChange, User, UserEdit } from "../user-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
@@ -38,6 +39,16 @@ export async function setUser(connection: Connection, name: string, json: UserEd
 export async function removeUser(connection: Connection, name: string, { signal }: Abortable): Promise<void> {
   const request = { method: "DELETE", path: pathOf(name), isChange: true, signal };
   await onNewerNode(ability, connection.requestNoContent(request));
+}
+
+export async function checkAccess(
+  connection: Connection,
+  name: string,
+  json: AccessQuestion,
+  { signal }: Abortable,
+): Promise<AccessAnswer> {
+  const request = { method: "POST", path: `${pathOf(name)}/can`, json, signal };
+  return await onNewerNode("tell what a user can do", connection.requestJson(request, accessAnswer));
 }
 
 export async function changePassword(

@@ -10,6 +10,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { CheckAccessDialog } from "./check-access-dialog.tsx";
 import { lastUseText } from "./last-use.ts";
 import { UserRights } from "./rights-list.tsx";
 import {
@@ -21,7 +22,7 @@ import {
 } from "./user-dialogs.tsx";
 
 interface UserTask {
-  readonly type: "rights" | "password" | "remove";
+  readonly type: "rights" | "check" | "password" | "remove";
   readonly user: User;
 }
 type Task = { readonly type: "add" } | UserTask;
@@ -77,6 +78,7 @@ export function Users({ client, changes, onChange }: UsersProps) {
       )}
       {task?.type === "add" && <AddUserDialog {...dialog} onSaved={handOver} />}
       {task?.type === "rights" && <EditRightsDialog {...dialog} user={task.user} onSaved={onChange} />}
+      {task?.type === "check" && <CheckAccessDialog {...dialog} name={task.user.name} />}
       {task?.type === "password" && <NewPasswordDialog {...dialog} user={task.user} onSaved={handOver} />}
       {task?.type === "remove" && (
         <Confirm
@@ -110,6 +112,7 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
   const name = escapeUnprintable(user.name);
   const groups = [
     [
+      { label: strings.check.open, run: () => onTask({ type: "check", user }) },
       { label: strings.newPassword, run: () => onTask({ type: "password", user }) },
       { label: user.disabled ? access.enable : access.disable, run: onToggleDisabled },
     ],

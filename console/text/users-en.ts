@@ -1,5 +1,6 @@
 /** English UI strings for users and their rights. Part of `access-en.ts`. */
 
+import { englishReasons } from "../../client/display/access-answer.ts";
 import { count } from "../format.ts";
 
 export const usersEn = {
@@ -38,6 +39,17 @@ export const usersEn = {
   policies: "Attached policies",
   policiesHelp: "Their rights add to those above. Untick a policy to detach it.",
   withPolicies: (names: string) => `Attached policies: ${names}`,
+
+  check: {
+    open: "Check access",
+    title: (name: string) => `What can ${name} do?`,
+    help: "Name a right such as get, or an S3 action such as s3:GetObject. A folder ends in /.",
+    action: "Action",
+    path: "File or folder",
+    submit: "Check",
+    answers: { allowed: "Allowed", refused: "Refused", depends: "It depends" },
+    reasons: englishReasons,
+  },
 
   newPassword: "New password",
   newPasswordOf: (name: string) => `New password for ${name}`,

@@ -1,5 +1,6 @@
 /** Brazilian Portuguese UI strings for users and their rights. Translates `users-en.ts`. */
 
+import { portugueseReasons } from "../../client/display/access-answer.ts";
 import { count } from "../format.ts";
 import type { usersEn } from "./users-en.ts";
 
@@ -39,6 +40,17 @@ export const usersPt: typeof usersEn = {
   policies: "Políticas anexadas",
   policiesHelp: "Os direitos delas se somam aos de cima. Desmarque uma política para desanexá-la.",
   withPolicies: (names) => `Políticas anexadas: ${names}`,
+
+  check: {
+    open: "Verificar acesso",
+    title: (name) => `O que ${name} pode fazer?`,
+    help: "Indique um direito, como get, ou uma ação do S3, como s3:GetObject. Uma pasta termina em /.",
+    action: "Ação",
+    path: "Arquivo ou pasta",
+    submit: "Verificar",
+    answers: { allowed: "Permitido", refused: "Recusado", depends: "Depende" },
+    reasons: portugueseReasons,
+  },
 
   newPassword: "Nova senha",
   newPasswordOf: (name) => `Nova senha para ${name}`,

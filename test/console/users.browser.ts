@@ -40,6 +40,21 @@ test("Console: the owner manages users, who see only what they may use", async (
     await row("ana").getByText("inbox/: read, write and delete").waitFor();
   });
 
+  await t.test("the owner asks what a user can do, and reads why", async () => {
+    await row("ana").getByRole("button", { name: "Actions for ana" }).click();
+    await page.getByRole("menuitem", { name: "Check access" }).click();
+    await dialog.getByLabel("Action").fill("get");
+    await dialog.getByLabel("File or folder").fill("photos/2026/one.txt");
+    await dialog.getByRole("button", { name: "Check" }).click();
+    await dialog
+      .getByRole("status")
+      .getByText(/Allowed.*the rights of the user ana/)
+      .waitFor();
+    await owner.assertAccessible();
+    await owner.screenshot("check-access");
+    await dialog.getByRole("button", { name: "Close" }).click();
+  });
+
   await t.test("a name that is taken is refused in the dialog", async () => {
     await page.getByRole("button", { name: "Add user" }).click();
     await dialog.getByLabel("Name").fill("ana");

@@ -1,4 +1,4 @@
-/** `deposito user add|ls|set|remove|password`: manages the people who share a client's files. */
+/** `deposito user add|ls|can|set|remove|password`: manages the people who share a client's files. */
 
 import type { Command } from "commander";
 import { actions, allows } from "../../../client/base/rights.ts";
@@ -26,6 +26,7 @@ import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
+import { addUserCan } from "./user-can.ts";
 
 type AddOptions = CommonOptions & RightOptions & PasswordOptions;
 
@@ -63,6 +64,7 @@ export function addUser(program: Command): void {
       .summary("list the users")
       .description("Lists the users and their rights. A user sees no others."),
   ).action((options: CommonOptions) => managing(options, list));
+  addUserCan(user);
   withCommonOptions(
     withPasswordOptions(
       withRightOptions(user.command("set <user>"))
@@ -225,6 +227,11 @@ function cellsOf(output: Output, user: User): Cells {
     user: user.name,
     state: obstacle === false ? clientStates.active : output.styled("red", obstacle),
     lastUsed: user.lastUsedAt && timeText(user.lastUsedAt),
-    rights: [...user.rights.map(describeRight), ...user.policies.map(users.policy)].join(", ") || null,
+    rights:
+      [
+        ...user.rights.map(describeRight),
+        ...user.policies.map(users.policy),
+        ...(user.groups ?? []).map(users.group),
+      ].join(", ") || null,
   };
 }

@@ -10,6 +10,7 @@ import type { PageOptions } from "../pages/page-files.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { EventStreams } from "./event-streams.ts";
 import type { Route } from "./route.ts";
+import { checkAccessRoute } from "./routes/clients/check-access.ts";
 import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
 import { groupRoutes } from "./routes/clients/groups.ts";
 import { keyRoutes } from "./routes/clients/keys.ts";
@@ -93,6 +94,7 @@ export function apiRoutes(
     ...clientsRoutes(options),
     rotateSecretRoute(options),
     ...keyRoutes(options),
+    checkAccessRoute(options),
     ...userRoutes(options),
     ...groupRoutes(options),
     passwordRoute(options),

@@ -26,6 +26,7 @@ import {
   requireRoomForKey,
   usesRightsOnly,
 } from "./access-keys.ts";
+import { type AccessAnswer, type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { type KeySecretOptions, secretFields } from "./new-key.ts";
 import { checkPolicyName } from "./policies.ts";
@@ -72,6 +73,8 @@ export interface UserOperations extends ServiceAccountOperations {
   page(grant: Grant, after?: string): Promise<UserPage>;
   /** A user may ask for itself. */
   get(grant: Grant, name: string): Promise<User>;
+  /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
+  can(grant: Grant, question: AccessQuestion): Promise<AccessAnswer>;
   /** @throws {DepositoError} `name-taken`, `limit-reached` */
   add(grant: Grant, user: NewUser, context?: SettingContext): Promise<User>;
   set(
@@ -123,6 +126,7 @@ export function userOperations(options: Options): UserOperations {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
       return describeUser(catalog, requireUser(catalog, grant, name));
     },
+    can: async (grant, question) => checkAccess(catalog, grant, question, options.clock.wallMs()),
     add: (grant, user, context = {}) => addUser(options, grant, user, context),
     async set(grant, name, change, context = {}) {
       requireFullAccess(grant, "manage users");

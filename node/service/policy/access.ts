@@ -57,7 +57,7 @@ export class Access {
         right,
         name,
         isPrefix,
-        factOf: (key) => factOf(key, this.#sources, question, details),
+        factOf: (key) => factOf(key, this.#sources, question, details.attributes),
       };
       const decision = this.#principal.decide(question);
       if (decision.allows === "none") return decision;

@@ -54,7 +54,7 @@ export interface Concerned {
 
 export interface Decision {
   readonly allows: Coverage;
-  /** The `Deny` that refuses, or else the first `Allow` that applies furthest. Undefined if none applies. */
+  /** The `Deny` that refuses, or else the `Allow` that applies furthest in the narrowest set. Undefined if none applies. */
   readonly statement: Statement | undefined;
 }
 
@@ -75,8 +75,8 @@ export function decide({ denies, sets }: Concerned, question: Question): Decisio
       if (best === "all") break;
     }
     if (best === "none") return { allows: "none", statement: undefined };
+    if (statement === undefined || (allows === "all" && best === "some")) statement = allow;
     allows = least(allows, best);
-    statement ??= allow;
   }
   return { allows, statement };
 }

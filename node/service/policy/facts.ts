@@ -1,8 +1,8 @@
 /** Gives the value of each condition key for a question. */
 
 import type { FileAttributes } from "../../catalog/model/types.ts";
-import type { Details } from "./access.ts";
-import { existingTagKey, listingKeys, requestTagKey } from "./conditions.ts";
+import { isListing } from "./actions.ts";
+import { existingTagKey, listingKeys, requestTagKey, uploadKeys } from "./conditions.ts";
 import type { Fact, Question } from "./decide.ts";
 
 /** What the API knows about a request. */
@@ -14,6 +14,8 @@ export interface RequestFacts {
   readonly versionId?: string | undefined;
   /** S3's `x-amz-` headers. `checked` for the later requests of an upload in parts, which do not repeat them. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | "checked";
+  /** There is no request, only a question about one. What that request would bring is unknown. */
+  readonly isHypothetical?: boolean;
 }
 
 export interface ConnectionFacts {
@@ -42,8 +44,9 @@ const ofConnection: ReadonlyMap<string, (connection: ConnectionFacts) => string 
 const one = (value: string | readonly string[] | undefined): Fact =>
   value === undefined ? undefined : [String(value)];
 
-export function factOf(key: string, sources: FactSources, question: Question, details: Details): Fact {
+export function factOf(key: string, sources: FactSources, question: Question, attributes?: FileAttributes): Fact {
   const { connection, listing, headers, versionId, nowMs } = sources;
+  if (sources.isHypothetical === true && isUpToRequest(key, question)) return "unknown";
   const read = ofConnection.get(key);
   if (read !== undefined) return connection === undefined ? "checked" : one(read(connection));
   if (key === "aws:username" || key === "aws:userid") return one(sources.userName);
@@ -59,8 +62,16 @@ export function factOf(key: string, sources: FactSources, question: Question, de
     return tagIn(sources.tagsOf(question.name), key.slice(existingTagKey.length));
   }
   // Every write asks again with its attributes, in whatever form they came: see `requireAttributes`.
-  if (details.attributes === undefined && question.action?.startsWith("s3:PutObject")) return "checked";
-  return factOfAttributes(key, details.attributes ?? {}, nowMs);
+  if (attributes === undefined && question.action?.startsWith("s3:PutObject")) return "checked";
+  return factOfAttributes(key, attributes ?? {}, nowMs);
+}
+
+/** Whether requests with this action and name can differ in the key's value. */
+function isUpToRequest(key: string, { action }: Question): boolean {
+  if (ofConnection.has(key) || key.startsWith("s3:x-amz-")) return true;
+  if (listingKeys.includes(key))
+    return action === "s3:ListBucketMultipartUploads" || (isListing(action) && key !== "s3:prefix");
+  return action?.startsWith("s3:PutObject") === true && (uploadKeys.includes(key) || key.startsWith(requestTagKey));
 }
 
 function factOfAttributes(key: string, { tags = {}, retention, isHeld }: FileAttributes, nowMs: number): Fact {

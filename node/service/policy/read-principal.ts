@@ -57,9 +57,11 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
   const attached = holder?.isUser ? attachedPolicies(view, holder) : [];
   const isOrphan = key !== undefined && holder === undefined && key.parent !== key.clientId;
   if (attached === undefined || isOrphan || key?.hasPublishedPassword) return { holder, sets: undefined };
-  const own = attached.flatMap(({ name }): Source | readonly [] => {
+  const own = attached.flatMap(({ name, group }): Source | readonly [] => {
     const written = builtIn.get(name) ?? (holder && readPolicy(view, holder.clientId, name));
-    return written === undefined ? [] : { origin: name, written };
+    return written === undefined
+      ? []
+      : { origin: group === undefined ? name : `${name} of the group ${group}`, written };
   });
   if (key?.parent === undefined || key.rights === undefined) return { holder, sets: [own] };
   const written = { rights: key.rights, document: key.policyDocument, isExact: key.isPolicyExact };
@@ -138,8 +140,8 @@ const parsed = new WeakMap<Written, readonly PolicyStatement[]>();
 
 function statementsOf({ origin: name, written }: Source, userName: string): readonly Statement[] {
   const origin = `the policy ${name}`;
-  if (written.isExact !== true || written.document === undefined)
-    return [statementOfRights(written.rights ?? [], origin)];
+  if (written.document === undefined) return [statementOfRights(written.rights ?? [], origin)];
+  if (written.isExact !== true) return [statementOfRights(written.rights ?? [], `the translated rights of ${origin}`)];
   const statements = parsed.get(written) ?? parsePolicy(JSON.parse(written.document), "user");
   parsed.set(written, statements);
   return statements.map((statement) => bindStatement(statement, { origin, userName }));

@@ -36,6 +36,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/users", "client"],
   ["post", "/v1/users", "client"],
   ["get", "/v1/users/{name}", "client"],
+  ["post", "/v1/users/{name}/can", "client"],
   ["patch", "/v1/users/{name}", "client"],
   ["delete", "/v1/users/{name}", "client"],
   ["get", "/v1/groups", "client"],

@@ -363,6 +363,9 @@ const clients = [
     },
     { name: "conditional" },
   ),
+  route("POST /v1/users/{name}/can", async (account) =>
+    withJson({ action: "s3:GetObject", path: `${account.bucket}/file` }, await userParams(account)),
+  ),
   route("DELETE /v1/users/{name}", userParams),
   route("GET /v1/groups"),
   route("POST /v1/groups", async (account) =>

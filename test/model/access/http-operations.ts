@@ -243,6 +243,7 @@ const accounts = {
   remotes: get(() => "remotes"),
   users: get(() => "users", open),
   otherUser: refused(({ otherUser }) => http("GET", `users/${otherUser}`)),
+  otherUserCan: refused(({ otherUser }) => http("POST", `users/${otherUser}/can`, { action: "get", path: "/" })),
   keys: get(() => "keys", open),
   newKey: refused(() => http("POST", "keys", { can: "write", admin: true })),
   groups: refused(() => http("GET", "groups")),

@@ -36,6 +36,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/users": "listUsers",
   "post /v1/users": "addUser",
   "get /v1/users/{name}": "readUser",
+  "post /v1/users/{name}/can": "checkAccess",
   "patch /v1/users/{name}": "editUser",
   "delete /v1/users/{name}": "removeUser",
   "get /v1/groups": "listGroups",

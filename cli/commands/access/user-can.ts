@@ -1,0 +1,45 @@
+/** `deposito user can`: shows the server's answer to whether a user may do something. */
+
+import type { Command } from "commander";
+import { actions } from "../../../client/base/rights.ts";
+import { describeReason } from "../../../client/display/access-answer.ts";
+import { type AccessQuestion, DepositoProblem } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+export function addUserCan(user: Command): void {
+  withCommonOptions(
+    user
+      .command("can <user> <action> <path>")
+      .summary("tell whether a user may do something, and which statement decides")
+      .description(
+        "Answers allowed, refused, or depends: on the name inside a folder, or on the request, such as its source " +
+          "address. Exits with 0 if allowed, and otherwise with 5. The user may also be a service account's id. " +
+          `The action is an S3 action or one of ${actions.join(", ")}. A folder ends in /, and / is all files.\n` +
+          "  deposito user can ana delete photos/2026/\n" +
+          "  deposito user can ana s3:GetObject docs/plan.pdf",
+      ),
+  ).action((name: string, action: string, path: string, options: CommonOptions) =>
+    inSession(options, (session) => can(session, name, { action, path })),
+  );
+}
+
+async function can(session: Session, name: string, question: AccessQuestion): Promise<void> {
+  const { output, signal } = session;
+  const { users } = output.texts;
+  session.useHints({ "key-not-found": users.listHint, forbidden: users.can.forbiddenHint });
+  const result = await session
+    .client()
+    .userCan(name, question, { signal })
+    .catch((error: unknown) => {
+      const isInvalid = error instanceof DepositoProblem && ["invalid-body", "invalid-name"].includes(error.slug);
+      throw isInvalid ? new CommandError("usage", error.detail) : error;
+    });
+  const { answer, action, path } = result;
+  output.result(result, [
+    `${users.can.answers[answer]}  ${action}  ${path}`,
+    describeReason(result, users.can.reasons),
+  ]);
+  if (answer !== "allowed") session.setExitReason("conflict");
+}

@@ -1,0 +1,70 @@
+/** The Access page's dialog that asks the server whether a user may do something. */
+
+import { useId, useState } from "preact/hooks";
+import { actions } from "../../client/base/rights.ts";
+import { describeReason } from "../../client/display/access-answer.ts";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { AccessAnswer, DepositoClient } from "../../client/index.ts";
+import { useAction } from "../components/async-hooks.ts";
+import { Dialog } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { fieldValue } from "../components/form-fields.ts";
+import { text } from "../text/text.ts";
+
+interface CheckAccessProps {
+  readonly client: DepositoClient;
+  readonly name: string;
+  readonly onClose: () => void;
+}
+
+const plainField = { required: true, autocomplete: "off", spellcheck: false, autocapitalize: "none" } as const;
+
+export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
+  const { check: strings, actions: actionNames } = text.value.access.users;
+  const [result, setResult] = useState<AccessAnswer>();
+  const { isBusy, error, submit } = useAction();
+  const listId = useId();
+  const check = async (form: HTMLFormElement) => {
+    setResult(undefined);
+    setResult(await client.userCan(name, { action: fieldValue(form, "action"), path: fieldValue(form, "path") }));
+  };
+  return (
+    <Dialog title={strings.title(escapeUnprintable(name))} isBusy={isBusy} onClose={onClose}>
+      <form class="fields" onSubmit={submit(check)}>
+        <p>{strings.help}</p>
+        <label>
+          <span>{strings.action}</span>
+          <input name="action" list={listId} {...plainField} />
+        </label>
+        <datalist id={listId}>
+          {actions.map((action) => (
+            <option key={action} value={action} label={actionNames[action]} />
+          ))}
+        </datalist>
+        <label>
+          <span>{strings.path}</span>
+          <input name="path" {...plainField} />
+        </label>
+        <div role="status">
+          {result !== undefined && (
+            <p>
+              <strong>{strings.answers[result.answer]}</strong>: {result.action}{" "}
+              <bdi>{escapeUnprintable(result.path)}</bdi>
+              <br />
+              {escapeUnprintable(describeReason(result, strings.reasons))}
+            </p>
+          )}
+        </div>
+        <ErrorMessage error={error} />
+        <div class="dialog-actions">
+          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+            {text.value.close}
+          </button>
+          <button type="submit" class="button primary" disabled={isBusy}>
+            {strings.submit}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,110 @@
+/** Answers whether a user may do something, with the grant that its request would get. */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { Coverage } from "../../base/pattern-set.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { parseFileName, prefixOfFolder } from "../../catalog/model/names.ts";
+import { type Action, actions } from "../../catalog/model/rights.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { type AccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import type { Access } from "../policy/access.ts";
+import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "../policy/actions.ts";
+import type { Decision } from "../policy/decide.ts";
+import { readHolding } from "../policy/read-principal.ts";
+import { Grant, readSecretRow } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+
+export interface AccessQuestion {
+  /** A user's name, or a service account's id. */
+  readonly name: string;
+  /** A right or an S3 action, in any case. */
+  readonly action: string;
+  readonly path: string;
+}
+
+/** Why a key is refused whatever its statements say. */
+type Obstacle = "disabled" | "expired" | "published-password" | "group-disabled";
+
+export interface AccessAnswer extends Decision {
+  readonly action: Action | S3Action;
+  /** The file or the folder that the answer is about. */
+  readonly path: string;
+  readonly obstacle?: Obstacle;
+}
+
+/** @throws {DepositoError} `forbidden`, `key-not-found`, `invalid-body`, `invalid-name` */
+export function checkAccess(catalog: CatalogView, asker: Grant, question: AccessQuestion, nowMs: number): AccessAnswer {
+  const key = requireSubject(catalog, asker, question.name);
+  const action = parseAction(question.action);
+  const path = pathFor(action, question.path);
+  const refused = (obstacle: Obstacle) => ({ action, path, allows: "none", statement: undefined, obstacle }) as const;
+  const row = readSecretRow(catalog, question.name, nowMs);
+  if (row === undefined) return refused(key.endsAt !== undefined && key.endsAt <= nowMs ? "expired" : "disabled");
+  const { holder, sets } = readHolding(catalog, key);
+  if (sets === undefined)
+    return refused(key.hasPublishedPassword || holder?.hasPublishedPassword ? "published-password" : "group-disabled");
+  const { access } = Grant.ofVerified(row);
+  access.describe({ isHypothetical: true });
+  const decision = isS3Action(action)
+    ? decideAction(access, action, path)
+    : access.decide(action, path, { isPrefix: isFolder(path) });
+  return { action, path, ...decision };
+}
+
+function requireSubject(catalog: CatalogView, asker: Grant, name: string): AccessKey {
+  const key = readKeyByPublicId(catalog, name);
+  if (name !== asker.publicId && key?.parent !== asker.keyId) requireFullAccess(asker, "ask about other users");
+  if (key?.clientId === asker.clientId && (key.isUser || key.parent !== undefined)) return key;
+  throw new DepositoError("key-not-found", `there is no user or service account ${name}`);
+}
+
+function parseAction(text: string): Action | S3Action {
+  const action = [...actions, ...s3Actions].find((each) => each.toLowerCase() === text.toLowerCase());
+  if (action !== undefined) return action;
+  throw new DepositoError(
+    "invalid-body",
+    `the action is unknown: name one of ${actions.join(", ")}, or an S3 action such as s3:GetObject, s3:PutObject, s3:DeleteObject or s3:ListBucket`,
+  );
+}
+
+const isS3Action = (action: Action | S3Action): action is S3Action => action.startsWith("s3:");
+const isFolder = (path: string) => path === "" || path.endsWith("/");
+
+/** What is not done to single files is done to a folder, and most of that to its whole bucket. */
+function pathFor(action: Action | S3Action, text: string): string {
+  if (prefixOfFolder(text) === "" || action === "s3:ListAllMyBuckets") return "";
+  const path = parseFileName(text);
+  const named = isS3Action(action) ? action : actionsOfRight[action][0];
+  if (factsOf(named).on === "object") return path;
+  const folder = isFolder(path) ? path : `${path}/`;
+  return isListing(named) || action === "configure" ? folder : bucketOf(folder);
+}
+
+/** These answer for no right, but no request uses them without it. */
+const companions: Readonly<Partial<Record<S3Action, readonly Action[]>>> = {
+  "s3:GetObjectAttributes": ["get"],
+  "s3:GetObjectVersionAttributes": ["get"],
+  "s3:BypassGovernanceRetention": ["lock"],
+};
+
+/** Rights on folders can allow a part of an action: `add` allows `s3:PutObject` only for a new name. */
+function decideAction(access: Access, action: S3Action, path: string): Decision {
+  const { on, answersFor } = factsOf(action);
+  const details = { action, isPrefix: isFolder(path) };
+  if (isListing(action)) access.describe({ listing: new Map([["prefix", path.slice(bucketOf(path).length)]]) });
+  const rights = companions[action] ?? answersFor;
+  if (rights.length > 0) {
+    const decisions = rights.map((right) => access.decide(right, path, details));
+    const best = strongest(decisions);
+    return decisions.every(({ allows }) => allows === best.allows) ? best : { ...best, allows: "some" };
+  }
+  // Any right inside a bucket is enough to read its settings.
+  const inside = on === "bucket" && path !== "" ? access.prefixes("any", details) : [];
+  const names = [path, ...inside.filter((prefix) => prefix.startsWith(path))];
+  return strongest(names.map((name) => access.decide("any", name, details)));
+}
+
+function strongest(decisions: readonly Decision[]): Decision {
+  const first = (coverage: Coverage) => decisions.find(({ allows }) => allows === coverage);
+  return first("all") ?? first("some") ?? (decisions[0] as Decision);
+}
