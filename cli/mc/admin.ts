@@ -3,18 +3,21 @@
 import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { actions } from "../../client/base/rights.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { describeRight } from "../options/right-options.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { type Call, ignoring, type McCommand, type McCommands, McError } from "./command.ts";
 import { readGroup } from "./groups.ts";
 import { readKeys } from "./keys.ts";
 
+const rights = z.array(z.object({ prefix: z.string(), actions: z.array(z.enum(actions)) })).optional();
 const user = z.object({
   status: z.string(),
   policyName: z.string().optional(),
   memberOf: z.array(z.string()).optional(),
-  rights: z.array(z.object({ prefix: z.string(), actions: z.array(z.enum(actions)) })).optional(),
+  rights,
 });
+const policy = z.looseObject({ TranslatedRights: rights });
 const count = z.looseObject({ count: z.number() });
 const serverInfo = z.looseObject({
   servers: z.array(z.looseObject({ endpoint: z.string(), state: z.string() })),
@@ -63,9 +66,15 @@ export const adminCommands: McCommands = {
   "admin policy info": {
     usage: "ALIAS POLICY",
     async run(call) {
-      const [, name = ""] = call.operands;
-      const policyInfo = await readAdmin(call, "info-canned-policy", { query: { name, v: "2" } }, z.looseObject({}));
+      const [alias = "", name = ""] = call.operands;
+      const policyInfo = await readAdmin(call, "info-canned-policy", { query: { name, v: "2" } }, policy);
       call.print(JSON.stringify(policyInfo), { ...policyFields(name), policyInfo });
+      if (policyInfo.TranslatedRights === undefined) return;
+      const given = policyInfo.TranslatedRights.map(describeRight).join(", ") || "none";
+      call.warn(
+        `the policy ${name} was stored before feature level 6, so it gives the rights that it was translated to, which can exceed its document: ${given}. ` +
+          `At level 6, store the document again to apply it as written: mc admin policy create ${shellQuote(alias)} ${shellQuote(name)} FILE`,
+      );
     },
   },
   "admin policy ls": {

@@ -37,10 +37,16 @@ export const policyCalls: AdminCalls = {
   "GET info-canned-policy": adminCall(
     { query: { ...query, v: z.literal("2").optional() } },
     async (request, { name, v }) => {
-      const { document, updatedAt } = await requirePolicy(request, name);
+      const { document, updatedAt, isTranslated, rights } = await requirePolicy(request, name);
       const Policy: unknown = JSON.parse(document);
       if (v === undefined) return Policy;
-      return { PolicyName: name, Policy, ...(updatedAt !== undefined && { UpdateDate: isoTime(updatedAt) }) };
+      return {
+        PolicyName: name,
+        Policy,
+        ...(updatedAt !== undefined && { UpdateDate: isoTime(updatedAt) }),
+        // MinIO has no such field, and its clients skip it.
+        ...(isTranslated && { TranslatedRights: rights }),
+      };
     },
   ),
   "GET list-canned-policies": adminCall({ query: {} }, async ({ options, grant }) => {
