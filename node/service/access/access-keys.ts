@@ -27,6 +27,7 @@ import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import { readPrincipal } from "../policy/read-principal.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Credentials, Grant } from "../request/grant.ts";
@@ -149,7 +150,7 @@ export function keyOperations(options: Options): KeyOperations {
     async addKey(grant, wanted, context) {
       const { catalog } = options.replication;
       const { key, secret } = await addKey(options, grant, fieldsOfNewKey(catalog, grant, wanted), context);
-      return { key: describeKey(catalog, key), secret };
+      return { key: describeKey(catalog, grant, key), secret };
     },
     removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
     ensureRootKey: (wanted, context) => ensureRootKey(options, wanted, context),
@@ -173,16 +174,17 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
   for (const key of managesKeys(grant) ? await readManagedKeys(options, grant) : [grant.key]) {
     if (key === undefined || key.isUser) continue;
     if (key.parent !== undefined) await options.ticks.acquire();
-    const described = describeKey(options.replication.catalog, key);
+    const described = describeKey(options.replication.catalog, grant, key);
     bytes += listedBytesOf(described.effectiveRights ?? []);
     listed.push(bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined } : described);
   }
   return listed;
 }
 
-function describeKey(catalog: CatalogView, key: AccessKey): ListedKey {
+function describeKey(catalog: CatalogView, { client }: Grant, key: AccessKey): ListedKey {
   if (key.parent === undefined) return key;
-  const rights = readRights(catalog, key) ?? [];
+  const ofLog = readRights(catalog, key);
+  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key).shownRights(ofLog);
   const parent = readAccessKey(catalog, key.parent);
   return {
     ...key,

@@ -13,6 +13,7 @@ import { type AccessKey, publicIdOf, readAccessKey, readKeyByPublicId } from "..
 import { readUserRights } from "../../catalog/tables/key-rights.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import type { ServiceOptions } from "../options.ts";
+import { readPrincipal } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -116,7 +117,7 @@ export function userOperations(options: Options): UserOperations {
       for (const key of (await readUsers(options, grant)).filter((each) => publicIdOf(each) > after)) {
         if (bytes >= maxListedRightsBytes) return { users, next: users.at(-1)?.name };
         await options.ticks.acquire();
-        const user = describeUser(catalog, key);
+        const user = describeUser(catalog, grant, key);
         bytes += listedBytesOf(user.rights) + listedBytesOf(user.effectiveRights);
         users.push(user);
       }
@@ -124,14 +125,14 @@ export function userOperations(options: Options): UserOperations {
     },
     async get(grant, name) {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
-      return describeUser(catalog, requireUser(catalog, grant, name));
+      return describeUser(catalog, grant, requireUser(catalog, grant, name));
     },
     can: async (grant, question) => checkAccess(catalog, grant, question, options.clock.wallMs()),
     add: (grant, user, context = {}) => addUser(options, grant, user, context),
     async set(grant, name, change, context = {}) {
       requireFullAccess(grant, "manage users");
       await editUser(options, grant, requireUser(catalog, grant, name), change, context);
-      return describeUser(catalog, requireUser(catalog, grant, name));
+      return describeUser(catalog, grant, requireUser(catalog, grant, name));
     },
     async remove(grant, name, context = {}) {
       requireFullAccess(grant, "manage users");
@@ -201,7 +202,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
       throw new DepositoError("name-taken", `another user or key has the name ${name}: choose another name`);
     requireDone(outcome);
   }
-  return describeUser(catalog, requireUser(catalog, grant, name));
+  return describeUser(catalog, grant, requireUser(catalog, grant, name));
 }
 
 async function editUser(
@@ -299,8 +300,9 @@ function storedUser(key: AccessKey): StoredUser {
   };
 }
 
-function describeUser(catalog: CatalogView, key: AccessKey): User {
-  return { ...storedUser(key), effectiveRights: readUserRights(catalog, key) };
+function describeUser(catalog: CatalogView, { client }: Grant, key: AccessKey): User {
+  const effectiveRights = readPrincipal(catalog, client, key).shownRights(readUserRights(catalog, key));
+  return { ...storedUser(key), effectiveRights };
 }
 
 /** @throws {DepositoError} `key-not-found` */

@@ -59,6 +59,16 @@ export class Principal {
     return this.#rights;
   }
 
+  /** Whether a policy's document takes part in the decisions. */
+  get hasDocuments(): boolean {
+    return (this.parts.documents?.length ?? 0) > 0;
+  }
+
+  /** The rights to show. The log's are exact, and cost nothing, unless a document takes part. */
+  shownRights(ofLog: Rights): Rights {
+    return this.hasDocuments ? this.rights : ofLog;
+  }
+
   rightsWhere(isEnough: (allows: Decision["allows"]) => boolean): Rights {
     const factOf = (key: string) => (key === "s3:prefix" || key === "s3:delimiter" ? undefined : "unknown");
     const has = (right: Action, name: string) =>

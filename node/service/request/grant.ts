@@ -242,12 +242,12 @@ export class Grant {
 
   /** A summary for people and programs: where the key has each right, at least for some names or requests. */
   get rights(): Rights {
-    return this.hasDocuments ? this.#identity.principal.rights : this.#identity.rights;
+    return this.#identity.principal.shownRights(this.#identity.rights);
   }
 
   /** Whether a policy's document takes part in the decisions. */
   get hasDocuments(): boolean {
-    return (this.#identity.principal.parts.documents?.length ?? 0) > 0;
+    return this.#identity.principal.hasDocuments;
   }
 
   /** Whether the rights can be changed while the secret stays the same. */

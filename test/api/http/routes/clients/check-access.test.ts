@@ -146,3 +146,17 @@ test("Can: a user asks only about itself and its service accounts, and a wrong q
     assert.match(`${status} ${text}`, expected, `${name} ${question}`);
   }
 });
+
+test("Rights: users and service accounts are shown with what a Deny takes and a bucket policy gives", async () => {
+  const noDeleting = documentOf(statement("Deny", "s3:DeleteObject", "*"));
+  await policies.set(grant, { name: "no-deleting", document: noDeleting });
+  await users.set(grant, "alice", { policies: ["no-deleting"] });
+  await allow({ "own/": ["get", "delete"] });
+  const heir = await users.addServiceAccount(grant, { parent: "alice" });
+  const expected = ["own/", "shared/", "team/"].map((prefix) => ({ prefix, actions: ["get"] }));
+  const current = await service.authenticate({ clientId: cluster.client, secret: cluster.secret });
+  const listed = (await service.keys(current)).find(({ keyId }) => keyId === heir.key.keyId);
+  assert.deepEqual((await users.get(current, "alice")).effectiveRights, expected);
+  assert.deepEqual(listed?.effectiveRights, expected);
+  assert.deepEqual((await service.authenticate(alice)).rights, expected);
+});
