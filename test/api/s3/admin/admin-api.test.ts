@@ -106,10 +106,11 @@ test("mc admin: a user who may read a bucket sees the settings that its policy a
     assert.ok((await s3.request("PUT", `/settings?${name}`, { body })).status < 300, name);
   await ok("PUT add-canned-policy?name=reader", JSON.stringify(policy("s3:Get*", "settings/*")));
   const reader = await addUser("reader", "reader");
-  const names = [...Object.keys(documents), "location", "versioning", "object-lock", "policyStatus", "uploads"];
+  const names = [...Object.keys(documents), "location", "versioning", "object-lock", "policyStatus"];
   const readAll = (as: Key) =>
     Promise.all(names.map(async (name) => (await s3.request("GET", `/settings?${name}`, { as })).text));
   assert.deepEqual(await readAll(reader), await readAll(owner));
+  assert.equal((await s3.request("GET", "/settings?uploads", { as: reader })).status, 403);
   assert.equal((await s3.request("DELETE", "/settings")).status, 204);
 });
 
@@ -154,7 +155,7 @@ test("mc admin: a group gives its policy to its members, and is removed only whe
   await ok("PUT set-group-status?group=team&status=disabled");
   const { status, members, policy: attached } = await ok("GET group?group=team");
   assert.deepEqual([status, members, attached], ["disabled", ["member"], "readonly"]);
-  assert.notEqual(await read(member), 200);
+  assert.equal(await read(member), 403);
   const removal = update({ members: null, isRemove: true });
   await refused(/^400 XMinioAdminGroupNotEmpty/, "PUT update-group-members", removal);
   await ok("PUT update-group-members", update({ members: ["member"], isRemove: true }));
@@ -202,7 +203,7 @@ test("mc admin: a body that differs from the signed one changes nothing", async 
 test("mc admin: every call and field that is not honoured is refused by name", async () => {
   const denial = JSON.stringify(policy("s3:*")).replace("Allow", "Deny");
   const create = "PUT add-canned-policy?name=bad";
-  await refused(/^400 XMinioMalformedIAMPolicy .*statement 1: the Effect Deny/, create, denial);
+  await refused(/^400 XMinioMalformedIAMPolicy .*Effect/, create, denial.replace("Deny", "Forbid"));
   await refused(/has the field Effect twice/, create, denial.replace('"Deny"', '"Deny","Effect":"Allow"'));
   await refused(/^400 .*takes no body/, "PUT set-user-status?accessKey=eva&status=enabled", "text");
   await refused(/^400 .*accessKey in the query is missing/, "GET user-info");
