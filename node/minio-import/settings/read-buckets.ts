@@ -7,18 +7,18 @@ import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
 import { lockDocument, parseDefaultRetention } from "../../api/s3/operations/bucket/lock.ts";
 import { parseVersioning, versioningDocument } from "../../api/s3/operations/bucket/versioning.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations/tagging.ts";
-import { parseBucketPolicy } from "../../api/s3/public/bucket-policy.ts";
 import { parseXml } from "../../api/s3/xml/reader.ts";
 import { documentShape, text } from "../../api/s3/xml/shape.ts";
-import { maxPolicyBytes } from "../../catalog/model/limits.ts";
-import type { PublicationSettings } from "../../catalog/tables/publications.ts";
+import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
+import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
 import { checkRulesSize, folderLimits } from "../../service/folders/limits.ts";
 import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
+import { translateBucketPolicy } from "./read-bucket-policy.ts";
 import { attempt, Refusal } from "./system-files.ts";
 
 export interface Bucket {
@@ -28,7 +28,7 @@ export interface Bucket {
   readonly hasLocks: boolean;
   readonly retention: DefaultRetention | undefined;
   readonly tags: Tags | undefined;
-  readonly publication: Pick<PublicationSettings, "reads" | "lists" | "policy"> | undefined;
+  readonly publication: PolicyChange | undefined;
   readonly lifecycle: LifecycleConfiguration | undefined;
 }
 
@@ -95,19 +95,11 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
       const { TagSet } = parseXml(xml, taggingDocument);
       return TagSet?.Tag && parseTagSet(TagSet, "bucket");
     }),
-    publication: await read("PolicyConfigJSON", "policy", "policy", (policy) => parsePublication(policy, name)),
+    publication: await read("PolicyConfigJSON", "policy", "policy", (policy) =>
+      translateBucketPolicy(policy, name, report),
+    ),
     lifecycle: await read("LifecycleConfigXML", "rule", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
   };
-}
-
-function parsePublication(policy: string, bucket: string): Bucket["publication"] {
-  if (Buffer.byteLength(policy) > maxPolicyBytes)
-    throw new Refusal(`a policy can have at most ${maxPolicyBytes} bytes`);
-  const { reads, lists, isWholePolicy } = parseBucketPolicy(policy, bucket);
-  if (!isWholePolicy) throw new Refusal("it does more than let everyone read and list");
-  if (reads.some((pattern) => pattern.includes("?")))
-    throw new Refusal("? in a Resource is one byte in MinIO and one character in deposito, so more would be public");
-  return { reads, lists, policy };
 }
 
 /** The earliest of all matching rules acts, so leaving one out never makes anything expire earlier. */
@@ -135,9 +127,13 @@ function withOneFilter({ Filter = {}, ...rule }: RuleElement): RuleElement {
 
 /** Versioning and lifecycle rules share one limit. Versioning comes first, because a bucket cannot do without it. */
 function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readonly Bucket[] {
-  const used = { rules: 0, publication: 0 };
+  const policy = {
+    max: maxBucketPolicies,
+    refusal: "buckets have a policy that does more than let everyone read and list",
+  };
+  const used = { rules: 0, publication: 0, policy: 0 };
   const fits = (limit: keyof typeof used, count: number, kind: ProblemKind, subject: string): boolean => {
-    const { max, refusal } = folderLimits[limit];
+    const { max, refusal } = { ...folderLimits, policy }[limit];
     const hasRoom = used[limit] + count <= max;
     if (hasRoom) used[limit] += count;
     else report({ kind, subject, reason: `${max} ${refusal}` });
@@ -149,11 +145,14 @@ function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readon
       const { name, s3Versions, lifecycle, publication } = bucket;
       const rows = lifecycle ? withConfiguration([], prefixOf(name), lifecycle).length - (s3Versions ? 1 : 0) : 0;
       const hasRules = fits("rules", rows, "rule", `lifecycle of bucket ${name}`);
-      const isPublic = fits("publication", publication ? 1 : 0, "policy", `policy of bucket ${name}`);
+      const subject = `policy of bucket ${name}`;
+      const hasPolicy =
+        fits("publication", publication?.reads ? 1 : 0, "policy", subject) &&
+        fits("policy", publication?.bucketPolicy ? 1 : 0, "policy", subject);
       return {
         ...bucket,
         lifecycle: hasRules ? lifecycle : undefined,
-        publication: isPublic ? publication : undefined,
+        publication: hasPolicy ? publication : undefined,
       };
     });
 }

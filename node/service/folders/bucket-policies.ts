@@ -9,7 +9,7 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
-import { isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
+import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };
@@ -30,8 +30,8 @@ export function policyChange(
   const removal = { reads: null, lists: null, policy: null, ...(isExact && { bucketPolicy: null }) };
   if (text === undefined) return removal;
   const policy = readBucketPolicy(JSON.parse(text), bucket);
-  const { reads, lists, allowsWrites, isWholePolicy } = publicPartOf(policy);
-  if (isWholePolicy) return { ...removal, reads, lists, policy: text };
+  const change = { ...removal, ...changeOfPolicy(policy, text) };
+  if (typeof change.bucketPolicy !== "string") return change;
   if (!isExact)
     throw new DepositoError(
       "invalid-body",
@@ -51,9 +51,16 @@ export function policyChange(
       "limit-reached",
       `${maxBucketPolicies} buckets have a policy that does more than let everyone read and list, the limit: attach policies to users instead`,
     );
+  return change;
+}
+
+/** The fields that store a policy in a bucket that has none. */
+export function changeOfPolicy(policy: BucketPolicy, text: string): PolicyChange {
+  const { reads, lists, allowsWrites, isWholePolicy } = publicPartOf(policy);
+  if (isWholePolicy) return { reads, lists, policy: text };
   const opened =
     policy.statements.some(isPublic) && ({ reads, lists, byPolicy: allowsWrites ? "writes" : "reads" } as const);
-  return { ...removal, ...opened, bucketPolicy: text };
+  return { ...opened, bucketPolicy: text };
 }
 
 /**

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { PublicName } from "../../../node/catalog/model/names.ts";
 import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
+import { root } from "../support/s3-port.ts";
 import { bucket, createdAt, documentOf, importSettings, read, volumeOf } from "./system-volume.ts";
 
 const versioning = (status: string, more = "") => ({
@@ -48,10 +50,30 @@ test("Import: a refused lifecycle rule is left out alone, and a rule with an odd
   );
 });
 
+test("Import: a bucket policy gives anonymous callers and keys the rights that they had in MinIO", async (t) => {
+  const statement = (Effect: string, Action: readonly string[], key: string, name = "*") => {
+    return { Effect, Principal: { AWS: [name] }, Action, Resource: [`arn:aws:s3:::web/${key}`] };
+  };
+  const Statement = [
+    statement("Allow", ["s3:GetObject", "s3:PutObject"], "*"),
+    statement("Deny", ["s3:*"], "private/*"),
+    statement("Allow", ["s3:DeleteObject"], "*", "ana"),
+  ];
+  const PolicyConfigJSON = JSON.stringify({ Version: "2012-10-17", Statement });
+  const { service, reported } = await importSettings(t, volumeOf(bucket("web", { PolicyConfigJSON })));
+  const everyone = await service.publications.anonymousGrant("web" as PublicName);
+  const owner = await service.authenticate(root);
+  assert.deepEqual(reported, ["policy: statement 3 of the policy of bucket web"]);
+  assert.deepEqual(
+    [everyone?.may("add", "web/a"), everyone?.may("get", "web/private/a"), owner.may("get", "web/private/a")],
+    [true, false, true],
+  );
+});
+
 test("Import: a bucket stays private if its policy is refused in part, or would publish more", async () => {
   for (const document of [
-    published("web/*", { Action: ["s3:GetObject", "s3:PutObject"] }),
-    published("web/*", { Condition: { IpAddress: { "aws:SourceIp": ["10.0.0.0/8"] } } }),
+    published("web/*", { Action: ["s3:GetObject", "s3:PutObjectRetention"] }),
+    published("web/*", { Condition: { StringEquals: { "aws:SourceVpc": ["a"] } } }),
     published("web/?.txt"),
     published("web/*", { Sid: "x".repeat(30_000) }),
   ]) {
