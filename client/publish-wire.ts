@@ -45,6 +45,14 @@ export const publicFolder = z
     listedPrefixes: z.array(z.string()).optional().meta({
       description: "The prefixes that anyone can list, relative to the folder, if only some names can be listed",
     }),
+    hasExceptions: z.boolean().optional().meta({
+      description:
+        "Whether a `Deny` or a condition of the bucket policy refuses some reads that `patterns` would allow",
+    }),
+    writePatterns: z.array(z.string()).optional().meta({
+      description:
+        "Only if the bucket policy lets anyone upload or delete: the names on which it may, in the form of `patterns`",
+    }),
     indexPage: indexPage.nullable(),
     errorPage: errorPage.nullable(),
   })

@@ -7,27 +7,37 @@ import type { PublicFolderJson } from "../publish-wire.ts";
 
 type Report = Pick<
   PublicFolderJson,
-  "folder" | "files" | "list" | "patterns" | "listedPrefixes" | "hasAcls" | "blocksNewAcls"
+  | "folder"
+  | "files"
+  | "list"
+  | "patterns"
+  | "listedPrefixes"
+  | "hasAcls"
+  | "blocksNewAcls"
+  | "hasExceptions"
+  | "writePatterns"
 >;
 
 const maxShown = 3;
 
-/** Whether anyone can read or list anything. Website settings alone also keep a folder's public name. */
-export function isAnyPartPublic({ files, list, listedPrefixes = [] }: Report): boolean {
-  return files !== "none" || list || listedPrefixes.length > 0;
+/** Whether anyone can read, list or write anything. Website settings alone also keep a folder's public name. */
+export function isAnyPartPublic({ files, list, listedPrefixes = [], writePatterns = [] }: Report): boolean {
+  return files !== "none" || list || listedPrefixes.length > 0 || writePatterns.length > 0;
 }
 
 /** Such as `some files (*.jpg, ACL), the list of names (docs/…)`. */
 export function describePublicParts(
-  { files, list, patterns = [], listedPrefixes = [], hasAcls }: Report,
-  words: Readonly<Record<PublicFolderJson["files"] | "list", string>>,
+  { files, list, patterns = [], listedPrefixes = [], hasAcls, hasExceptions, writePatterns }: Report,
+  words: Readonly<Record<PublicFolderJson["files"] | "list" | "exceptions" | "write", string>>,
 ): string {
   const reads = files === "some" ? [...abridged(patterns), ...(hasAcls === true ? ["ACL"] : [])] : [];
+  if (hasExceptions === true) reads.push(words.exceptions);
   const lists = list ? [] : abridged(listedPrefixes.map((prefix) => `${prefix}…`));
   const withDetails = (text: string, details: readonly string[]) =>
     details.length === 0 ? text : `${text} (${details.join(", ")})`;
   const parts = [withDetails(words[files], reads)];
   if (list || lists.length > 0) parts.push(withDetails(words.list, lists));
+  if (writePatterns !== undefined) parts.push(withDetails(words.write, abridged(writePatterns)));
   return parts.join(", ");
 }
 
@@ -37,7 +47,7 @@ function abridged(items: readonly string[]): readonly string[] {
 
 /** Whether a publication makes all or some of `folder` public, counting files that are not there yet. */
 export function publicPartOf(publication: Report, folder: string): "all" | "some" | undefined {
-  const { files, list, patterns, listedPrefixes = [], hasAcls } = publication;
+  const { files, list, patterns, listedPrefixes = [], hasAcls, hasExceptions, writePatterns = [] } = publication;
   if (!isAnyPartPublic(publication)) return undefined;
   if (!folder.startsWith(publication.folder)) return publication.folder.startsWith(folder) ? "some" : undefined;
   if (files === "all") return "all";
@@ -45,9 +55,11 @@ export function publicPartOf(publication: Report, folder: string): "all" | "some
   if (patterns === undefined) return "some";
   const inner = folder.slice(publication.folder.length);
   const name = Array.from(inner);
-  if (patterns.some((pattern) => pattern.endsWith("*") && matches(Array.from(pattern), name))) return "all";
+  if (patterns.some((pattern) => pattern.endsWith("*") && matches(Array.from(pattern), name)))
+    return hasExceptions === true ? "some" : "all";
   const isListed = list || listedPrefixes.some((prefix) => prefix.startsWith(inner) || inner.startsWith(prefix));
-  return isListed || hasAcls === true || patterns.some((pattern) => mayContinue(pattern, name)) ? "some" : undefined;
+  const mayMatch = [...patterns, ...writePatterns].some((pattern) => mayContinue(pattern, name));
+  return isListed || hasAcls === true || mayMatch ? "some" : undefined;
 }
 
 /** How a move changes who can read a file. With "may", that depends on an ACL or on the names in a folder. */
@@ -82,7 +94,7 @@ export function publicationsLeftBy(publications: readonly Report[], from: string
 function accessAt(publications: readonly Report[], name: string) {
   const parts = publications.map((publication) =>
     name.endsWith("/")
-      ? publicPartOf({ ...publication, list: false, listedPrefixes: [], hasAcls: false }, name)
+      ? publicPartOf({ ...publication, list: false, listedPrefixes: [], hasAcls: false, writePatterns: [] }, name)
       : publicPartOfFile(publication, name),
   );
   const withAcls = publications.filter(({ folder, hasAcls }) => hasAcls === true && name.startsWith(folder));
@@ -93,11 +105,15 @@ function accessAt(publications: readonly Report[], name: string) {
   };
 }
 
-function publicPartOfFile({ folder, files, patterns }: Report, name: string): "all" | "some" | undefined {
+function publicPartOfFile(
+  { folder, files, patterns, hasExceptions }: Report,
+  name: string,
+): "all" | "some" | undefined {
   if (files === "none" || !name.startsWith(folder)) return undefined;
   if (files === "all" || patterns === undefined) return files;
   const inner = Array.from(name.slice(folder.length));
-  return patterns.some((pattern) => matches(Array.from(pattern), inner)) ? "all" : undefined;
+  if (!patterns.some((pattern) => matches(Array.from(pattern), inner))) return undefined;
+  return hasExceptions === true ? "some" : "all";
 }
 
 /** Whether the pattern matches some name that starts with `prefix`. Its first star can absorb any difference. */

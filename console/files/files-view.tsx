@@ -24,6 +24,7 @@ import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
 import { FileGrid } from "./grid/file-grid.tsx";
 import { WithContextMenu } from "./list/context-menu.tsx";
 import { FileTable } from "./list/file-table.tsx";
+import { PublicWriteNote } from "./public-write-note.tsx";
 import { UploadMenu } from "./upload-menu.tsx";
 
 /** The session that has been led to its user's own folder. After that, *All files* stays open. */
@@ -49,6 +50,7 @@ export function FilesView() {
       <div class="files-main">
         <Toolbar folder={folder} />
         <RightsNote />
+        <PublicWriteNote folder={folder} />
         <FileList folder={folder} selected={file} />
       </div>
       {file !== undefined && <FileDetails key={file} name={file} />}

@@ -122,7 +122,15 @@ export const filesEn = {
     none: "No public folders. To make a folder public, open it and select Publish.",
     folder: "Folder",
     everyone: "Public access",
-    reads: { all: "read all files", some: "read some files", none: "no read access" },
+    reads: {
+      all: "read all files",
+      some: "read some files",
+      none: "no read access",
+      exceptions: "with exceptions",
+      write: "upload and delete files",
+    },
+    writeWarning: (buckets: string) =>
+      `Anyone can upload, replace or delete files in ${buckets} without signing in, because a bucket policy allows it. To end that, change the policy, or make the folder private under Access.`,
     lists: "list files",
   },
   selection: {

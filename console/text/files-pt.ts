@@ -121,7 +121,15 @@ export const filesPt: FilesText = {
     none: "Nenhuma pasta pública. Para tornar uma pasta pública, abra-a e selecione Publicar.",
     folder: "Pasta",
     everyone: "Acesso público",
-    reads: { all: "ler todos os arquivos", some: "ler alguns arquivos", none: "sem acesso de leitura" },
+    reads: {
+      all: "ler todos os arquivos",
+      some: "ler alguns arquivos",
+      none: "sem acesso de leitura",
+      exceptions: "com exceções",
+      write: "enviar e apagar arquivos",
+    },
+    writeWarning: (buckets) =>
+      `Qualquer pessoa pode enviar, substituir ou apagar arquivos em ${buckets} sem entrar, porque uma política de bucket permite. Para encerrar isso, altere a política ou torne a pasta privada em Acesso.`,
     lists: "listar arquivos",
   },
   selection: {

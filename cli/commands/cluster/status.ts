@@ -7,6 +7,7 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { isFailing } from "../../../client/display/remote-status.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
 import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
@@ -63,13 +64,28 @@ export function addStatus(program: Command): void {
   );
 }
 
-async function show(session: Session, { check }: StatusOptions): Promise<void> {
+async function show(session: Session, options: StatusOptions): Promise<void> {
   const status = await session.clusterView().cluster({ signal: session.signal });
   session.output.result(status, await describeCluster(status, session.output));
   for (const hint of hintsFor(status, session.output.texts))
     session.output.note(`${session.output.texts.labels.hint} ${hint}`);
-  if (status.leader === null) session.setExitReason("unavailable"); // monitoring scripts read the exit code
-  if (check === true) session.setExitReason(exitReasonForStatus(status));
+  if (status.leader === null)
+    session.setExitReason("unavailable"); // monitoring scripts read the exit code
+  else await warnOfPublicWrites(session, options);
+  if (options.check === true) session.setExitReason(exitReasonForStatus(status));
+}
+
+/** The owner has asked for such a policy, so it changes no exit code. An operator's token sees no client's buckets. */
+async function warnOfPublicWrites(session: Session, options: StatusOptions): Promise<void> {
+  const { output, signal } = session;
+  if (resolveProfile(options, process.env, session.profiles, output.texts).clientId === undefined) return;
+  // A user without rights may not ask, and the status is valid without the answer.
+  const ask = async () => await session.client().publicFolders({ signal });
+  for (const { folder, writePatterns } of await ask().catch(() => [])) {
+    if (writePatterns === undefined) continue;
+    const message = output.texts.publicAccess.writeWarning(folder, `deposito unpublish ${shellQuote(folder)}`);
+    output.warning({ warning: "public-writes", folder }, message);
+  }
 }
 
 function hasUnsafeFiles({ files }: ClusterStatusJson): boolean {

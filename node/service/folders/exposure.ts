@@ -1,9 +1,14 @@
 /** Reports what is public in a part of a client's files, without revealing anything about the other parts. */
 
+import type { ClientId } from "../../base/ids.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
-import { bucketOf } from "../../catalog/folders/folder.ts";
+import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
 import { allFolders, foldersIn } from "../../catalog/folders/read-folders.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
+import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
+import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
 import type { FolderOptions } from "./options.ts";
@@ -19,17 +24,36 @@ export interface Exposure {
 
 const maxScannedFiles = 100_000;
 
+/** A folder's public access, with what only the text of its bucket's policy tells. */
+export interface PublicReport extends PublicAccess {
+  /** Patterns like `reads`, outside which nobody may upload or delete without a key. */
+  readonly writes: readonly string[];
+  /** Whether a `Deny` or a condition refuses some of the reads that `reads` and ACLs would allow. */
+  readonly hasExceptions: boolean;
+}
+
+/** Undefined if the folder is not published. */
+export function reportOf(view: CatalogView, clientId: ClientId, folder: Folder): PublicReport | undefined {
+  const [access, client] = [accessTo(view, clientId, folder), readClient(view, clientId)];
+  const policy = access && client && readPolicyOver(view, client, folder.prefix);
+  if (access === undefined || policy === undefined) return access && { ...access, writes: [], hasExceptions: false };
+  const isFollowed = access.followsPolicy !== undefined;
+  const hasExceptions = deniesReads(policy) || (isFollowed && narrowsReads(policy));
+  return { ...access, writes: isFollowed ? publicPartOf(policy).writes : [], hasExceptions };
+}
+
 /** Keeps the patterns and listed prefixes that reach under one of `prefixes`; undefined if nothing there can be public. */
-export function accessWithin(access: PublicAccess, prefixes: readonly string[]): PublicAccess | undefined {
+export function accessWithin(access: PublicReport, prefixes: readonly string[]): PublicReport | undefined {
   const { folder } = access;
   const inner = prefixes.filter((prefix) => overlap(prefix, folder)).map((prefix) => prefix.slice(folder.length));
-  const reads = access.reads.filter((pattern) => {
+  const reaches = (pattern: string) => {
     const set = new PatternSet([pattern]);
     return inner.some((prefix) => set.coverage(prefix) !== "none");
-  });
+  };
+  const [reads, writes] = [access.reads.filter(reaches), access.writes.filter(reaches)];
   const lists = access.lists.filter((listed) => inner.some((prefix) => overlap(prefix, listed)));
   const hasAcls = inner.length > 0 && access.aclEpoch !== undefined;
-  return reads.length + lists.length > 0 || hasAcls ? { ...access, reads, lists } : undefined;
+  return reads.length + lists.length + writes.length > 0 || hasAcls ? { ...access, reads, lists, writes } : undefined;
 }
 
 function overlap(one: string, other: string): boolean {
@@ -53,13 +77,13 @@ export async function exposuresOf(
   const folders = bucket === "" ? await allFolders(catalog, clientId) : foldersIn(catalog, clientId, bucket);
   const exposures: Exposure[] = [];
   for (const folder of folders) {
-    const whole = accessTo(catalog, clientId, folder);
+    const whole = reportOf(catalog, clientId, folder);
     const access = whole && accessWithin(whole, [prefix]);
     if (access === undefined) continue;
-    const { folder: name, reads, lists, aclEpoch } = access;
+    const { folder: name, reads, lists, writes, aclEpoch } = access;
     const isListedByAcl = folder.publication?.isListedByAcl === true && lists.length > 0;
     const cause = name !== bucket ? "folder" : isListedByAcl ? "bucket-acl" : "policy";
-    if (reads.length + lists.length > 0) exposures.push({ cause, name });
+    if (reads.length + lists.length + writes.length > 0) exposures.push({ cause, name });
     if (aclEpoch === undefined) continue;
     const byAcl = { ...access, reads: [] };
     let scanned = 0;

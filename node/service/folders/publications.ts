@@ -6,13 +6,7 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
-import {
-  accessTo,
-  aclEpochAt,
-  hasPublicAcl,
-  type PublicAccess,
-  withSubfolderEpoch,
-} from "../../catalog/folders/public-access.ts";
+import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/folders/public-access.ts";
 import { allFolders, foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxAttributeLength } from "../../catalog/model/limits.ts";
@@ -36,7 +30,7 @@ import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { type PolicyChange, policyChange } from "./bucket-policies.ts";
-import { accessWithin, type Exposure, exposuresOf } from "./exposure.ts";
+import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf } from "./exposure.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
@@ -62,7 +56,7 @@ export interface PublicationOperations {
    * Returns the effective access of a publication under its bucket's public access blocks and ownership setting. A key
    * that may not change it gets only the part that reaches its own folders.
    */
-  access(grant: Grant, publication: Publication): PublicAccess | undefined;
+  access(grant: Grant, publication: Publication): PublicReport | undefined;
   /** Whether a version's ACL is `public-read`, and was set since its folder was last unpublished. */
   hasPublicAcl(version: FileRecord): boolean;
   /**
@@ -76,7 +70,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
   const { catalog } = replication;
   const access: PublicationOperations["access"] = (grant, { folder: prefix, ...publication }) => {
     const { clientId } = grant;
-    const whole = accessTo(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
+    const whole = reportOf(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
     if (whole === undefined || grant.may("configure", prefix)) return whole;
     return accessWithin({ ...whole, indexPage: undefined, errorPage: undefined }, grant.narrowPrefix(prefix, "any"));
   };
@@ -94,6 +88,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
         await requireOwnName(options, grant, folder, change.name);
       const isNew = typeof change.name === "string" && current() === undefined;
       await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
+      if (change.name === null) requireNoPublicWrites(options, grant, folder);
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
       if (isScanned) await requireNoPublicAcl(options, grant, folder, context);
       requireLevelFor(options, change);
@@ -171,6 +166,18 @@ function requireLevelFor({ replication }: FolderOptions, change: PublicationChan
   throw new DepositoError(
     "forbidden",
     `a policy with a ?, with several * in a resource, or of over ${maxAttributeLength} characters needs feature level 4, and the cluster is at level ${level}: finish its upgrade first`,
+  );
+}
+
+/** The log refuses to unpublish a subfolder that stays readable, but cannot read a policy. @throws {DepositoError} `forbidden` */
+function requireNoPublicWrites({ replication: { catalog } }: FolderOptions, { clientId }: Grant, folder: string): void {
+  const bucket = readFolder(catalog, clientId, bucketOf(folder));
+  if (bucket === undefined || bucket.prefix === folder) return;
+  const report = reportOf(catalog, clientId, bucket);
+  if (report === undefined || (accessWithin(report, [folder])?.writes.length ?? 0) === 0) return;
+  throw new DepositoError(
+    "forbidden",
+    `the policy of ${bucket.prefix} lets anyone write in ${folder}: unpublish the bucket, or narrow its policy`,
   );
 }
 

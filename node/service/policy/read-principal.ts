@@ -164,15 +164,24 @@ function bucketPolicies(
   return policies;
 }
 
+/** The policy of the bucket that a folder is in, unless its publication says it all. */
+export function readPolicyOver(
+  view: CatalogView,
+  client: ClientRecord,
+  folder: string,
+): StoredBucketPolicy | undefined {
+  return bucketPolicies(view, client.clientId, readBucketsWithPolicy(view, client)).find(
+    ({ bucket }) => `${bucket}/` === bucketOf(folder),
+  );
+}
+
 const ofPolicy = new WeakMap<BucketPolicy, readonly Statement[]>();
 
 /** A publication stands for statements too. Its `reads` and `lists` only bound a policy that says more than they can. */
 export function readAnonymous(view: CatalogView, client: ClientRecord, access: PublicAccess): Principal {
   const { clientId } = client;
   const { folder, followsPolicy } = access;
-  const policy = bucketPolicies(view, clientId, readBucketsWithPolicy(view, client)).find(
-    ({ bucket }) => `${bucket}/` === bucketOf(folder),
-  );
+  const policy = readPolicyOver(view, client, folder);
   const ofBucket = policy === undefined ? [] : (ofPolicy.get(policy) ?? anonymousStatements(policy));
   if (policy !== undefined) ofPolicy.set(policy, ofBucket);
   const published = followsPolicy ? { ...access, reads: [], lists: followsPolicy.lists } : access;

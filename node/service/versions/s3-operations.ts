@@ -69,8 +69,8 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
   };
 }
 
-/** Anonymous readers see only current files. */
+/** Anonymous readers see only current files. A change that they may not make is refused like any other. */
 function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined, isVersion = false): void {
-  if (grant.anonymous !== undefined) throw fileNotFound();
+  if (grant.anonymous !== undefined && purpose === undefined) throw fileNotFound();
   requireLookup(grant, name, purpose, { isVersion });
 }

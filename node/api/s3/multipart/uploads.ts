@@ -180,8 +180,7 @@ function describeUpload(
   return {
     Key: encode(key),
     UploadId: uploadId,
-    Initiator: ownerOf(grant),
-    Owner: ownerOf(grant),
+    ...(grant.anonymous === undefined && { Initiator: ownerOf(grant), Owner: ownerOf(grant) }),
     StorageClass: storageClassOf({ replicas }, defaultReplicas),
     Initiated: new Date(startedAt).toISOString(),
   };

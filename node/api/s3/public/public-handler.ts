@@ -1,6 +1,6 @@
 /**
  * Serves unsigned reads of published folders on the S3 port: files, listings, and the index and error pages of
- * websites. A browser gets a listing as a page. A private file is indistinguishable from a missing one.
+ * websites, and the writes that a bucket policy allows to everyone. A browser gets a listing as a page. A private file is indistinguishable from a missing one.
  *
  *   /<public name>/<name in the folder>
  *   <public name>.<domain>/<name in the folder>     (gives the folder its own origin)
@@ -109,6 +109,7 @@ export class PublicHandler {
     const payload = String(request.headers["x-amz-content-sha256"] ?? unsignedPayload);
     const s3Exchange = { ...this.#toS3Exchange(exchange, { grant, access, query, key }), payload };
     if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    if (key === "" && request.method === "GET") await this.#admitListing(s3Exchange, access);
     await operation.run(this.#options, s3Exchange);
   }
 
@@ -126,19 +127,20 @@ export class PublicHandler {
   }
 
   /**
-   * Returns the response headers for the CORS preflight of an unsigned read. Returns undefined if no CORS rules are
-   * known, or if the read will be signed and so may address another client's bucket of the same name.
+   * Returns the response headers for the CORS preflight of an unsigned request. Returns undefined if no CORS rules
+   * are known, or if the request will be signed and so may address another client's bucket of the same name.
    */
   async preflight(exchange: Exchange, address: Address): Promise<Readonly<Record<string, string>> | undefined> {
     const { request, response } = exchange;
     const { "access-control-request-method": method, "access-control-request-headers": fields = "" } = request.headers;
-    const isRead = /^(?:GET|HEAD)$/.test(String(method)) && !/\bauthorization\b/i.test(fields);
+    const isSigned = !isUnsigned(exchange) || /\bauthorization\b/i.test(fields);
     const publicName = parsePublicName(address.bucket);
-    if (!isRead || !isUnsigned(exchange) || publicName === undefined) return undefined;
+    if (isSigned || publicName === undefined) return undefined;
     await this.#rateLimit.count(request, response);
     const grant = await this.#options.service.publications.anonymousGrant(publicName);
     if (grant?.anonymous === undefined) return undefined;
     const { anonymous: access } = grant;
+    if (!/^(?:GET|HEAD)$/.test(String(method)) && access.followsPolicy?.allowsWrites !== true) return undefined;
     const query = parseS3Parameters(exchange.target.query);
     return preflightFromRules(this.#options, this.#toS3Exchange(exchange, { grant, access, query, key: address.key }));
   }

@@ -43,7 +43,8 @@ const readable = (bucket: string, keys: readonly string[]) => open(keys, (key) =
 async function shownAccess(folder: string): Promise<string | undefined> {
   const { folders } = JSON.parse((await api.request("GET", "/v1/public-folders")).text) as PublicFolders;
   const entry = folders.find((each) => each.folder === folder);
-  return entry && describePublicParts(entry, { all: "all", some: "some", none: "none", list: "list" });
+  const words = { all: "all", some: "some", none: "none", list: "list", exceptions: "exceptions", write: "write" };
+  return entry && describePublicParts(entry, words);
 }
 
 describe("bucket policy: resources", () => {

@@ -22,6 +22,22 @@ test("Command line: a folder is published with its index and error pages, listed
   assert.equal((await run(["publish", "/"])).code, 2);
 });
 
+test("Command line: status warns of a bucket in which anyone may write, and publish lists it", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:PutObject", Resource: "arn:aws:s3:::drop/in/*" }];
+  await server.s3("PUT", "/drop");
+  await server.s3("PUT", "/drop?policy", { body: JSON.stringify({ Statement }) });
+  const environment = environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret });
+  const { code, stderr } = await runCommand(["status"], environment);
+  assert.equal(code, 0);
+  assert.match(stderr, /warning: anyone can upload.* in drop\/ .*deposito unpublish drop\//);
+  assert.match(
+    (await runCommand(["publish"], environment)).stdout,
+    /^drop\/ .*no files, anyone may write \(in\/\*\)$/m,
+  );
+});
+
 test("Command line: a public folder gets its own host name if S3 has a domain, because web pages need one", async () => {
   const s3 = { url: "https://s3.example.org:8443", domains: ["pages.example.org"] };
   const { port, client: owner } = await startApi({ s3 });

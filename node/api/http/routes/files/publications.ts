@@ -40,14 +40,18 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const jsonOf = async ({ request }: Exchange, grant: Grant, publication: Publication): Promise<PublicFolderJson> => {
     const { folder, name } = publication;
     const access = service.publications.access(grant, publication);
-    const { reads = [], lists = [], aclEpoch, indexPage = null, errorPage = null } = access ?? {};
+    const { reads = [], lists = [], writes = [], aclEpoch, indexPage = null, errorPage = null } = access ?? {};
     const url = publicUrlOf(name, s3Url(options, request.headers.host), config.s3?.domains);
     const list = lists.includes("");
-    const files = access === undefined ? "none" : readableFiles(access);
+    const readable = access === undefined ? "none" : readableFiles(access);
+    const hasExceptions = readable !== "none" && access?.hasExceptions === true;
+    const files = hasExceptions ? "some" : readable;
     const details = {
       ...(files !== "all" && { patterns: [...reads], hasAcls: aclEpoch !== undefined }),
       ...(files !== "all" && access?.blocksNewAcls === true && { blocksNewAcls: true }),
       ...(!list && lists.length > 0 && { listedPrefixes: [...lists] }),
+      ...(hasExceptions && { hasExceptions }),
+      ...(writes.length > 0 && { writePatterns: [...writes] }),
     };
     const frontPage = (await hasPublicIndexPage(service, publication)) ? "index-page" : list ? "listing" : "none";
     return { folder, name, url, frontPage, files, list, ...details, indexPage, errorPage };
