@@ -220,9 +220,10 @@ export class PublicHandler {
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
     if (missing !== undefined) return await send(missing, true);
     // Report NoSuchKey only if the reader could have read or listed this name, so that the error reveals nothing new.
+    const { allows, statement } = exchange.grant.access.decide("get", access.folder + key, { isPrefix: false });
     const mayRevealMissing =
-      exchange.grant.may("get", access.folder + key, { isPrefix: false }) ||
-      (mayList(exchange.grant, key) && !(await this.#exists(exchange)));
+      allows === "all" ||
+      (statement?.effect !== "Deny" && mayList(exchange.grant, key) && !(await this.#exists(exchange)));
     throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
   }
 
