@@ -32,6 +32,7 @@ export async function listBucketPage(
   { prefix, after: afterName, limit }: BucketPageRequest,
 ): Promise<{ readonly buckets: readonly ListedBucket[]; readonly next: string | undefined }> {
   const buckets: ListedBucket[] = [];
+  if (grant.folders.length === 0) return { buckets, next: undefined };
   const names = grant.ofBucketNames();
   // A wildcard in a policy can match fewer buckets than its prefix does.
   const isShown = (folder: string) => names.hasFullAccess || grant.access.reach("any", folder) !== "none";

@@ -13,6 +13,7 @@ import { completeUpload } from "./multipart/complete.ts";
 import { copyPart, getParts, putPart } from "./multipart/parts.ts";
 import { abortUpload, createUpload, listUploads } from "./multipart/uploads.ts";
 import { checkLockHeaders } from "./object/lock.ts";
+import { requestedVersionId } from "./object/versions.ts";
 import { getAcl, prepareObjectAcl, putAcl } from "./operations/acl.ts";
 import { deleteBucket, getLocation, headBucket, listBuckets } from "./operations/bucket/buckets.ts";
 import { deleteBucketCors, getBucketCors, putBucketCors } from "./operations/bucket/cors.ts";
@@ -189,7 +190,8 @@ export function isSubresource(name: string): boolean {
 
 function admitted(declaration: Declaration, operation: Operation): Operation {
   return (options, exchange) => {
-    admitAction(exchange, declaration, exchange.request.headers);
+    const versionId = exchange.key === "" ? undefined : requestedVersionId(options, exchange);
+    admitAction(exchange, declaration, exchange.request.headers, versionId);
     return operation(options, exchange);
   };
 }

@@ -5,6 +5,7 @@
 
 import type { Command } from "../commands/command-types.ts";
 import type { KeyName } from "../model/key-names.ts";
+import { hasFeature } from "../model/level.ts";
 import { type FileName, originalName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { allows, type Rights } from "../model/rights.ts";
@@ -20,7 +21,7 @@ import {
 } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { followsDocument, readRights } from "../tables/key-rights.ts";
-import { readClient } from "../tables/read-rows.ts";
+import { readClient, readLevel } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 import { leaveGroups } from "./decide-groups.ts";
 import { countAttachments, isOwnPasswordChange, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
@@ -98,10 +99,19 @@ export function decideNoteUses(draft: Draft, { uses }: Extract<Command, { type: 
  * own secret had authenticated it, because the coordinator has already checked the key's permissions. Only the client's
  * own secret can authorize `rotate-secret`.
  */
-export function resolveActor<C extends Command>(
-  view: CatalogView,
-  command: C,
-): { readonly command: C; readonly actor: Actor } {
+export function resolveActor<C extends Command>(view: CatalogView, command: C): Resolved<C> {
+  const resolved = resolveKey(view, command);
+  // Only the coordinator knows of a `Deny`, and of a caller without a key.
+  const isNarrowed = (command.type === "deposit" || command.type === "edit") && command.keepsNoncurrent === true;
+  return isNarrowed && hasFeature(readLevel(view), "exactPolicies") ? { ...resolved, actor: onlyAdding } : resolved;
+}
+
+interface Resolved<C extends Command> {
+  readonly command: C;
+  readonly actor: Actor;
+}
+
+function resolveKey<C extends Command>(view: CatalogView, command: C): Resolved<C> {
   const unchanged = { command, actor: owner };
   if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return unchanged;
   const client = readClient(view, command.clientId);
@@ -127,6 +137,7 @@ export function actorFor(key: AccessKey | undefined, rights: Rights, name: strin
 }
 
 const owner: Actor = { isLimited: false, mayOnlyAdd: false };
+export const onlyAdding: Actor = { isLimited: true, mayOnlyAdd: true };
 
 /** The name that the command writes. */
 function nameIn(command: Command): string {

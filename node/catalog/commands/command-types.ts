@@ -245,6 +245,8 @@ export type Command =
       readonly newName?: FileName | undefined;
       /** The edit is refused if a file exists under the new name. */
       readonly noOverwrite?: true | undefined;
+      /** The move may not evict or replace any noncurrent version. */
+      readonly keepsNoncurrent?: true | undefined;
       /**
        * Level 3 only. The blob of the file under the new name, which is permanently replaced. The edit is refused if
        * that file has a different blob.

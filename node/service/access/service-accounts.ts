@@ -18,7 +18,7 @@ import {
 } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { storedPolicy } from "../policy/stored-policy.ts";
+import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { addKey, type ListingOptions, readManagedKeys, requireManagesKeys, usesRightsOnly } from "./access-keys.ts";
@@ -72,6 +72,7 @@ export function serviceAccountOperations(
         rights,
         isExact: isPolicyExact,
       } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog));
+      if (policy !== undefined && !grant.hasFullAccess) requireHarmless(policy);
       const fields = {
         id,
         secret,

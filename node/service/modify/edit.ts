@@ -142,6 +142,8 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
     isNewVersion,
     newName,
     noOverwrite,
+    // Documents exist only from level 6 on, as does this field.
+    keepsNoncurrent: (isMove && grant.hasDocuments && grant.actorFor(newName).mayOnlyAdd) || undefined,
     defaultReplicas: isMove ? parseReplicaCount(options.defaultReplicas) : undefined,
     ranking,
     preconditions,

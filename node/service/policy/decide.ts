@@ -46,11 +46,8 @@ export interface Statement {
   readonly prefixes: (action: S3Action | undefined, right: RightName) => readonly string[];
 }
 
-/** The statements that concern one action or right. */
-export interface Concerned {
-  readonly denies: readonly Statement[];
-  readonly sets: readonly (readonly Statement[])[];
-}
+/** Of each statement set, those that concern one action or right. */
+export type Concerned = readonly { readonly denies: readonly Statement[]; readonly allows: readonly Statement[] }[];
 
 export interface Decision {
   readonly allows: Coverage;
@@ -58,25 +55,26 @@ export interface Decision {
   readonly statement: Statement | undefined;
 }
 
-export function decide({ denies, sets }: Concerned, question: Question): Decision {
+/** A later set is asked only about what the earlier ones allow, so its author learns nothing about anything else. */
+export function decide(sets: Concerned, question: Question): Decision {
   let allows: Coverage = "all";
   let statement: Statement | undefined;
-  for (const deny of denies) {
-    const coverage = deny.applies(question);
-    if (coverage === "all") return { allows: "none", statement: deny };
-    if (coverage === "some") [allows, statement] = ["some", deny];
-  }
   for (const set of sets) {
+    for (const deny of set.denies) {
+      const coverage = deny.applies(question);
+      if (coverage === "all") return { allows: "none", statement: deny };
+      if (coverage === "some") [allows, statement] = ["some", deny];
+    }
     let best: Coverage = "none";
     let allow: Statement | undefined;
-    for (const each of set) {
+    for (const each of set.allows) {
       const coverage = most(best, each.applies(question));
       if (coverage !== best) [best, allow] = [coverage, each];
       if (best === "all") break;
     }
     if (best === "none") return { allows: "none", statement: undefined };
-    if (statement === undefined || (allows === "all" && best === "some")) statement = allow;
     allows = least(allows, best);
+    statement ??= allow;
   }
   return { allows, statement };
 }

@@ -12,6 +12,8 @@ export interface RequestFacts {
   /** Only an S3 listing has them. */
   readonly listing?: ReadonlyMap<string, string>;
   readonly versionId?: string | undefined;
+  /** The name that a copy reads. `checked` until it has been worked out. */
+  readonly copySource?: { readonly name: string } | "checked" | undefined;
   /** S3's `x-amz-` headers. `checked` for the later requests of an upload in parts, which do not repeat them. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | "checked";
   /** There is no request, only a question about one. What that request would bring is unknown. */
@@ -45,7 +47,7 @@ const one = (value: string | readonly string[] | undefined): Fact =>
   value === undefined ? undefined : [String(value)];
 
 export function factOf(key: string, sources: FactSources, question: Question, attributes?: FileAttributes): Fact {
-  const { connection, listing, headers, versionId, nowMs } = sources;
+  const { connection, listing, headers, versionId, copySource, nowMs } = sources;
   if (sources.isHypothetical === true && isUpToRequest(key, question)) return "unknown";
   const read = ofConnection.get(key);
   if (read !== undefined) return connection === undefined ? "checked" : one(read(connection));
@@ -54,6 +56,7 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   if (key === "aws:epochtime") return [String(Math.floor(nowMs / 1000))];
   if (listingKeys.includes(key))
     return one(listing && (listing.get(key.slice(3)) ?? (key === "s3:prefix" ? "" : undefined)));
+  if (key === "s3:x-amz-copy-source") return copySource === "checked" ? copySource : one(copySource?.name);
   if (key.startsWith("s3:x-amz-")) return headers === "checked" ? headers : one(headers?.[key.slice(3)]);
   const isOfVersion = question.action?.includes("ObjectVersion") === true;
   if (key === "s3:versionid") return versionId === undefined && isOfVersion ? "unknown" : one(versionId);
@@ -62,7 +65,8 @@ export function factOf(key: string, sources: FactSources, question: Question, at
     return tagIn(sources.tagsOf(question.name), key.slice(existingTagKey.length));
   }
   // Every write asks again with its attributes, in whatever form they came: see `requireAttributes`.
-  if (attributes === undefined && question.action?.startsWith("s3:PutObject")) return "checked";
+  if (attributes === undefined && question.action?.startsWith("s3:PutObject"))
+    return question.isPrefix ? "unknown" : "checked";
   return factOfAttributes(key, attributes ?? {}, nowMs);
 }
 

@@ -43,7 +43,7 @@ export class Principal {
     const concerned = this.#concerning(action, right);
     const known = this.#prefixes.get(concerned);
     if (known !== undefined) return known;
-    const [first = [], ...others] = concerned.sets.map((set) =>
+    const [first = [], ...others] = concerned.map(({ allows: set }) =>
       normalizeRights(
         set.flatMap((each) => each.prefixes(action, right)).map((prefix) => ({ prefix, actions: ["get"] })),
       ),
@@ -76,7 +76,7 @@ export class Principal {
         isEnough(this.decide({ action, right, name, isPrefix: true, factOf }).allows),
       );
     const found = actions.flatMap((right) => {
-      const { sets } = this.#concerning(actionsOfRight[right][0], right);
+      const sets = this.#concerning(actionsOfRight[right][0], right).map(({ allows }) => allows);
       const candidates = new Set(sets.flat().flatMap((each) => each.prefixes(actionsOfRight[right][0], right)));
       const possible = normalizeRights(
         this.prefixes(actionsOfRight[right][0], right).map((prefix) => ({ prefix, actions: [right] })),
@@ -94,10 +94,10 @@ export class Principal {
     const known = this.#concerned.get(action)?.get(right);
     if (known !== undefined) return known;
     const sets = this.parts.sets.map((set) => set.filter((statement) => statement.concerns(action, right)));
-    const concerned = {
-      denies: sets.flat().filter(({ effect }) => effect === "Deny"),
-      sets: sets.map((set) => set.filter(({ effect }) => effect === "Allow")),
-    };
+    const concerned = sets.map((set) => ({
+      denies: set.filter(({ effect }) => effect === "Deny"),
+      allows: set.filter(({ effect }) => effect === "Allow"),
+    }));
     this.#concerned.set(action, (this.#concerned.get(action) ?? new Map()).set(right, concerned));
     return concerned;
   }

@@ -7,7 +7,8 @@ import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
 import { builtInRights } from "../../catalog/tables/policies.ts";
 import { bindStatement } from "./bind-statement.ts";
-import { type PolicyStatement, parsePolicy, userVariable } from "./parse-policy.ts";
+import { existingTagKey } from "./conditions.ts";
+import { type PolicyStatement, parsePolicy, policyRefusal, userVariable } from "./parse-policy.ts";
 import { literalStart } from "./patterns.ts";
 import { Principal } from "./principal.ts";
 
@@ -68,4 +69,26 @@ export function isBuiltInAs(name: string, document: string): boolean {
   const statements = parsePolicy(JSON.parse(document), "user");
   const isPlain = statements.every((statement) => isOnFolders(statement) && statement.conditions.length === 0);
   return isPlain && isDeepStrictEqual(storedPolicy(document, currentLevel).rights, builtInRights.get(name));
+}
+
+/** Each name of a request is matched against them. */
+const maxOwnPatternLength = 512;
+
+/**
+ * For a policy that somebody writes for a key of their own, without the right to administer.
+ * @throws {DepositoError} `invalid-body` if it could reveal tags, or keep a node busy
+ */
+export function requireHarmless(document: string): void {
+  let length = 0;
+  for (const { label, resources, conditions } of parsePolicy(JSON.parse(document), "user")) {
+    if (conditions.some(({ key }) => key.startsWith(existingTagKey)))
+      throw policyRefusal(label, "only an administrator may write a condition on s3:ExistingObjectTag");
+    const liked = conditions.flatMap(({ operator, values }) => (operator.includes("Like") ? values : []));
+    for (const pattern of [...resources, ...liked]) if (/[*?]./s.test(pattern)) length += pattern.length;
+    if (length > maxOwnPatternLength)
+      throw policyRefusal(
+        label,
+        `patterns with a wildcard before their end may have ${maxOwnPatternLength} characters together. Shorten them, or ask an administrator`,
+      );
+  }
 }

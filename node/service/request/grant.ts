@@ -6,7 +6,7 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
-import { actorFor } from "../../catalog/apply/decide-access-keys.ts";
+import { actorFor, onlyAdding } from "../../catalog/apply/decide-access-keys.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
 import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
@@ -317,8 +317,8 @@ export class Grant {
 
   /** The limits that the log will derive from the key behind a command for this name, and those that it cannot know. */
   actorFor(name: FileName): Actor {
-    const { isLimited, mayOnlyAdd } = actorFor(this.key, this.#identity.rights, name);
-    return { isLimited, mayOnlyAdd: mayOnlyAdd || (this.hasDocuments && !this.may("delete", name)) };
+    const isNarrowed = this.anonymous !== undefined || (this.hasDocuments && !this.may("delete", name));
+    return isNarrowed ? onlyAdding : actorFor(this.key, this.#identity.rights, name);
   }
 }
 

@@ -81,11 +81,21 @@ export function requireAttributes(
     if (!grant.may("lock", name, details) && !grant.may("lock-uploads", name, details))
       throw refusalOf(grant, "lock", name, undefined, details);
   };
-  if (!grant.may(right, name, { attributes })) throw refusalOf(grant, right, name, undefined, { attributes });
+  requireStorable(grant, name, attributes, right);
   if (retention !== undefined) requireLock("s3:PutObjectRetention");
   if (isHeld !== undefined) requireLock("s3:PutObjectLegalHold");
   if (isPublic === true && !inheritsAcl && !isHidden(name) && !grant.may("configure", name, { attributes }))
     throw missingRight("configure", name);
+}
+
+/** Checks what a write, a move or a restore would store against the conditions of policies. @throws as `requireDeposit` */
+export function requireStorable(
+  grant: Grant,
+  name: FileName,
+  attributes: FileAttributes = {},
+  right: Action = "add",
+): void {
+  if (!grant.may(right, name, { attributes })) throw refusalOf(grant, right, name, undefined, { attributes });
 }
 
 /** Whether a request to pass over a retention in `governance` mode counts. */
@@ -200,6 +210,7 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
   if (!grant.may("add", newName))
     throw refusalOf(grant, "add", newName, `move files only in ${grant.folders.join(", ")}`);
   requireAttributes(grant, "add", newName, metadata.attributes);
+  requireStorable(grant, newName, { ...readFile(catalog, grant.clientId, name)?.attributes, ...metadata.attributes });
   return grant.may("put", newName) ? request : { ...request, noOverwrite: true };
 }
 

@@ -14,7 +14,7 @@ import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositLimits } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
-import { depositLimits, redactDepositError, redactQuotaError } from "../request/permissions.ts";
+import { depositLimits, redactDepositError, redactQuotaError, requireDeposit } from "../request/permissions.ts";
 import type { ClientUploads } from "./client-uploads.ts";
 
 export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers" | "limits"> {
@@ -66,9 +66,11 @@ export class UploadRouter implements ClientUploads {
     return this.#forward(grant, uploadId, (holder, key) => holder.status(key));
   }
 
-  append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
+  async append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
     const { provenBy } = grant;
-    return this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
+    // Only this node knows the connection that a policy's conditions are about.
+    if (grant.hasDocuments) requireDeposit(grant, (await this.status(grant, uploadId)).name);
+    return await this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
   }
 
   remove(grant: Grant, uploadId: UploadId): Promise<void> {

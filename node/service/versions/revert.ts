@@ -13,7 +13,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
-import { redactQuotaError, requireAction } from "../request/permissions.ts";
+import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import type { RequestContext } from "../types.ts";
 import { readVersion, type VersionRef } from "./list-versions.ts";
@@ -46,6 +46,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
     async attempt(consistency) {
       const source = readVersion(replication.catalog, grant, { name: request.from ?? name, version: request.version });
       if (source.name === name) return source;
+      requireStorable(grant, name, source.attributes);
       const loss = checkRevertLoss(options, grant, name);
       if (loss?.type === "refused") throw refusalError(loss);
       const command = restoreCommand(options, source, { name });

@@ -11,6 +11,7 @@ import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
+import { missingRight } from "../request/missing-right.ts";
 import { fileNotFound, requireLookup } from "../request/read-record.ts";
 import type { Retrieval } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
@@ -50,6 +51,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
   return {
     versioning: ({ clientId }, name) => rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
     async find(grant, name, id, purpose) {
+      if (grant.anonymous !== undefined && purpose === "delete") throw missingRight("delete", name);
       requireVersionAccess(grant, name, purpose, true);
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },

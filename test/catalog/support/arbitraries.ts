@@ -647,6 +647,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isNewVersion: fc.constant(true as const),
       newName: anyName,
       noOverwrite: fc.constant(true as const),
+      keepsNoncurrent: anyTrue,
       isByRule: fc.constant(true as const),
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),

@@ -11,6 +11,10 @@ export interface Declaration {
   readonly actions: readonly [S3Action, ...S3Action[]];
   /** Does in place of the first. */
   readonly or?: S3Action;
+  /** The request belongs to an upload in parts, whose first request had the headers. */
+  readonly continuesUpload?: true;
+  /** The operation asks again once it has resolved `x-amz-copy-source`. */
+  readonly mayCopy?: true;
 }
 
 type Request = Pick<S3Exchange, "grant" | "bucket" | "key" | "query">;
@@ -21,19 +25,20 @@ type Request = Pick<S3Exchange, "grant" | "bucket" | "key" | "query">;
  */
 export function admitAction(
   { grant, bucket, key, query }: Request,
-  { actions: [first, ...others], or }: Declaration,
+  { actions: [first, ...others], or, continuesUpload, mayCopy }: Declaration,
   headers: IncomingHttpHeaders,
+  versionId?: string,
 ): void {
-  const versionId = key === "" ? undefined : query.get("versionId");
   const action = versionId === undefined ? first : versionActionOf(first);
   // A prefix in the bucket of all files is not one in the bucket that a condition is about.
   const isListed = bucket !== allFilesBucket && (isListing(action) || action === "s3:ListBucketMultipartUploads");
   grant.access.declare([action, ...others]);
   grant.access.describe({
     versionId,
+    copySource: mayCopy && "x-amz-copy-source" in headers ? "checked" : undefined,
     ...(isListed && or === undefined && { listing: query }),
     // The ACL header is rewritten while the request is served.
-    headers: query.has("uploadId") ? "checked" : "x-amz-acl" in headers ? { ...headers } : headers,
+    headers: continuesUpload ? "checked" : "x-amz-acl" in headers ? { ...headers } : headers,
   });
   const name = bucket === "" ? "" : prefixOf(bucket) + key;
   const isAllowed = (each: S3Action | undefined) =>

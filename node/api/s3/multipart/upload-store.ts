@@ -90,10 +90,12 @@ export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">
 
 /** Stores a new upload. @throws {S3Error} `SlowDown` if too many uploads are unfinished */
 export async function writeUpload(uploads: ClientUploads, id: string, upload: Upload): Promise<void> {
-  if ((await listUploadRecords(uploads)).length >= maxUploads)
+  // The owner's limit counts everybody's uploads.
+  const limit = uploads.context.grant.anonymous === undefined ? maxUploads : maxUploads / 10;
+  if ((await listUploadRecords(uploads)).length >= limit)
     throw new S3Error(
       "SlowDown",
-      `the limit of ${maxUploads} unfinished uploads is reached; complete or abort some of them`,
+      `the limit of ${limit} unfinished uploads is reached; complete or abort some of them`,
     );
   const bytes = Buffer.from(JSON.stringify(upload));
   await depositHidden(uploads, uploadName(id), {

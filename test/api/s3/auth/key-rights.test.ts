@@ -276,8 +276,8 @@ test("Keys: listings and usage show only the key's folder, also with a cursor or
   assert.deepEqual(await listed("?delimiter=/"), ["photos/", null]);
   assert.deepEqual(await listed("?delimiter=/&after=a/"), ["photos/", null]);
   assert.deepEqual(await listed("?delimiter=/&prefix=photos/"), ["photos/2026/", null]);
-  assert.deepEqual(await listed("?prefix=photos/2027/"), [null]);
-  assert.deepEqual(await listed("?prefix=pri"), [null]);
+  for (const prefix of ["photos/2027/", "pri"])
+    assert.equal((await api.request("GET", `/v1/records?prefix=${prefix}`, { as })).status, 403);
   const account = JSON.parse((await api.request("GET", "/v1/clients/me", { as })).bytes.toString());
   assert.deepEqual([account.files, account.bytes], [1, 10]);
   const usage = JSON.parse((await api.request("GET", "/v1/usage?delimiter=/", { as })).bytes.toString());
@@ -345,7 +345,8 @@ test("Keys: CopyObject and UploadPartCopy need a source that the key can read", 
   const part = `/photos/copied?partNumber=1&uploadId=${uploadIdOf(created)}`;
   for (const to of [undefined, part]) {
     assert.match(await copy(names.there, to), /<ETag>/);
-    for (const source of [names.foreign, `all-files/${names.foreign}`]) assert.match(await copy(source, to), /NoSuch/);
+    for (const source of [names.foreign, `all-files/${names.foreign}`])
+      assert.match(await copy(source, to), /AccessDenied/);
   }
 });
 

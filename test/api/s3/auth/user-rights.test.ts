@@ -143,15 +143,17 @@ test("A prefix need not end in a slash, and any action in a bucket shows the buc
     ]);
   await expectStatuses(user, [
     [404, "HEAD /example-4"],
-    [404, "HEAD /exit"],
-    [404, "GET /logs/db-1"],
+    [403, "HEAD /exit"],
+    [403, "GET /logs/db-1"],
     [403, "GET /logs/app-1"],
     [403, "GET /logs/app-missing"],
   ]);
   assert.deepEqual(elements((await user("GET /all-files?list-type=2")).text, "Key"), ["logs/app-1"]);
   await allow({});
-  assert.deepEqual(elements((await user("GET /")).text, "Name"), []);
-  assert.deepEqual(parse(await user("GET /v1/records?delimiter=/")), { records: [], prefixes: [], next: null });
+  await expectStatuses(user, [
+    [403, "GET /"],
+    [403, "GET /v1/records?delimiter=/"],
+  ]);
 });
 
 test("A user creates the bucket that its rights name, and cannot delete it over files that it cannot list", async () => {

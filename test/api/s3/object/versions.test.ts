@@ -227,7 +227,7 @@ test("S3 versioning: a key can read or delete a version only if it can do so wit
   };
   assert.deepEqual(await statuses(await keyFor("add", "guarded/in/")), [200, 403, "AccessDenied"]);
   assert.deepEqual(await statuses(await keyFor("read", "guarded/")), [200, 403, "AccessDenied"]);
-  assert.deepEqual(await statuses(await keyFor("write", "guarded/out/")), [404, 403, "AccessDenied"]);
+  assert.deepEqual(await statuses(await keyFor("write", "guarded/out/")), [403, 403, "AccessDenied"]);
   assert.equal((await send("GET", `${bucket}/in/a?versionId=${id}`)).text, "one");
   const versioned = await send("PUT", `${bucket}?versioning`, {
     as: await keyFor("write", "guarded/"),

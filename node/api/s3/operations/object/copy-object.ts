@@ -9,6 +9,7 @@ import type { FileName } from "../../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
 import { missingRight } from "../../../../service/request/missing-right.ts";
+import { requireDeposit } from "../../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
@@ -110,6 +111,8 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
   const { versionId, ...source } = await resolveCopySource(options, exchange);
   const sourceExchange = { ...exchange, ...source };
   const wanted = prefixOf(source.bucket) + source.key;
+  exchange.grant.access.describe({ copySource: { name: wanted } });
+  requireDeposit(exchange.grant, fileNameOf(exchange));
   if (!exchange.grant.covers(wanted)) throw missingRight("get", wanted);
   await requireBucket(options, sourceExchange);
   const name = lookupNameOf(sourceExchange);

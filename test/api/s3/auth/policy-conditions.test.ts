@@ -1,0 +1,97 @@
+/** A `Deny` must hold however a request is spelled, and whichever API carries it. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openWithUser } from "../support/users.ts";
+
+const arn = "arn:aws:s3:::";
+const everything = { Effect: "Allow", Action: "s3:*", Resource: "*" };
+const deny = (Action: string | string[], path: string, Condition?: object) => ({
+  Effect: "Deny",
+  Action,
+  Resource: arn + path,
+  Condition,
+});
+const documentOf = (...Statement: readonly object[]) => JSON.stringify({ Version: "2012-10-17", Statement });
+const versioning = (status: string) => ({
+  body: `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`,
+});
+
+const { cluster, service, owner, user, as, s3 } = await openWithUser();
+await owner("PUT /bkt");
+await owner("PUT /bkt/secret/s", { body: "secret", headers: { "x-amz-tagging": "class=secret" } });
+
+async function attach(...statements: readonly object[]) {
+  await service.policies.set(cluster.grant, { name: "tried", document: documentOf(...statements) });
+  await service.users.set(cluster.grant, as.clientId, { policies: ["tried"] });
+}
+const statusOf = async (...request: Parameters<typeof user>) => (await user(...request)).status;
+
+test("Deny: an upload id in the query does not hide a request's headers", async () => {
+  await attach(everything, deny("s3:PutObject*", "*", { StringEquals: { "s3:x-amz-acl": "public-read" } }));
+  const headers = { "x-amz-acl": "public-read" };
+  for (const line of ["PUT /bkt/secret/s?acl&uploadId=x", "POST /bkt/new?uploads&uploadId=x"])
+    assert.equal(await statusOf(line, { headers }), 403, line);
+});
+
+test("Deny: a condition on the source of a copy sees the file that is read, also for a part", async () => {
+  await attach(everything, deny("s3:PutObject", "*", { StringLike: { "s3:x-amz-copy-source": "bkt/secret/*" } }));
+  const [, id] = /<UploadId>(.*?)</.exec((await user("POST /bkt/copy?uploads")).text) ?? [];
+  for (const line of ["PUT /bkt/copy", `PUT /bkt/copy?partNumber=1&uploadId=${id}`])
+    for (const source of ["/bkt/%73ecret/s", "all-files/bkt/secret/s"])
+      assert.equal(await statusOf(line, { headers: { "x-amz-copy-source": source } }), 403, `${line} ${source}`);
+  assert.equal(await statusOf("PUT /bkt/copy", { body: "plain" }), 200);
+});
+
+test("Deny: without versioning, the version null is the object itself", async () => {
+  await attach(everything, deny(["s3:GetObject", "s3:DeleteObject"], "bkt/secret/*"));
+  for (const method of ["GET", "DELETE"]) assert.equal(await statusOf(`${method} /bkt/secret/s?versionId=null`), 403);
+});
+
+test("Deny: a condition on tags holds for those that a move takes along", async () => {
+  await attach(
+    everything,
+    deny("s3:PutObject", "bkt/out/*", { StringEquals: { "s3:RequestObjectTag/class": "secret" } }),
+  );
+  assert.equal(await statusOf("PATCH /v1/records/bkt/secret/s", { body: { name: "bkt/out/s" } }), 403);
+});
+
+test("Deny: a condition on the connection holds for each request of a resumable upload", async () => {
+  await attach(everything, deny("s3:PutObject", "*", { StringEquals: { "aws:UserAgent": "other" } }));
+  const tus = { "tus-resumable": "1.0.0" };
+  const created = await user("POST /v1/uploads", {
+    headers: { ...tus, "upload-length": "1", "upload-metadata": `name ${btoa("bkt/resumed")}` },
+  });
+  const line = `PATCH ${new URL(String(created.headers.location), "http://127.0.0.1").pathname}`;
+  const headers = { ...tus, "upload-offset": "0", "content-type": "application/offset+octet-stream" };
+  assert.equal(await statusOf(line, { headers: { ...headers, "user-agent": "other" }, body: "x" }), 403);
+  assert.equal(await statusOf(line, { headers, body: "x" }), 204);
+});
+
+test("Deny: whoever may not delete destroys no old version by writing, with or without a key", async () => {
+  await attach(everything, deny("s3:Delete*", "*"));
+  await owner("PUT /kept");
+  for (const key of ["a", "b", "c"]) await owner(`PUT /kept/${key}`, { body: "first" });
+  await owner("PUT /kept?versioning", versioning("Enabled"));
+  for (const key of ["a", "b", "c"]) await owner(`PUT /kept/${key}`, { body: "second" });
+  await owner("PUT /kept?versioning", versioning("Suspended"));
+  const open = { Effect: "Allow", Principal: "*", Action: "s3:PutObject", Resource: `${arn}kept/*` };
+  await owner("PUT /kept?policy", { body: documentOf(open) });
+  assert.equal(await statusOf("PUT /kept/a", { body: "third" }), 200);
+  assert.equal((await s3.send("PUT", "/kept/b", { body: "third" })).status, 200);
+  await attach(everything, deny("s3:Delete*", "kept/*"));
+  await owner("PUT /bkt/moved", { body: "third" });
+  assert.equal(await statusOf("PATCH /v1/records/bkt/moved", { body: { name: "kept/c" } }), 200);
+  for (const key of ["a", "b", "c"])
+    assert.equal((await owner(`GET /kept?versions&prefix=${key}`)).text.match(/<Version>/g)?.length, 3, key);
+});
+
+test("A policy for one's own key can neither ask about tags nor keep a node busy", async () => {
+  const grant = await service.authenticate(as);
+  const add = (statement: object) =>
+    service.users.addServiceAccount(grant, { parent: as.clientId, policy: documentOf(everything, statement) });
+  const byTag = deny("s3:GetObject", "*", { StringEquals: { "s3:ExistingObjectTag/class": "secret" } });
+  await assert.rejects(add(byTag), { message: /^statement 2: only an administrator/ });
+  await assert.rejects(add(deny("s3:*", "*a".repeat(300))), { message: /512 characters together/ });
+  await add(deny("s3:*", "bkt/*.tmp"));
+});
