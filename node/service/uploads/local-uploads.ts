@@ -242,11 +242,11 @@ export class LocalUploads implements UploadHolder {
 
   #stateOf(uploadId: UploadId, { facts, keptBytes, end }: UploadRecord): UploadState {
     const { clock, expiryMs } = this.#options;
-    const { clientId, sizeBytes, metadata } = facts;
+    const { clientId, name, sizeBytes, metadata } = facts;
     const offset = end?.type === "deposited" ? sizeBytes : keptBytes;
     const nowMs = clock.monotonicMs();
     const idleMs = nowMs - (this.#index.touchedMs({ clientId, uploadId }) ?? nowMs);
-    return { uploadId, sizeBytes, offset, metadata, expiresAt: clock.wallMs() + expiryMs - idleMs, end };
+    return { uploadId, name, sizeBytes, offset, metadata, expiresAt: clock.wallMs() + expiryMs - idleMs, end };
   }
 
   #activity(): Activity {

@@ -6,6 +6,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
+import { parseFileName } from "../../catalog/model/names.ts";
 import { isAvailable } from "../../catalog/placement/members.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { reserveNote } from "../../maintenance/disk/capacity.ts";
@@ -69,7 +70,8 @@ export class UploadRouter implements ClientUploads {
   async append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
     const { provenBy } = grant;
     // Only this node knows the connection that a policy's conditions are about.
-    if (grant.hasDocuments) requireDeposit(grant, (await this.status(grant, uploadId)).name);
+    const { name } = grant.hasDocuments ? await this.status(grant, uploadId) : {};
+    if (name !== undefined) requireDeposit(grant, parseFileName(name));
     return await this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
   }
 

@@ -18,6 +18,8 @@ const nonNegativeInt = z.int().min(0);
 /** The state of an upload. */
 const uploadState = z.object({
   uploadId: z.string(),
+  /** Omitted by nodes of release 0.5. */
+  name: z.string().optional(),
   sizeBytes: nonNegativeInt,
   /**
    * The offset of the next byte to send. All earlier bytes are durable. It reaches `sizeBytes` only when the file is
