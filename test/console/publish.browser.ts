@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { signRequest } from "../api/s3/support/sign-request.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
@@ -59,6 +60,18 @@ test("Console: a folder is published, and made private again", async (t) => {
     await dialog.getByRole("button", { name: "Make private" }).click();
     await page.getByText("No public folders.").waitFor();
     assert.equal((await fetch(address)).status, 403);
+  });
+
+  await t.test("a bucket in which anyone may write gets a warning", async () => {
+    const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:PutObject", Resource: "arn:aws:s3:::photos/*" }];
+    const put = { method: "PUT", url: "/photos?policy", body: JSON.stringify({ Statement }) };
+    const headers = signRequest({ ...put, ...credentials, port: Number(s3Port), nowMs: Date.now() });
+    assert.equal((await fetch(`http://127.0.0.1:${s3Port}${put.url}`, { ...put, headers })).status, 204);
+    await page.getByRole("link", { name: "Files", exact: true }).click();
+    await page.getByText("Anyone can upload, replace or delete files in photos/").waitFor();
+    await visitor.assertAccessible();
+    await page.getByRole("link", { name: "Access" }).first().click();
+    await page.getByText("no read access, upload and delete files (*)").waitFor();
   });
 
   assert.deepEqual(visitor.externalRequests, []);

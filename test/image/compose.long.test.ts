@@ -67,7 +67,7 @@ async function run(t: TestContext, image: Image, { service, job: original, appli
 }
 
 async function useBucket(container: Container, application: SetUp["application"]): Promise<void> {
-  const { bucket, createsBucket, publishes } = application;
+  const { bucket, createsBucket, publishes, isPublic = publishes !== undefined } = application;
   if (createsBucket === true) await send(container, application, { method: "PUT", path: "" });
   if (publishes !== undefined) {
     const Resource = publishes.map((pattern) => `arn:aws:s3:::${bucket}/${pattern}`);
@@ -78,5 +78,5 @@ async function useBucket(container: Container, application: SetUp["application"]
   const path = "user/pictures/letter.txt";
   await send(container, application, { method: "PUT", path, body: "a letter" });
   assert.equal(await send(container, application, { path }), "a letter");
-  await send(container, application, { path, isAnonymous: true }, publishes === undefined ? 403 : 200);
+  await send(container, application, { path, isAnonymous: true }, isPublic ? 200 : 403);
 }

@@ -18,6 +18,8 @@ export interface SetUp {
     readonly createsBucket?: boolean;
     /** The resources that the application's bucket policy makes readable for everybody. */
     readonly publishes?: readonly string[];
+    /** Whether the job makes the bucket public. */
+    readonly isPublic?: boolean;
   };
   /** Set if a new image name is not enough. */
   readonly needs?: {
@@ -94,7 +96,7 @@ export const setUps: readonly SetUp[] = [
     },
     job: `until mc alias set store http://minio:9000 admin password; do sleep 1; done
       mc rm -r --force store/warehouse; mc mb store/warehouse; mc anonymous set public store/warehouse; exit 0`,
-    application: { key: ["admin", "password"], bucket: "warehouse", isVirtualHosted: true },
+    application: { key: ["admin", "password"], bucket: "warehouse", isVirtualHosted: true, isPublic: true },
   },
   {
     name: "Grafana Tempo",
