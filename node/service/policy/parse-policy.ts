@@ -34,6 +34,12 @@ function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> 
   );
 }
 
+/** zod drops a field named `__proto__`, and a statement that has lost a condition allows more. */
+function recordOf<Value>(value: z.ZodType<Value>): z.ZodType<Record<string, Value>> {
+  const isWhole = (input: unknown) => !Object.hasOwn(Object(input), "__proto__");
+  return z.unknown().refine(isWhole, 'must not contain "__proto__"').pipe(z.record(z.string(), value));
+}
+
 const text = z.string().max(maxNameBytes + 100);
 const texts = oneOrMore(text);
 const values = oneOrMore(z.union([text, z.number(), z.boolean()]).transform(String));
@@ -57,7 +63,7 @@ const statementSchema = z.strictObject({
   NotAction: texts.optional(),
   Resource: texts.optional(),
   NotResource: texts.optional(),
-  Condition: z.record(z.string(), z.record(z.string(), values).refine(...notEmpty)).optional(),
+  Condition: recordOf(recordOf(values).refine(...notEmpty)).optional(),
 });
 type Written = z.infer<typeof statementSchema>;
 

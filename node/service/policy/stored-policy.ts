@@ -6,6 +6,7 @@ import { currentLevel, hasFeature } from "../../catalog/model/level.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
 import { builtInRights } from "../../catalog/tables/policies.ts";
+import { factsOf } from "./actions.ts";
 import { bindStatement } from "./bind-statement.ts";
 import { existingTagKey } from "./conditions.ts";
 import { type PolicyStatement, parsePolicy, policyRefusal, userVariable } from "./parse-policy.ts";
@@ -28,13 +29,13 @@ export function storedPolicy(document: string, level: number): StoredFields {
     throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
   const statements = parsePolicy(JSON.parse(document), "user");
   const isExact = hasFeature(level, "exactPolicies");
-  const inexact = isExact ? undefined : statements.find((statement) => !isOnFolders(statement));
   const anyName = (text: string) => text.replaceAll(userVariable, "*");
   const bound = statements.map((each) =>
     bindStatement({ ...each, resources: each.resources.map(anyName) }, { origin: "", userName: undefined }),
   );
   const principal = new Principal({ sets: [bound.filter(({ effect }) => effect === "Allow")] });
   const rights = isExact ? principal.rights : principal.rightsWhere((allows) => allows === "all");
+  const inexact = isExact ? undefined : statements.find((each) => !isOnFolders(each) || namesMoreThan(each, rights));
   const fits =
     rights.length <= maxRights &&
     rights.reduce((sum, { prefix }) => sum + Buffer.byteLength(prefix), 0) <= maxRightsBytes;
@@ -62,6 +63,17 @@ function isOnFolders({ effect, resources, isNotResource, conditions }: PolicySta
         /^String(?:Equals|Like)$/.test(operator) && /^s3:(?:prefix|delimiter)$/.test(key) && values.every(isFolder),
     )
   );
+}
+
+/** Some rights take several actions, so a policy with only a part of those would not get what it names. */
+function namesMoreThan({ named }: PolicyStatement, rights: Rights): boolean {
+  const given = new Set(rights.flatMap(({ actions }) => actions));
+  return named.some((action) => {
+    const { answersFor } = factsOf(action);
+    // Policies for reading often name the listings of uploads.
+    const isHarmless = answersFor.length === 0 || /^s3:List.*Multipart/.test(action);
+    return !isHarmless && !answersFor.some((right) => given.has(right));
+  });
 }
 
 /** Whether a document says what the built-in policy of this name does. */
