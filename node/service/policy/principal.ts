@@ -8,7 +8,7 @@ import {
   prefixesOf,
   type Rights,
 } from "../../catalog/model/rights.ts";
-import { actionsOfRight, type S3Action } from "./actions.ts";
+import { actionsOfRight, factsOf, type S3Action, s3Actions } from "./actions.ts";
 import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
 
 export interface PrincipalParts {
@@ -43,11 +43,14 @@ export class Principal {
     const concerned = this.#concerning(action, right);
     const known = this.#prefixes.get(concerned);
     if (known !== undefined) return known;
-    const [first = [], ...others] = concerned.map(({ allows: set }) =>
-      normalizeRights(
-        set.flatMap((each) => each.prefixes(action, right)).map((prefix) => ({ prefix, actions: ["get"] })),
-      ),
-    );
+    const asRights = (prefixes: readonly string[]) =>
+      normalizeRights(prefixes.map((prefix) => ({ prefix, actions: ["get"] })));
+    // Two sets may each allow something in a folder, and yet no action in common.
+    const sets =
+      action === undefined && concerned.length > 1
+        ? [s3Actions.flatMap((each) => factsOf(each).answersFor.flatMap((answered) => this.prefixes(each, answered)))]
+        : concerned.map(({ allows }) => allows.flatMap((each) => each.prefixes(action, right)));
+    const [first = [], ...others] = sets.map(asRights);
     const prefixes = prefixesOf(others.reduce(intersectRights, first));
     this.#prefixes.set(concerned, prefixes);
     return prefixes;

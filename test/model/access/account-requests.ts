@@ -1,5 +1,5 @@
 /** Translates each step that changes users, groups, policies or keys into a request. */
-import { http } from "../requests.ts";
+import { http, s3 } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";
 import type { AccountStep, Accounts } from "./accounts.ts";
 import { admin, encrypted, policyDocument } from "./admin-operations.ts";
@@ -58,6 +58,8 @@ export async function accountRequest(
       return http("PATCH", "groups/team", { disabled: step.account === "disableGroup" });
     case "removeGroup":
       return http("DELETE", "groups/team");
+    case "setBucketPolicy":
+      return s3("PUT", "apricots?policy", {}, JSON.stringify(policyDocument(step.rights, step.user)));
     case "addServiceAccount": {
       const policy = step.rights && policyDocument(step.rights);
       const account = { targetUser: step.user, accessKey: `${step.user}-bot`, secretKey: secret, policy };

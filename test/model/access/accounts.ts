@@ -7,7 +7,12 @@ export const users = ["ann", "bob"] as const;
 export const customPolicies = ["first", "second"] as const;
 
 export type Action = (typeof actions)[number];
-export type Rights = readonly { readonly prefix: Prefix; readonly actions: readonly Action[] }[];
+export type Rights = readonly {
+  readonly prefix: Prefix;
+  readonly actions: readonly Action[];
+  /** Only in a policy. */
+  readonly isDenied?: true;
+}[];
 export type UserName = (typeof users)[number];
 /** `ann-bot` is Ann's service account, and `key` is an access key. */
 export type Holder = UserName | `${UserName}-bot` | "key";
@@ -48,6 +53,8 @@ interface Operations {
   disableGroup: object;
   enableGroup: object;
   removeGroup: object;
+  /** The owner puts a policy that names the user on the bucket `apricots`. Nobody may replace it afterwards. */
+  setBucketPolicy: { user: UserName; rights: Rights };
   /** `rights` is the account's own policy. */
   addServiceAccount: { user: UserName; rights?: Rights };
   removeServiceAccount: { user: UserName };
@@ -64,15 +71,20 @@ interface Account {
   policies: readonly PolicyName[];
   isDisabled: boolean;
   isMember?: boolean;
+  ofBucketPolicy?: Rights;
   readonly addedIn: number;
   /** Changes whenever the sessions end. */
   sessionEpoch: number;
 }
 
-function allows(rights: Rights, action: Action, name: string): boolean {
-  return rights.some(
-    ({ prefix, actions: given }) =>
-      name.startsWith(prefix) && (given.includes(action) || (action === "add" && given.includes("put"))),
+/** If `isWhole` is set, `path` is a folder, and nothing in it may be denied. */
+function allows(rights: Rights, action: Action, path: string, isWhole: boolean): boolean {
+  const named = rights.filter(
+    ({ actions: given }) => given.includes(action) || (action === "add" && given.includes("put")),
+  );
+  return (
+    named.some(({ prefix }) => path.startsWith(prefix)) &&
+    !named.some(({ prefix, isDenied }) => isDenied && (path.startsWith(prefix) || (isWhole && prefix.startsWith(path))))
   );
 }
 
@@ -84,6 +96,8 @@ export interface Abilities {
   may(action: Action, path: string): boolean;
   /** Whether the holder has the action for anything under the path. */
   mayWithin(action: Action, path: string): boolean;
+  /** Whether a policy's document has a say, and not only rights on folders. */
+  readonly hasDocument?: boolean;
 }
 
 export const noAbilities: Abilities = { may: () => false, mayWithin: () => false };
@@ -117,11 +131,18 @@ export class Accounts {
     return this.#accounts.get(user)?.policies ?? [];
   }
 
+  /** What the holder's own rights name, and a bucket policy that is about it, even where they allow nothing. */
+  prefixesNamedFor(holder: Holder): readonly Prefix[] {
+    const { rights = [], ofBucketPolicy = [] } = this.#accounts.get(holder) ?? {};
+    return [...rights, ...ofBucketPolicy].map(({ prefix }) => prefix);
+  }
+
   sessionEpoch(holder: Holder): number | undefined {
     return this.#accounts.get(holder)?.sessionEpoch;
   }
 
-  abilities(holder: Holder): Abilities {
+  /** `listed` is the prefix of an S3 listing. As at Amazon, a `Deny` of longer prefixes does not apply to it. */
+  abilities(holder: Holder, listed?: string): Abilities {
     if (!this.isActive(holder)) return noAbilities;
     const limits = [holder, parentOf(holder)].flatMap((each) => {
       const { rights, policies: own = [], isMember } = (each && this.#accounts.get(each)) ?? {};
@@ -130,11 +151,26 @@ export class Accounts {
       const attached = [...own, ...(group?.policies ?? [])];
       return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
     });
-    const may = (action: Action, path: string) => limits.every((rights) => allows(rights, action, path));
+    const ofBucket = this.#accounts.get(parentOf(holder) ?? holder)?.ofBucketPolicy ?? [];
+    const applies = ({ prefix, isDenied }: Rights[number]) => !isDenied || listed?.startsWith(prefix) !== false;
+    const has = (action: Action, path: string, isWhole: boolean) =>
+      limits.every((rights) =>
+        allows(
+          [...rights, ...ofBucket].filter((right) => action !== "list" || applies(right)),
+          action,
+          path,
+          isWhole,
+        ),
+      );
+    const may = (action: Action, path: string) => has(action, path, path === "" || path.endsWith("/"));
     const ends = limits.flat().map(({ prefix }) => prefix);
     const mayWithin = (action: Action, path: string) =>
-      [path, ...ends].some((each) => each.startsWith(path) && may(action, each));
-    return { may, mayWithin };
+      [path, ...ends].some((each) => each.startsWith(path) && has(action, each, false));
+    const written = [...customPolicies.flatMap((name) => this.#policies.get(name) ?? []), ...ofBucket];
+    const hasDocument =
+      [...limits.flat(), ...ofBucket].some((right) => written.includes(right)) ||
+      (parentOf(holder) !== undefined && this.#accounts.get(holder)?.rights !== undefined);
+    return { may, mayWithin, hasDocument };
   }
 
   /** Applies a step, and returns `ok`, `idle` if the manual leaves open whether it is an error, or why it is refused. */
@@ -205,6 +241,8 @@ export class Accounts {
         return change({ isMember: true });
       case "leave":
         return this.#group === undefined ? "no such group" : change({ isMember: false });
+      case "setBucketPolicy":
+        return change({ ofBucketPolicy: step.rights });
       case "addServiceAccount":
         return create(`${step.user}-bot`, step.rights);
       case "removeServiceAccount":

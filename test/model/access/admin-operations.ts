@@ -16,44 +16,67 @@ export async function encrypted(method: string, call: string, json: object, as: 
   return { ...admin(method, call), body: await envelopes.seal(Buffer.from(JSON.stringify(json)), as) };
 }
 
+/** A policy counts as written, so each of the eight actions takes several of Amazon's. */
 const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
-  list: ["ListBucket"],
-  get: ["GetObject"],
-  put: ["PutObject"],
-  delete: ["DeleteObject"],
+  list: ["ListBucket", "ListBucketVersions", "ListBucketMultipartUploads"],
+  get: ["GetObject*"],
+  put: ["PutObject", "PutObject*Tagging", "DeleteObject*Tagging", "AbortMultipartUpload", "ListMultipartUploadParts"],
+  delete: ["DeleteObject", "DeleteObjectVersion"],
   lock: ["PutObjectRetention", "PutObjectLegalHold", "BypassGovernanceRetention"],
-  bucket: ["CreateBucket", "DeleteBucket"],
+  bucket: [
+    "CreateBucket",
+    "DeleteBucket",
+    "PutBucketTagging",
+    "PutBucketCors",
+    "PutBucketLogging",
+    "PutBucketNotification",
+    "PutBucketRequestPayment",
+    "PutAccelerateConfiguration",
+    "PutEncryptionConfiguration",
+    "PutReplicationConfiguration",
+  ],
   configure: [
+    "GetBucket*",
+    "Get*Configuration",
     "PutBucketVersioning",
     "PutLifecycleConfiguration",
     "PutBucketObjectLockConfiguration",
     "PutBucketPolicy",
     "DeleteBucketPolicy",
+    "*BucketWebsite",
+    "PutBucketPublicAccessBlock",
+    "PutBucketOwnershipControls",
+    "Put*Acl",
   ],
 };
 
 const isInBucket = (prefix: string) => /\/./.test(prefix);
 
-/** Keeps what a policy can say. It has no action for `add`, sets up only whole buckets, and needs `lock` for that. */
+/**
+ * Keeps what a policy can say. It has no action for `add`, and sets up only whole buckets. `DeleteBucket` also removes
+ * a bucket's configuration, and that can lock files.
+ */
 export function expressible(rights: Rights): Rights {
   return rights
-    .map(({ prefix, actions }) => ({
-      prefix,
-      actions: actions.filter(
-        (each) => each !== "add" && !(isInBucket(prefix) && ["bucket", "configure"].includes(each)),
-      ),
-    }))
-    .map(({ prefix, actions }) => ({
-      prefix,
-      actions: actions.includes("configure") ? [...new Set([...actions, "lock" as const])] : actions,
-    }))
+    .map(({ actions, ...right }) => {
+      const setsUp = !isInBucket(right.prefix) && !right.isDenied;
+      const kept = new Set(actions.filter((each) => each !== "add" && (setsUp || !/bucket|configure/.test(each))));
+      if (kept.has("bucket")) kept.add("configure");
+      if (kept.has("configure")) kept.add("lock");
+      return { ...right, actions: [...kept] };
+    })
     .filter(({ actions }) => actions.length > 0);
 }
 
-export function policyDocument(rights: Rights): object {
-  const Statement = rights.flatMap(({ prefix, actions }) =>
+/** With a `user`, it is a bucket policy. */
+export function policyDocument(rights: Rights, user?: string): object {
+  const Statement = rights.flatMap(({ prefix, actions, isDenied }) =>
     actions.map((action) => {
-      const statement = { Effect: "Allow", Action: policyActions[action]?.map((name) => `s3:${name}`) };
+      const statement = {
+        Effect: isDenied ? "Deny" : "Allow",
+        Principal: user && { AWS: `arn:aws:iam:::user/${user}` },
+        Action: policyActions[action]?.map((name) => `s3:${name}`),
+      };
       if (action !== "list" || !isInBucket(prefix)) return { ...statement, Resource: `arn:aws:s3:::${prefix}*` };
       const [bucket, ...rest] = prefix.split("/");
       const Condition = { StringLike: { "s3:prefix": `${rest.join("/")}*` } };

@@ -123,7 +123,7 @@ const files = {
   listFolder: listing(({ folder }) => `records?prefix=${folder}&delimiter=/`),
   search: listing(({ folder }) => `records?prefix=${folder}&search=a`),
   usage: get(({ folder }) => `usage?prefix=${folder}`, listsInFolder),
-  unsafeFiles: listing(() => "cluster/unsafe-files"),
+  unsafeFiles: { ...listing(() => "cluster/unsafe-files"), rule: enough(listsInFolder) },
 } satisfies Record<string, Operation>;
 
 const batches = {

@@ -46,6 +46,8 @@ export interface Operation {
   readonly rule: Rule;
   /** For a listing: it has a file of the owner's listing if and only if the key has all of these actions for it. */
   readonly shows?: readonly Action[];
+  /** Set for a listing of S3, which a policy allows or refuses whole. */
+  readonly hasPrefix?: true;
   /** Matches a successful response that reports a refusal in its body. */
   readonly refusal?: RegExp;
   /** The operations that prepare this one. */
@@ -91,7 +93,7 @@ export const onBucket = on(({ bucket }) => `${bucket}/`);
 export const writesTarget: Rule = (abilities, context) =>
   onTarget(context.view.get("file", context.to) === undefined ? "add" : "put")(abilities, context);
 
-export const listsInFolder: Rule = ({ mayWithin }, { folder }) => (mayWithin("list", folder) ? "allowed" : "open");
+export const listsInFolder: Rule = ({ mayWithin }, { folder }) => verdictOf(mayWithin("list", folder));
 
 /** Deleting a bucket also removes its rules, its publication, its history and the uploads of other keys. */
 export const deletesBucket: Rule = all(

@@ -161,8 +161,9 @@ class Sequence {
     const before = await this.#currentView();
     this.#whereabouts.learn(before);
     const { credentials, isValid } = this.#credentialsOf(step, by, operation);
-    const abilities = isValid ? this.#accounts.abilities(by) : noAbilities;
     const context = this.#contextOf(step, before, credentials);
+    const listed = operation.hasPrefix && !step.allFiles && context.folder !== "" ? context.folder : undefined;
+    const abilities = isValid ? this.#accounts.abilities(by, listed) : noAbilities;
     const verdict = isValid ? operation.rule(abilities, context) : "refused";
     const readable = this.#whereabouts.readableWith(abilities).join();
     const { request, response } = await this.#send(operation, context);
@@ -176,7 +177,8 @@ class Sequence {
     const known = [readable, ...sent, uploaded, continues || operation.keeps === "resumable" ? context.to : ""].join(
       " ",
     );
-    checkReceived(what, everythingIn(response), abilities, known);
+    const named = isValid && ["users", "get policy"].includes(what) ? this.#accounts.prefixesNamedFor(by) : [];
+    checkReceived(what, everythingIn(response), abilities, [known, ...named].join(" "));
     // A service account may know its parent, and the reverse.
     const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
     if (stranger !== undefined) throw new Difference(`${what} reveals another user`, response.text);
@@ -204,12 +206,12 @@ class Sequence {
     }
   }
 
-  async #checkListing(what: string, { may }: Abilities, context: Context, response: Response): Promise<void> {
+  async #checkListing(what: string, abilities: Abilities, context: Context, response: Response): Promise<void> {
     const operation = operationNamed(what);
     const { response: ofOwner } = await this.#send(operation, { ...context, credentials: this.#nodes.owner });
     const filesIn = ({ text }: Response) => names.filter((name) => pathsIn(text).includes(name));
-    const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => may(action, name)));
-    const isExcused = !isAccepted(response) && operation.rule({ ...noAbilities, may }, context) === "open";
+    const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => abilities.may(action, name)));
+    const isExcused = !isAccepted(response) && operation.rule(abilities, context) === "open";
     if (!isExcused && filesIn(response).join() !== expected.join())
       throw new Difference(
         `${what} lists other files than the rights cover`,

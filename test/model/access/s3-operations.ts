@@ -196,13 +196,20 @@ const uploads = {
   completePublic: complete("createPublicUpload", "putPart"),
 } satisfies Record<string, Operation>;
 
+/** Only rights on folders give a narrowed view of the folders above them. */
+const listsPrefix: Rule = (abilities, context) => {
+  const verdict = listsInFolder(abilities, context);
+  return verdict === "allowed" && abilities.hasDocument && !abilities.may("list", context.folder) ? "open" : verdict;
+};
+
 const listing = (query: string): Operation => ({
   request({ folder, path }) {
     const [bucket, ...prefix] = (folder === "" ? "all-files/" : path(folder)).split("/");
     return s3("GET", `${bucket}?${query}prefix=${prefix.join("/")}`);
   },
-  rule: listsInFolder,
+  rule: listsPrefix,
   shows: ["list"],
+  hasPrefix: true,
 });
 
 const listings = {
@@ -211,7 +218,7 @@ const listings = {
   listV2: listing("list-type=2&metadata=true&"),
   listDelimited: listing("list-type=2&delimiter=/&"),
   listVersions: listing("versions&metadata=true&"),
-  listUploads: { request: listing("uploads&").request, rule: listsInFolder },
+  listUploads: { request: listing("uploads&").request, rule: enough(listsPrefix) },
 } satisfies Record<string, Operation>;
 
 const onSetting = (
@@ -268,8 +275,8 @@ const settings: Readonly<Record<string, Operation>> = Object.fromEntries([
   ]),
 ]);
 
-const createsBucket: Rule = ({ may }, { bucket }) =>
-  may("add", `${bucket}/`) || may("bucket", `${bucket}/`) ? "allowed" : "open";
+const createsBucket: Rule = ({ may, hasDocument }, { bucket }) =>
+  (may("add", `${bucket}/`) && !hasDocument) || may("bucket", `${bucket}/`) ? "allowed" : "open";
 
 const buckets = {
   headBucket: onSetting("HEAD", "", enough(onBucket("list"))),

@@ -43,7 +43,11 @@ const rights: fc.Arbitrary<Rights> = fc.array(fc.record({ prefix: one(...prefixe
   minLength: 1,
   maxLength: 3,
 });
-const policyRights = rights.map(expressible).filter((each) => each.length > 0);
+const denial = fc.record({ prefix: one(...prefixes.slice(1)), actions: someActions, isDenied: one(true) });
+const policyRights = fc
+  .tuple(rights, fc.array(denial, { maxLength: 1 }))
+  .map((both) => expressible(both.flat()))
+  .filter((each) => each.length > 0);
 const user = one(...users, "ann");
 const customPolicy = one(...customPolicies);
 const policy = one(...policies, ...customPolicies, ...customPolicies);
@@ -53,7 +57,9 @@ const keyFields = {
 };
 
 type Fields = Record<string, fc.Arbitrary<unknown>>;
-const accountKinds: Record<AccountStep["account"], readonly [weight: number, fields: Fields]> = {
+/** The model would not know if another step replaced a bucket's policy, so only tours set one. */
+type RandomKind = Exclude<AccountStep["account"], "setBucketPolicy">;
+const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]> = {
   addUser: [3, { user, rights }],
   setRights: [8, { user, rights }],
   setPassword: [1, { user }],
@@ -165,17 +171,20 @@ export interface Tour {
   readonly to?: Name;
   /** Whether the target has a file. */
   readonly replaces?: boolean;
+  /** These come after the users have been added. */
+  readonly first?: readonly Step[];
 }
 
 /** Ann tries every operation with the given rights. Before each, the owner resets the source and the target. */
 export function tour(
   given: Rights,
-  { name = "apricots/drawers/bassoon", to = "apricots/drawers/caravan", replaces = false }: Tour = {},
+  { name = "apricots/drawers/bassoon", to = "apricots/drawers/caravan", replaces = false, first = [] }: Tour = {},
 ): readonly Step[] {
   return [
     ...opening,
     { account: "addUser", user: "ann", rights: given },
     { account: "addUser", user: "bob", rights: [] },
+    ...first,
     ...[...operations.keys()].flatMap((operation): readonly Step[] => [
       { operation: "s3Put", name, only: "absent" },
       replaces

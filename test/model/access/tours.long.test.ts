@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isLongForm } from "../../support/long-form.ts";
-import { type Action, actions } from "./accounts.ts";
+import { type Action, actions, type Rights } from "./accounts.ts";
+import { expressible } from "./admin-operations.ts";
 import { operations } from "./operations.ts";
 import { assertPasses, Coverage } from "./run.ts";
-import { type Step, tour } from "./steps.ts";
+import { type Step, type Tour, tour } from "./steps.ts";
 
 /** `put` includes `add`. */
 const allBut = (missing: Action) =>
@@ -68,3 +69,38 @@ for (const missing of ["get", "delete"] as const)
 
 test("Access: every action at the source gives nothing at the target", () =>
   assertPasses("the tour", tour([{ prefix: "apricots/drawers/bassoon", actions }], { replaces: true })));
+
+const denials: readonly (readonly [what: string, denied: Rights[number], where: Tour])[] = [
+  ["everything in a folder", { prefix: "apricots/drawers/", actions }, { to: "bilberry/flannel" }],
+  ["reading a file", { prefix: "apricots/drawers/bassoon", actions: ["get"] }, {}],
+  [
+    "changes in a folder",
+    { prefix: "apricots/drawers/", actions: ["put", "delete"] },
+    { name: "apricots/anchovy", replaces: true },
+  ],
+];
+
+for (const [at, [what, denied, where]] of denials.entries()) {
+  const given = [{ prefix: "", actions: ["list", "get", "put", "delete", "lock"] }] as const;
+  const rights = expressible([{ ...denied, isDenied: true }]);
+  const places = {
+    "a user's policy": [
+      { account: "setPolicy", policy: "first", rights },
+      { account: "attach", user: "ann", policy: "first" },
+    ],
+    "a bucket policy": [{ account: "setBucketPolicy", user: "ann", rights }],
+  } as const;
+  // Both places have the same evaluator, so the short form tries the second only once.
+  for (const [place, steps] of Object.entries(places).slice(0, isLongForm || at === 0 ? 2 : 1))
+    test(`Access: a Deny of ${what} in ${place} holds in every operation and in events`, async () => {
+      const coverage = new Coverage();
+      // Setting the rights opens a new event stream.
+      const first = [...steps, { account: "setRights", user: "ann", rights: given } as const];
+      const edits = (["apricots/drawers/bassoon", "apricots/drawing"] as const).map(
+        (name) => ({ operation: "setReplicas", name }) as const,
+      );
+      await assertPasses(what, tour(given, { ...where, first: [...first, ...edits] }), coverage);
+      for (const outcome of ["events: received", "search: accepted"])
+        assert.ok(coverage.outcomes.has(outcome), outcome);
+    });
+}
