@@ -3,7 +3,6 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readiness } from "../../cli/local/cluster-api.ts";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { deleteReplica, replicasIn } from "../support/replicas-on-disk.ts";
@@ -203,18 +202,14 @@ test("A restored cluster never mixes with the old one", async (t) => {
     await d.assertAll();
   });
 
-  await t.test("a node that starts with a data directory of the old cluster is ignored", async () => {
+  await t.test("a node that starts with a data directory of the old cluster stops, and the cluster goes on", async () => {
     await previous.kill();
     rmSync(previous.dataDir, { recursive: true });
     renameSync(aside, previous.dataDir);
-    previous.start();
-    await cluster.eventually("the old node finds no leader", async () =>
-      (await readiness(previous.api)).reasons.includes("no leader is known") ? true : undefined,
-    );
+    assert.match(await previous.startAndAwaitExit(), /belongs to a store that has been replaced/);
     await d.deposit(3, 2);
     const last = [...d.files.keys()].at(-1) ?? "";
     assert.equal((await d.client.record("n2", last)).status, 200);
-    assert.equal((await d.client.record("n3", last)).slug, "no-quorum");
   });
 });
 
