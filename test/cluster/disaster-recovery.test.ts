@@ -202,7 +202,7 @@ test("A restored cluster never mixes with the old one", async (t) => {
     await d.assertAll();
   });
 
-  await t.test("a node that starts with a data directory of the old cluster stops, and the cluster goes on", async () => {
+  await t.test("a node that starts with a data directory of the old cluster stops", async () => {
     await previous.kill();
     rmSync(previous.dataDir, { recursive: true });
     renameSync(aside, previous.dataDir);
