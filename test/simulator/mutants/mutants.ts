@@ -405,7 +405,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/request/read-record.ts",
-        from: "if (record === undefined || !grant.coversFile(record)) throw fileNotFound();",
+        from: "if (record === undefined) throw fileNotFound();",
         to: 'if (!record?.holders.some(({ state }) => state === "present")) throw fileNotFound();',
       },
     ],
