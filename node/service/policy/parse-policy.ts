@@ -5,7 +5,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
-import { isListing, type S3Action, s3Actions } from "./actions.ts";
+import { isListing, type S3Action, s3Actions, versionActionOf } from "./actions.ts";
 import { type Condition, conditionKeyOf, listingKeys, problemOf } from "./conditions.ts";
 
 export interface PolicyStatement {
@@ -107,6 +107,8 @@ function statementOf(written: Written, label: string): PolicyStatement {
   const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
   if (unfit !== undefined && listingKey !== undefined)
     throw policyRefusal(label, `${listingKey} does not apply to the Action ${unfit}. Give it a statement of its own`);
+  // As in MinIO. A policy from there would otherwise leave open what it has protected: at Amazon, the versions stay allowed.
+  if (written.Effect === "Deny" && !isNotAction) for (const action of matched) matched.add(versionActionOf(action));
   return {
     label,
     effect: written.Effect,

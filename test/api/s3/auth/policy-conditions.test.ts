@@ -48,6 +48,15 @@ test("Deny: without versioning, the version null is the object itself", async ()
   for (const method of ["GET", "DELETE"]) assert.equal(await statusOf(`${method} /bkt/secret/s?versionId=null`), 403);
 });
 
+test("Deny: of an object is also one of its versions", async () => {
+  await attach(everything, deny(["s3:GetObject", "s3:DeleteObject", "s3:ListBucket"], "versioned/*"));
+  await owner("PUT /versioned");
+  await owner("PUT /versioned?versioning", versioning("Enabled"));
+  const version = `/versioned/a?versionId=${(await owner("PUT /versioned/a")).headers["x-amz-version-id"]}`;
+  for (const line of [`GET ${version}`, `DELETE ${version}`, "GET /versioned?versions"])
+    assert.equal(await statusOf(line), 403, line);
+});
+
 test("Deny: a condition on tags holds for those that a move takes along", async () => {
   await attach(
     everything,
