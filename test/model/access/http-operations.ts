@@ -4,6 +4,7 @@ import { paddingOf } from "../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
 import { http } from "../requests.ts";
 import type { Request } from "../server.ts";
+import { actions } from "./accounts.ts";
 import { wordOf } from "./markers.ts";
 import {
   all,
@@ -29,7 +30,11 @@ const get = (path: (context: Context) => string, rule: Rule = anyone): Operation
   request: (context) => http("GET", path(context)),
   rule,
 });
-const listing = (path: (context: Context) => string): Operation => ({ ...get(path, listsInFolder), shows: ["list"] });
+const listing = (path: (context: Context) => string): Operation => ({
+  ...get(path, listsInFolder),
+  shows: ["list"],
+  refusedWith: () => 403,
+});
 const change = (body: (context: Context) => object, rule: Rule): Operation => ({
   request: (context) => http("POST", "changes", { changes: [{ name: context.name, ...body(context) }] }),
   rule,
@@ -81,7 +86,12 @@ const resumablePart = (method: string, headers = {}): Operation => ({
 });
 
 const files = {
-  get: get(({ name }) => `files/${name}`, onName("get")),
+  get: {
+    ...get(({ name }) => `files/${name}`, onName("get")),
+    // A policy may name the file without allowing any of the eight actions.
+    refusedWith: ({ may, hasDocument }, { name }) =>
+      actions.some((action) => may(action, name)) ? 403 : hasDocument ? undefined : 404,
+  },
   getVersion: get(({ name, version }) => `files/${name}?version=${version}`, onName("get")),
   head: { request: ({ name }) => http("HEAD", `files/${name}`), rule: onName("get") },
   record: get(({ name }) => `records/${name}`, seesRecord),

@@ -48,6 +48,8 @@ export interface Operation {
   readonly shows?: readonly Action[];
   /** Set for a listing of S3, which a policy allows or refuses whole. */
   readonly hasPrefix?: true;
+  /** The status if the rule refuses, where another one would mislead a program. */
+  readonly refusedWith?: (abilities: Abilities, context: Context) => number | undefined;
   /** Matches a successful response that reports a refusal in its body. */
   readonly refusal?: RegExp;
   /** The operations that prepare this one. */

@@ -188,6 +188,9 @@ class Sequence {
       throw new Difference(`${what} takes content that it may not read`, JSON.stringify(stolen));
 
     await this.#checkVerdict(what, verdict, context, response);
+    const status = isValid && verdict === "refused" ? operation.refusedWith?.(abilities, context) : undefined;
+    if (status !== undefined && response.status !== status)
+      throw new Difference(`${what} is refused with ${response.status} instead of ${status}`, response.text);
     if (isValid && operation.shows !== undefined) await this.#checkListing(what, abilities, context, response);
     if (isAccepted(response)) this.#keep(step, context, response, known);
     if (isValid)

@@ -37,6 +37,7 @@ function onObject<Key extends string>(
       return s3(method, [context.path(context.name), query.join("&")].join(query.length > 0 ? "?" : ""), headers, body);
     },
     rule,
+    ...(subresource === "" && method !== "DELETE" && { refusedWith: () => 403 }),
   });
   return { [key]: operation(false), [`${key}OfVersion`]: operation(true) } as Record<
     Key | `${Key}OfVersion`,
@@ -210,6 +211,7 @@ const listing = (query: string): Operation => ({
   rule: listsPrefix,
   shows: ["list"],
   hasPrefix: true,
+  refusedWith: () => 403,
 });
 
 const listings = {
@@ -266,20 +268,40 @@ const documents: Readonly<Record<string, readonly [Rule, (context: Context) => s
 const removable = ["tagging", "cors", "ownershipControls", "publicAccessBlock", "lifecycle", "policy", "website"];
 const readable = [...Object.keys(documents), "acl", "location", "policyStatus", "encryption", "replication"];
 
+/** Removing a setting that is not there changes nothing, so it may succeed without the right. */
+function removes(name: string): Rule {
+  const rule = documents[name]?.[0] ?? onBucket("bucket");
+  return (abilities, context) => {
+    const isSet = context.view
+      .all(["bucket setting", "configuration"], `${context.bucket}/`)
+      .some(({ id }) => id === name);
+    // A key that may configure one folder removes that folder's rules.
+    const isPartial = name === "lifecycle" && abilities.mayWithin("configure", `${context.bucket}/`);
+    return (isSet && !isPartial ? rule : enough(rule))(abilities, context);
+  };
+}
+
 const settings: Readonly<Record<string, Operation>> = Object.fromEntries([
   ...Object.entries(documents).map(([name, [rule, body]]) => [`put ${name}`, onSetting("PUT", name, rule, body)]),
   ...readable.map((name) => [`get ${name}`, onSetting("GET", name, enough(onBucket("list", "bucket", "configure")))]),
   ...[...removable, "encryption", "replication"].map((name) => [
     `delete ${name}`,
-    onSetting("DELETE", name, enough(documents[name]?.[0] ?? onBucket("bucket"))),
+    onSetting("DELETE", name, removes(name)),
   ]),
 ]);
 
 const createsBucket: Rule = ({ may, hasDocument }, { bucket }) =>
   (may("add", `${bucket}/`) && !hasDocument) || may("bucket", `${bucket}/`) ? "allowed" : "open";
 
+/** A key that may upload into only a part of a missing bucket cannot create it, and its program must not try. */
+const findsBucket: Rule = (abilities, context) => {
+  const folder = `${context.bucket}/`;
+  if (context.view.get("bucket", folder) !== undefined) return enough(onBucket("list"))(abilities, context);
+  return abilities.mayWithin("add", folder) && !abilities.may("add", folder) ? "open" : "refused";
+};
+
 const buckets = {
-  headBucket: onSetting("HEAD", "", enough(onBucket("list"))),
+  headBucket: onSetting("HEAD", "", findsBucket),
   createBucket: onSetting("PUT", "", createsBucket),
   createLockedBucket: onSetting("PUT", "", enough(onBucket("bucket", "configure")), undefined, {
     "x-amz-bucket-object-lock-enabled": "true",
