@@ -119,8 +119,12 @@ function isAllowed(
     case "bucket setting":
       return has("bucket") || has("configure");
     case "configuration":
-      // A bucket's lifecycle shows the rules of its folders, which are facts of their own.
-      if (id === "lifecycle" && mayWithin("configure", path)) return true;
+      // A bucket's lifecycle shows the rules in it and above it, which are facts of their own.
+      if (
+        id === "lifecycle" &&
+        (mayWithin("configure", path) || !before.get("bucket", path) || !after.get("bucket", path))
+      )
+        return true;
       // Suspending the versioning of a bucket that never had it changes no period.
       return has("configure") || (has("bucket") && change === "adds" && value.includes(">Suspended<"));
     case "accounts":

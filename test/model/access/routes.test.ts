@@ -13,7 +13,7 @@ test("Access: every operation of both APIs declares its actions", async (t) => {
   const routes = nodes.httpRoutes.filter(({ auth }) => auth === "client" || auth === "either");
   const withoutActions = routes.filter((route) => (actionsOfRoute(route) ?? []).length === 0);
   assert.deepEqual(
-    [...new Set(withoutActions.map(({ path }) => path.split("/")[2]))].toSorted(),
+    [...new Set(withoutActions.map(({ path }) => path.split("/")[2] ?? ""))].toSorted(),
     ["clients", "groups", "keys", "password", "remotes", "sessions", "users"],
     "only a route that reads and changes no file may have no action",
   );
