@@ -119,7 +119,8 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
     options.checksum === true ? "bytes" : direction.requiredWork(pair, precisionMs),
   );
   const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
-  const removed = deletable(session, extraneous, options);
+  const mayDelete = options.delete === true && extraneous.length > 0 && (await isListedWhole(session, roots));
+  const removed = mayDelete ? deletable(session, extraneous, options) : [];
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
@@ -149,13 +150,21 @@ function refuseEmpty(
   session.output.note(session.output.texts.noFiles(folder));
 }
 
-/** The extraneous files to delete: none without `--delete`, and none if they exceed `--max-delete`. */
+/** Fails a download for which a policy may hide names, because their local files would seem to be extraneous. */
+async function isListedWhole(session: Session, { prefix, isUpload }: SyncRoots): Promise<boolean> {
+  if (isUpload || (await session.client().page({ prefix, limit: 1, signal: session.signal })).isPartial !== true)
+    return true;
+  const reason = `a policy hides some names in ${prefix || "/"}, so nothing was deleted`;
+  session.fail(new CommandError("conflict", reason, "sync a folder that you may list as a whole"));
+  return false;
+}
+
+/** The extraneous files to delete: none if they exceed `--max-delete`. */
 function deletable(
   session: Session,
   extraneous: readonly SyncPair[],
-  { delete: isRequested, maxDelete = Number.POSITIVE_INFINITY }: SyncOptions,
+  { maxDelete = Number.POSITIVE_INFINITY }: SyncOptions,
 ): readonly SyncPair[] {
-  if (isRequested !== true) return [];
   if (extraneous.length <= maxDelete) return extraneous;
   const reason = `${extraneous.length} files would be deleted, but --max-delete allows ${maxDelete}; nothing was deleted`;
   session.fail(new CommandError("conflict", reason, "--dry-run without --max-delete lists them"));

@@ -73,7 +73,7 @@ const isFolder = (path: string) => path === "" || path.endsWith("/");
 /** What is not done to single files is done to a folder, and most of that to its whole bucket. */
 function pathFor(action: Action | S3Action, text: string): string {
   if (prefixOfFolder(text) === "" || action === "s3:ListAllMyBuckets") return "";
-  const path = parseFileName(text);
+  const path = parseFileName(text.replace(/^(?:arn:aws:s3:::)?(?:all-files\/)?(?=.)/s, ""));
   const named = isS3Action(action) ? action : actionsOfRight[action][0];
   if (factsOf(named).on === "object") return path;
   const folder = isFolder(path) ? path : `${path}/`;

@@ -51,7 +51,7 @@ export class Access {
   decide(right: RightName, name: string, details: Details = {}): Decision {
     const isPrefix = details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right)));
     let weakest: Decision | undefined;
-    for (const action of this.#actionsFor(right, details)) {
+    for (const action of this.actionsFor(right, details)) {
       const question: Question = {
         action,
         right,
@@ -72,10 +72,11 @@ export class Access {
 
   /** The prefixes outside which the right is never allowed, in UTF-8 order. */
   prefixes(right: RightName, details: Details = {}): readonly string[] {
-    return this.#principal.prefixes(this.#actionsFor(right, details)[0], right);
+    return this.#principal.prefixes(this.actionsFor(right, details)[0], right);
   }
 
-  #actionsFor(name: RightName, { action, isVersion }: Details): readonly (S3Action | undefined)[] {
+  /** What a policy must allow for the right. */
+  actionsFor(name: RightName, { action, isVersion }: Details = {}): readonly (S3Action | undefined)[] {
     if (action !== undefined) return [action];
     if (name === "any") return noAction;
     const right = excepts[name] ?? (name as Action);

@@ -170,8 +170,10 @@ export function testOf(condition: Condition, effect: Statement["effect"]): (ques
   // As at Amazon, a negated operator must hold for every value, and so holds for a missing key.
   const needsAll = quantifier === undefined ? isNegated : quantifier === "ForAllValues";
   const shown = namesShownBy(condition);
+  // Rules against hotlinking from MinIO write an empty text for a request without the header.
+  const whenMissing = key === "aws:referer" && values.includes("") ? [""] : undefined;
   return (question) => {
-    const fact = question.factOf(key);
+    const fact = question.factOf(key) ?? whenMissing;
     if (fact === "checked") return allOrNone(effect === "Allow");
     if (fact === "unknown") return "some";
     if (fact === undefined && key === "s3:prefix" && isListing(question.action)) {

@@ -73,8 +73,8 @@ export function decide(sets: Concerned, question: Question): Decision {
       if (best === "all") break;
     }
     if (best === "none") return { allows: "none", statement: undefined };
+    if (statement === undefined || (allows === "all" && best === "some")) statement = allow;
     allows = least(allows, best);
-    statement ??= allow;
   }
   return { allows, statement };
 }

@@ -2,8 +2,10 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Action } from "../../catalog/model/rights.ts";
+import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
 import type { Decision } from "../policy/decide.ts";
+import type { Grant } from "./grant.ts";
 
 const verbs: Readonly<Record<Action, string>> = {
   list: "list",
@@ -17,12 +19,28 @@ const verbs: Readonly<Record<Action, string>> = {
 };
 
 /** `name` may also be a prefix. */
-export function missingRight(action: Action, name: string): DepositoError {
-  const advice = `ask the owner for the right "${action}" there`;
+export function missingRight(action: Action, name: string, inPolicy?: string): DepositoError {
+  const advice = `ask the owner for the right "${action}" there${inPolicy === undefined ? "" : `, or for ${inPolicy}`}`;
   return new DepositoError("forbidden", `this key may not ${verbs[action]} ${name || "all files"}: ${advice}`);
 }
 
 export function forbiddenAction(action: S3Action, name: string, { statement }: Decision): DepositoError {
   const reason = statement?.effect === "Deny" ? `${statement.source} denies it` : "nothing allows it to this key";
   return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
+}
+
+/** Names the `Deny`, or else the right, and for a key with policies also the actions that would do. */
+export function lackOf(
+  { access, hasDocuments }: Grant,
+  action: Action,
+  name: string,
+  details?: Details,
+): DepositoError {
+  const { statement } = access.decide(action, name, details);
+  if (statement?.effect === "Deny")
+    return new DepositoError(
+      "forbidden",
+      `this key may not ${verbs[action]} ${name || "all files"}: ${statement.source} denies it`,
+    );
+  return missingRight(action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
 }

@@ -18,7 +18,7 @@ import type { S3Action } from "../policy/actions.ts";
 import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
-import { missingRight } from "./missing-right.ts";
+import { lackOf, missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
 
@@ -248,10 +248,8 @@ export function refusalOf(
   limit?: string,
   details?: Details,
 ): DepositoError {
-  const { statement } = grant.access.decide(action, name, details);
-  if (statement?.effect === "Deny")
-    return forbidden(`not do this to ${name || "all files"}: ${statement.source} denies it`);
-  return grant.limit === undefined ? missingRight(action, name) : forbidden(limit ?? grant.limit);
+  const isDenied = grant.access.decide(action, name, details).statement?.effect === "Deny";
+  return isDenied || grant.limit === undefined ? lackOf(grant, action, name, details) : forbidden(limit ?? grant.limit);
 }
 
 /** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */

@@ -10,7 +10,7 @@ import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { Details } from "../policy/access.ts";
 import type { Grant } from "./grant.ts";
-import { missingRight } from "./missing-right.ts";
+import { lackOf } from "./missing-right.ts";
 
 /**
  * Checks that the key may look the name up for `purpose`. A caller that gives another purpose than `get` must not show
@@ -19,7 +19,7 @@ import { missingRight } from "./missing-right.ts";
  */
 export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get", details?: Details): void {
   if (grant.may("get", name, details) || grant.may(purpose, name, details)) return;
-  throw grant.covers(name) ? missingRight(purpose, name) : fileNotFound();
+  throw grant.covers(name) ? lackOf(grant, purpose, name, details) : fileNotFound();
 }
 
 /**

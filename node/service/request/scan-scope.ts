@@ -8,7 +8,7 @@ import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { eventRange, parseEventKey } from "../../catalog/tables/version-keys.ts";
 import { type Grant, isListable } from "./grant.ts";
-import { missingRight } from "./missing-right.ts";
+import { lackOf } from "./missing-right.ts";
 
 /** Scan `prefix` in this `catalog`, and in no other: the prefix alone may reach beyond the grant. */
 export interface ScanScope {
@@ -24,7 +24,7 @@ export interface ScanScope {
 export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string): ScanScope | undefined {
   if (!isListable(prefix)) return undefined;
   const prefixes = grant.narrowPrefix(prefix);
-  if (prefixes.length === 0) throw missingRight("list", prefix);
+  if (prefixes.length === 0) throw lackOf(grant, "list", prefix, { isPrefix: true });
   const scope = scopeOf(catalog, grant, prefix, prefixes);
   if (!grant.hasDocuments || prefixes.every((each) => grant.may("list", each, { isPrefix: true }))) return scope;
   const isShown = ({ key }: Row) => grant.may("list", nameOfKey(key), { isPrefix: false });

@@ -76,6 +76,25 @@ test("Sync: only files that differ are sent, and a changed time alone sends no b
   assert.equal((await client.stat("x/touched")).etag, etag);
 });
 
+test("Sync: --delete keeps the local files whose names a policy hides", async (t) => {
+  const { folder, run, client, api } = await start(t);
+  for (const name of ["syn/a", "syn/secret/s"]) await client.put(name, name);
+  assert.equal((await run("syn/", "./here")).code, 0);
+  const { publications } = api.service;
+  const Condition = { StringLike: { "s3:prefix": "secret/*" } };
+  const Statement = {
+    Effect: "Deny",
+    Principal: "*",
+    Action: "s3:ListBucket",
+    Resource: "arn:aws:s3:::syn",
+    Condition,
+  };
+  const grant = await api.service.authenticate(api.client);
+  await publications.set(grant, "syn/", publications.policyChange(grant, "syn", JSON.stringify({ Statement })));
+  const { code, stderr } = await run("syn/", "./here", "--delete");
+  assert.deepEqual([code, existsSync(join(folder, "here/secret/s"))], [5, true], stderr);
+});
+
 test("Sync: deletes only with --delete and within --max-delete, and never if the source may be incomplete", async (t) => {
   const { folder, run, names, client } = await start(t);
   const here = join(folder, "here");

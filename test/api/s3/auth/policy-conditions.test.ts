@@ -57,6 +57,19 @@ test("Deny: of an object is also one of its versions", async () => {
     assert.equal(await statusOf(line), 403, line);
 });
 
+test("Deny: an empty referrer is that of a request without the header", async () => {
+  await attach(everything, deny("s3:GetObject", "*", { StringEquals: { "aws:Referer": "" } }));
+  assert.equal(await statusOf("GET /bkt/secret/s"), 403);
+  assert.equal(await statusOf("GET /bkt/secret/s", { headers: { referer: "http://127.0.0.1/" } }), 200);
+});
+
+test("Deny: a listing says that it may hide names", async () => {
+  await attach(everything, deny("s3:ListBucket", "bkt", { StringLike: { "s3:prefix": "secret/*" } }));
+  const isPartial = async (prefix: string) =>
+    JSON.parse((await user(`GET /v1/records?prefix=${prefix}`)).text).isPartial;
+  assert.deepEqual([await isPartial("bkt/"), await isPartial("bkt/open/")], [true, undefined]);
+});
+
 test("Deny: a condition on tags holds for those that a move takes along", async () => {
   await attach(
     everything,

@@ -218,7 +218,12 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
       const listRequest: ListRequest | SearchRequest =
         texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
       const page = await service.list(listRequest);
-      const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
+      const isPartial = grant.hasDocuments && !grant.may("list", prefix, { isPrefix: true });
+      const rest: Omit<RecordPage, "records"> = {
+        prefixes: [...page.prefixes],
+        next: page.next ?? null,
+        ...(isPartial && { isPartial }),
+      };
       const body = serializeRecordList(page.records, service.healthView(), rest, (name) => grant.may("get", name));
       sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
     },

@@ -8,7 +8,7 @@ import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
-import { missingRight } from "../../../../service/request/missing-right.ts";
+import { lackOf } from "../../../../service/request/missing-right.ts";
 import { requireDeposit } from "../../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
@@ -113,7 +113,7 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
   const wanted = prefixOf(source.bucket) + source.key;
   exchange.grant.access.describe({ copySource: { name: wanted } });
   requireDeposit(exchange.grant, fileNameOf(exchange));
-  if (!exchange.grant.covers(wanted)) throw missingRight("get", wanted);
+  if (!exchange.grant.covers(wanted)) throw lackOf(exchange.grant, "get", wanted);
   await requireBucket(options, sourceExchange);
   const name = lookupNameOf(sourceExchange);
   // Both paths name the same file. A tool that moves an object deletes the source next, and would lose the only copy.
