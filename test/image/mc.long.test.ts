@@ -26,7 +26,7 @@ for (const { name, service, job: original, application, needs } of setUps) {
 
     if (application.createsBucket === true) await send(container, application, { method: "PUT", path: "" });
     await send(container, application, { method: "PUT", path: "letter.txt", body: "a letter" });
-    await send(container, application, { path: "letter.txt", isAnonymous: true }, 403);
+    await send(container, application, { path: "letter.txt", isAnonymous: true }, application.isPublic ? 200 : 403);
   });
 }
 

@@ -87,7 +87,6 @@ export const setUps: readonly SetUp[] = [
     application: { key: ["sail", "password"], bucket: "local", createsBucket: true },
   },
   {
-    // The job's last command is refused. The job ignores that, and the applications sign their requests.
     name: "Apache Iceberg with Spark",
     source: "databricks/docker-spark-iceberg docker-compose.yml 0e3e3ae9",
     service: {
