@@ -468,7 +468,7 @@ export const recordPage = z
     records: z.array(fileRecord),
     prefixes: z.array(z.string()),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
-    isPartial: z.literal(true).optional().meta({ description: "A policy may hide some names under the prefix" }),
+    isPartial: z.boolean().optional().meta({ description: "A policy may hide some names under the prefix" }),
   })
   .meta({ id: "RecordPage" });
 export type RecordPage = z.infer<typeof recordPage>;

@@ -287,7 +287,7 @@ test("Keys: listings and usage show only the key's folder, also with a cursor or
   await assert.rejects(aborted, { code: "upload-aborted" }, "counting stops when the request is aborted");
   const buckets = (await s3.request("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
-  assert.equal((await s3.request("GET", "/private", { as })).status, 404);
+  assert.equal((await s3.request("GET", "/private", { as })).status, 403);
   const objects = (await s3.request("GET", "/photos?list-type=2", { as })).text;
   assert.deepEqual(objects.match(/<Key>.*?<\/Key>/g), ["<Key>2026/a</Key>"]);
 });

@@ -217,17 +217,11 @@ test("S3 policy: a policy with no valid principal, an empty list or a duplicate 
   assert.equal(await outcome("PUT", "/guarded?policy", { body }), 204);
 });
 
-test("S3 policy: the error for an unsupported restriction warns against simply removing it", async () => {
-  const restrictions = [
-    { ...allow, Effect: "Deny" },
-    { Effect: "Deny", Principal: "*", Action: "s3:*", NotResource: "arn:aws:s3:::guarded/public/*" },
-    { ...allow, Condition: { IpAddress: { "aws:SourceIp": "10.0.0.0/8" } } },
-  ];
-  for (const statement of restrictions) {
-    const { status, text } = await s3.request("PUT", "/guarded?policy", { body: policyOf(allow, statement) });
-    assert.equal(status, 501);
-    assert.match(text, /Do not just remove it/);
-  }
+test("S3 policy: the error for an unknown condition warns against simply removing it", async () => {
+  const statement = { ...allow, Condition: { StringEquals: { "aws:SourceVpc": "vpc-1" } } };
+  const { status, text } = await s3.request("PUT", "/guarded?policy", { body: policyOf(allow, statement) });
+  assert.equal(status, 400);
+  assert.match(text, /aws:SourceVpc is unknown\. Do not just remove it/);
 });
 
 test("S3 CreateBucket: a new bucket gets the tags of the request", async () => {
