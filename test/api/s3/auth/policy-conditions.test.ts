@@ -52,7 +52,8 @@ test("Deny: of an object is also one of its versions", async () => {
   await attach(everything, deny(["s3:GetObject", "s3:DeleteObject", "s3:ListBucket"], "versioned/*"));
   await owner("PUT /versioned");
   await owner("PUT /versioned?versioning", versioning("Enabled"));
-  const version = `/versioned/a?versionId=${(await owner("PUT /versioned/a")).headers["x-amz-version-id"]}`;
+  const { headers } = await owner("PUT /versioned/a");
+  const version = `/versioned/a?versionId=${String(headers["x-amz-version-id"])}`;
   for (const line of [`GET ${version}`, `DELETE ${version}`, "GET /versioned?versions"])
     assert.equal(await statusOf(line), 403, line);
 });
