@@ -81,7 +81,8 @@ test("Set aside: blobs that were copied into a new directory are told from later
 test("Set aside: a damaged header, a missing segment or a damaged record of the restore releases nothing", async (t) => {
   const { harness, layout, old, start } = await directoryWithBlobs(t);
   const incarnation = newIncarnation();
-  await start(incarnation, true);
+  // An open store may compact the segment while it is being looked for.
+  await (await start(incarnation, true)).blobs.close();
   await harness.damage(old[1], "header");
   await rm((await harness.locate(old[0])).path);
   await writeFile(layout.setAside, "damaged");
