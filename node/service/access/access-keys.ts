@@ -184,7 +184,7 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
 function describeKey(catalog: CatalogView, { client }: Grant, key: AccessKey): ListedKey {
   if (key.parent === undefined) return key;
   const ofLog = readRights(catalog, key);
-  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key).shownRights(ofLog);
+  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key, ofLog).shownRights(ofLog);
   const parent = readAccessKey(catalog, key.parent);
   return {
     ...key,

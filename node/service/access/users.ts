@@ -301,7 +301,8 @@ function storedUser(key: AccessKey): StoredUser {
 }
 
 function describeUser(catalog: CatalogView, { client }: Grant, key: AccessKey): User {
-  const effectiveRights = readPrincipal(catalog, client, key).shownRights(readUserRights(catalog, key));
+  const ofLog = readUserRights(catalog, key);
+  const effectiveRights = readPrincipal(catalog, client, key, ofLog).shownRights(ofLog);
   return { ...storedUser(key), effectiveRights };
 }
 

@@ -71,31 +71,35 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
 const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
 
 interface Cached {
-  readonly holding: Holding;
+  readonly rights: Rights;
   readonly buckets: readonly string[];
   readonly principal: Principal;
 }
 
-/** Rows are decoded once, so their identity shows whether a principal is current. */
 const ofKey = new WeakMap<object, Cached>();
 
-export function readPrincipal(view: CatalogView, client: ClientRecord, key: AccessKey | undefined): Principal {
+/**
+ * `rights` is what `readRights` gives for the key now. That is a new list whenever the row of one of the key's policies
+ * has changed, even if it says the same, so its identity shows whether a principal is current.
+ */
+export function readPrincipal(
+  view: CatalogView,
+  client: ClientRecord,
+  key: AccessKey | undefined,
+  rights: Rights,
+): Principal {
   const buckets = readBucketsWithPolicy(view, client);
   if (key === undefined && buckets.length === 0) return clientPrincipal;
-  const holding = readHolding(view, key);
   const known = ofKey.get(key ?? buckets);
-  if (known?.buckets === buckets && isSameRows(known.holding, holding)) return known.principal;
-  const principal = principalOf(holding, key, client.clientId, bucketPolicies(view, client.clientId, buckets));
-  ofKey.set(key ?? buckets, { holding, buckets, principal });
+  if (known?.buckets === buckets && known.rights === rights) return known.principal;
+  const principal = principalOf(
+    readHolding(view, key),
+    key,
+    client.clientId,
+    bucketPolicies(view, client.clientId, buckets),
+  );
+  ofKey.set(key ?? buckets, { rights, buckets, principal });
   return principal;
-}
-
-/** The second set comes from the key's own row. */
-function isSameRows(one: Holding, other: Holding): boolean {
-  const [before, after] = [one.sets?.[0], other.sets?.[0]];
-  const isSame = ({ written, origin }: Source, at: number) =>
-    written === after?.[at]?.written && origin === after[at].origin;
-  return one.holder === other.holder && before?.length === after?.length && before?.every(isSame) !== false;
 }
 
 function principalOf(

@@ -73,7 +73,7 @@ export function readSecretRow(catalog: CatalogView, text: string, nowMs: number)
       client,
       key,
       rights,
-      principal: readPrincipal(catalog, client, key),
+      principal: readPrincipal(catalog, client, key, rights),
       catalog,
       nowMs,
       secretHash,
@@ -171,7 +171,10 @@ export class Grant {
     const client = readClient(catalog, key?.clientId ?? keyId);
     const rights = key === undefined ? allRights : readRights(catalog, key);
     if (client === undefined || rights === undefined) return undefined;
-    return new Grant({ client, key, rights, principal: readPrincipal(catalog, client, key), catalog, nowMs }, provenBy);
+    return new Grant(
+      { client, key, rights, principal: readPrincipal(catalog, client, key, rights), catalog, nowMs },
+      provenBy,
+    );
   }
 
   /** The grant for anonymous access under a public name. Undefined if no folder has that name. */

@@ -71,6 +71,20 @@ test("Deny: a listing says that it may hide names", async () => {
   assert.deepEqual([await isPartial("bkt/"), await isPartial("bkt/open/")], [true, undefined]);
 });
 
+test("Deny: a policy that allows nothing applies anew when it is replaced", async () => {
+  await attach(everything);
+  for (const [path, status] of [
+    ["other/*", 200],
+    ["bkt/*", 403],
+    ["other/*", 200],
+  ] as const) {
+    await service.policies.set(cluster.grant, { name: "only", document: documentOf(deny("s3:GetObject", path)) });
+    if (!(await service.users.get(cluster.grant, as.clientId)).policies.includes("only"))
+      await service.users.set(cluster.grant, as.clientId, { attach: ["only"] });
+    assert.equal(await statusOf("GET /bkt/secret/s"), status, path);
+  }
+});
+
 test("Deny: a condition on tags holds for those that a move takes along", async () => {
   await attach(
     everything,
