@@ -64,7 +64,7 @@ export async function newServerDirectory(
     peerPort,
     needsRootKey: isNew,
     mayFound: isNew,
-    isSeparate: settings.isSeparate || undefined,
+    ...(settings.isSeparate && { isSeparate: true }),
     foundedAtMs: isNew && !settings.isSeparate ? systemClock.wallMs() : undefined,
     disks: [],
   };
