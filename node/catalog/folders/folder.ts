@@ -42,6 +42,11 @@ export interface BucketSettings {
   readonly blocks?: readonly PublicBlock[] | undefined;
   /** Versioning was suspended without ever being enabled. That changes nothing but the status that S3 reports. */
   readonly isSuspended?: true | undefined;
+  /** S3 requests reach keys as they do in MinIO, which drops leading slashes. */
+  readonly hasMinioKeys?: true | undefined;
+  /** A multipart upload is aborted when it has received no part for this long; 0 means never. Overrides the store's. */
+  readonly idleUploadsMs?: number | undefined;
+  readonly quotaBytes?: number | undefined;
 }
 export type BucketChange = OrNull<BucketSettings>;
 
@@ -85,6 +90,9 @@ const settingDefinitions: Definitions<BucketSettings> = {
   ownership: { number: 3, level, ...choice(ownerships) },
   blocks: { number: 4, level, ...repeated(choice(publicBlocks)) },
   isSuspended: { number: 5, level, ...verbatim(flagOf) },
+  hasMinioKeys: { number: 6, level: 6, ...verbatim(flagOf) },
+  idleUploadsMs: { number: 7, level: 6, ...integer },
+  quotaBytes: { number: 8, level: 6, ...integer },
 };
 
 /** Encodes an object of optional fields as a single field of a row or a command. */

@@ -122,6 +122,14 @@ const featureLevels = {
   accounts: 6,
   /** A deposit says itself that its key may not replace a file. */
   addOnlyDeposits: 6,
+  /** A bucket may treat keys as MinIO does, end idle uploads, and have a quota (`BucketSettings`). */
+  bucketOptions: 6,
+  /** Multipart uploads are found by their bucket and key, and are limited for each bucket. */
+  uploadsByBucket: 6,
+  /** Lifecycle rules may select by tag and size, name a date, and keep the newest noncurrent versions. */
+  filteredLifecycle: 6,
+  /** Each bucket's size and count are stored. */
+  bucketUsage: 6,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;
