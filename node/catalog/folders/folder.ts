@@ -97,7 +97,14 @@ const settingDefinitions: Definitions<BucketSettings> = {
 
 /** Encodes an object of optional fields as a single field of a row or a command. */
 export function nested<T extends object>(fields: OptionalFields<T>) {
-  return { level, write: (value: T) => fields.list(value), read: (value: unknown) => fields.readList(value) };
+  const levelOf = (value: T) => Math.max(level, fields.levelOf(value));
+  return {
+    // An optional field reports its level as `level`, and a required one as `levelOf`.
+    level: levelOf,
+    levelOf,
+    write: (value: T) => fields.list(value),
+    read: (value: unknown) => fields.readList(value),
+  };
 }
 
 export const bucketSettingsField = nested(new OptionalFields(settingDefinitions));

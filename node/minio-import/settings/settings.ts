@@ -5,6 +5,7 @@
 
 import { prefixOf } from "../../api/s3/exchange.ts";
 import { hasCode } from "../../base/errors.ts";
+import type { BucketSettings } from "../../catalog/folders/folder.ts";
 import type { PublicName } from "../../catalog/model/names.ts";
 import { expiryInPast } from "../../service/access/service-accounts.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
@@ -27,6 +28,14 @@ interface Context {
   readonly grant: Grant;
 }
 
+/** What MinIO does in every bucket, so that programs rely on it without having configured it. */
+const minioBehaviour: BucketSettings = {
+  // Many programs send `x-amz-acl: public-read` with every upload, and MinIO has ignored it.
+  blocks: ["IgnorePublicAcls"],
+  hasMinioKeys: true,
+  idleUploadsMs: 86_400_000,
+};
+
 /** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. */
 export async function readSettings(
   volume: Volume,
@@ -40,8 +49,7 @@ export async function readSettings(
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
 export async function createBuckets({ service, grant }: Context, { buckets }: Settings): Promise<void> {
   for (const { name, createdAt, tags, s3Versions, hasLocks } of buckets) {
-    // Many programs send `x-amz-acl: public-read` with every upload, and MinIO has ignored it.
-    const settings = { blocks: ["IgnorePublicAcls"] as const, ...(tags && { tags }) };
+    const settings = { ...minioBehaviour, ...(tags && { tags }) };
     await service.buckets.create(grant, prefixOf(name), { createdAt, settings });
     if (s3Versions !== undefined)
       await service.rules.set(grant, prefixOf(name), { s3Versions, ...(hasLocks && { hasLocks }) });

@@ -92,3 +92,18 @@ test("Level: a newer checksum algorithm requires the level that introduced it", 
     levelWith({ attributes: { checksum: { algorithm, value: "c3Vt", of: "bytes" } } });
   assert.deepEqual([levelWith({}), levelWith({ attributes: {} }), summed("sha256"), summed("md5")], [1, 2, 2, 3]);
 });
+
+test("Level: a bucket command requires the level of its newest setting, also to remove that setting", () => {
+  const bucket = { clientId: ann, folder: "b/", at: 0 };
+  for (const [settings, level] of [
+    [{ cors: "[]" }, 4],
+    [{ hasMinioKeys: true }, 6],
+    [{ idleUploadsMs: 0 }, 6],
+    [{ quotaBytes: 1 }, 6],
+  ] as const) {
+    const removal = Object.fromEntries(Object.keys(settings).map((name) => [name, null]));
+    assert.equal(levelOfCommand({ type: "create-bucket", ...bucket, settings }), level);
+    for (const change of [settings, removal])
+      assert.equal(levelOfCommand({ type: "set-bucket", ...bucket, change }), level);
+  }
+});

@@ -332,6 +332,9 @@ const anySettings = {
   ownership: fc.constantFrom(...ownerships),
   blocks: fc.subarray([...publicBlocks]),
   isSuspended: anyTrue,
+  hasMinioKeys: anyTrue,
+  idleUploadsMs: anyInteger,
+  quotaBytes: anyInteger,
 };
 const bucketFields = { clientId: anyClientId, folder: anyText };
 const nameFields = { clientId: anyClientId, name: anyName, at: anyInteger };
