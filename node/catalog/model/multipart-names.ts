@@ -3,7 +3,7 @@
  * part. Any coordinator finds them by these names, and so does the leader when it aborts old uploads.
  */
 
-import { type FileName, hiddenName } from "./names.ts";
+import { type FileName, hiddenName, hiddenPrefix } from "./names.ts";
 import type { FileRecord } from "./types.ts";
 
 /** Holds one file for each upload, with the metadata given when the upload was created. */
@@ -11,6 +11,16 @@ export const uploadsFolder = hiddenName("s3/uploads/");
 export const partsFolder = hiddenName("s3/parts/");
 /** The metadata key under which the upload's file stores the name of the target file. */
 const targetNameKey = "for";
+
+/** Whether the name is that of an upload's file or of a part. */
+export function isUploadFile(name: string): boolean {
+  return name.startsWith(`${hiddenPrefix}s3/`);
+}
+
+/** The bucket, with its `/`, that an upload's file or a part is for. Empty if the name does not tell. */
+export function bucketOfUploadFile(name: FileName): string {
+  return /^.s3\/(?:uploads|parts)-of\/([^/\0]*\/)/.exec(isUploadFile(name) ? name : "")?.[1] ?? "";
+}
 
 export function uploadName(id: string): FileName {
   return `${uploadsFolder}${id}` as FileName;
