@@ -49,7 +49,9 @@ import {
 } from "./operations/tagging.ts";
 import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unsupported.ts";
 import { findSubresource } from "./request/subresource.ts";
+import { type DeclaredOperation, dropEmptyHeaders, refuseUnreadInputs } from "./request/unread-inputs.ts";
 import { bucketActions, listBucketsActions, objectActions } from "./route-actions.ts";
+import { bucketInputs, defaultInputs, type Inputs, listBucketsInputs, objectInputs } from "./route-inputs.ts";
 
 /**
  * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
@@ -69,7 +71,7 @@ const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
   "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
 };
 
-const bucketRoutes = buildRoutes("/{bucket}", bucketActions, {
+const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
   "GET versions": listVersions,
@@ -119,7 +121,7 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, {
   ...Object.fromEntries(["encryption", "replication"].map((name) => [`DELETE ${name}`, deleteMissingSetting])),
 });
 
-const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, {
+const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, objectInputs, {
   "GET ": getObject,
   "HEAD ": getObject,
   "PUT ": withLockAndAclChecks((options, exchange) =>
@@ -148,36 +150,35 @@ const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, {
   "PUT legal-hold": putLegalHold,
 });
 
+const listBucketsRoute: RoutedOperation = {
+  route: "s3 GET /",
+  run: admitted(listBucketsActions, { ...listBucketsInputs, description: "GET /", subresource: "" }, listBuckets),
+};
+
 function buildRoutes(
   path: string,
   declarations: Readonly<Record<string, Declaration>>,
+  inputs: Readonly<Record<string, Inputs>>,
   operations: Operations,
 ): ReadonlyMap<string, RoutedOperation> {
   return new Map(
     Object.entries(operations).map(([routeKey, operation]) => {
-      const [method, subresource] = routeKey.split(" ");
+      const [method = "", subresource = ""] = routeKey.split(" ");
       const run = method === "DELETE" ? withoutBody(operation) : operation;
-      const route = `s3 ${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
+      const description = `${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
+      const route = `s3 ${description}`;
       const checked: Operation = async (options, exchange) => {
         refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
         await run(options, exchange);
       };
       const declaration = declarations[routeKey];
       invariant(declaration !== undefined, () => `${route} declares no action`);
-      return [routeKey, { route, run: admitted(declaration, method === "GET" || method === "HEAD" ? run : checked) }];
+      const reads = { ...(inputs[routeKey] ?? defaultInputs(method)), description, subresource };
+      const isRead = method === "GET" || method === "HEAD";
+      return [routeKey, { route, run: admitted(declaration, reads, isRead ? run : checked) }];
     }),
   );
 }
-
-/** The object routes that accept a `versionId`. */
-const versionedRoutes = new Set([
-  "GET ",
-  "HEAD ",
-  "DELETE ",
-  "GET attributes",
-  "DELETE tagging",
-  ...["tagging", "acl", "retention", "legal-hold"].flatMap((name) => [`GET ${name}`, `PUT ${name}`]),
-]);
 
 const subresources = new Set(
   [...bucketRoutes.keys(), ...objectRoutes.keys()].map((routeKey) => routeKey.split(" ")[1]),
@@ -188,10 +189,12 @@ export function isSubresource(name: string): boolean {
   return subresources.has(name);
 }
 
-function admitted(declaration: Declaration, operation: Operation): Operation {
+function admitted(declaration: Declaration, reads: DeclaredOperation, operation: Operation): Operation {
   return (options, exchange) => {
+    dropEmptyHeaders(exchange.request.headers);
     const versionId = exchange.key === "" ? undefined : requestedVersionId(options, exchange);
     admitAction(exchange, declaration, exchange.request.headers, versionId);
+    refuseUnreadInputs(exchange, reads);
     return operation(options, exchange);
   };
 }
@@ -212,7 +215,7 @@ function withLockAndAclChecks(operation: Operation): Operation {
   };
 }
 
-/** @throws {S3Error} `NotImplemented`, `MethodNotAllowed`, `InvalidArgument`, `InvalidBucketName` */
+/** @throws {S3Error} `NotImplemented`, `MethodNotAllowed`, `InvalidBucketName` */
 export function routeRequest({
   request: { method = "" },
   query,
@@ -224,15 +227,11 @@ export function routeRequest({
   // Clients that are configured without a bucket send `//key`. They must not mistake the bucket list for their object.
   if (bucket === "" && key !== "") throw invalidBucketName(bucket);
   if (bucket === "") {
-    if (method === "GET" || method === "HEAD")
-      return { route: "s3 GET /", run: admitted(listBucketsActions, listBuckets) };
+    if (method === "GET" || method === "HEAD") return listBucketsRoute;
     throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
   }
   const subresource = findSubresource(query);
   const routeKey = `${method} ${subresource}`;
-  // A request for a specific version must not be applied to the current version instead.
-  if (key !== "" && (query.get("versionId") ?? "null") !== "null" && !versionedRoutes.has(routeKey))
-    throw new S3Error("InvalidArgument", "This operation does not accept a version-id.");
   const operation = (key === "" ? bucketRoutes : objectRoutes).get(routeKey);
   if (operation !== undefined) return operation;
   const description = subresource === "" ? method : `${method} ?${subresource}`;

@@ -3,12 +3,12 @@
  * with a multipart object.
  */
 
-import type { RunningChecksum } from "../../../base/hash/digests.ts";
+import { createChecksum, type RunningChecksum } from "../../../base/hash/digests.ts";
 import { maxAttributeLength } from "../../../catalog/model/limits.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../../catalog/model/types.ts";
 import { S3Error } from "../errors.ts";
 
-export { createChecksum, type RunningChecksum } from "../../../base/hash/digests.ts";
+export { createChecksum, type RunningChecksum };
 
 export type ChecksumAlgorithm = Checksum["algorithm"];
 
@@ -59,7 +59,23 @@ export function checksumElement(algorithm: ChecksumAlgorithm): string {
 export function checksumElements(checksum: Checksum | undefined): Readonly<Record<string, string>> {
   if (checksum === undefined) return {};
   const { algorithm, value, of } = checksum;
-  return { [checksumElement(algorithm)]: value, ChecksumType: of === "bytes" ? "FULL_OBJECT" : "COMPOSITE" };
+  return { [checksumElement(algorithm)]: value, ChecksumType: checksumType(of) };
+}
+
+/** Returns the response headers that describe an object's checksum. */
+export function checksumHeaders(checksum: Checksum | undefined): Readonly<Record<string, string>> {
+  if (checksum === undefined) return {};
+  return { [checksumHeader(checksum.algorithm)]: checksum.value, "x-amz-checksum-type": checksumType(checksum.of) };
+}
+
+export function checksumType(of: Checksum["of"]): "FULL_OBJECT" | "COMPOSITE" {
+  return of === "bytes" ? "FULL_OBJECT" : "COMPOSITE";
+}
+
+/** Whether `value` is the checksum of an empty body, which SDKs also add to requests that have none. */
+export function isChecksumOfNothing(name: string, value: string): boolean {
+  const algorithm = checksumAlgorithms.find((each) => each === name);
+  return algorithm !== undefined && createChecksum(algorithm).digest().toString("base64") === value;
 }
 
 /** @throws {S3Error} `BadDigest` unless `text` is the Base64 of a digest of the algorithm's length */

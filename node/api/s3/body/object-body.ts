@@ -12,8 +12,9 @@ import { type DeclaredDigest, declaredDigests } from "../../headers/repr-digest.
 import { type SigningKey, unsignedPayload } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 import { headerValue } from "../request/header-value.ts";
-import { type ChecksumAlgorithm, checksumHeader, parseAlgorithm, parseContentMd5, parseDigest } from "./checksums.ts";
+import { type ChecksumAlgorithm, checksumHeader, parseContentMd5, parseDigest } from "./checksums.ts";
 import { decodeChunks, detectChunkFraming } from "./chunked-body.ts";
+import { declaredAlgorithm } from "./declared-checksum.ts";
 
 /** What the headers of an upload declare about its body. */
 interface DeclaredBody {
@@ -244,35 +245,12 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   };
 }
 
-const checksumHeaderPattern = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
-
-/**
- * Parses the single checksum of an upload. The client may send it in a header, announce it for the trailer, or name
- * only an algorithm for the server to compute.
- * @throws {S3Error} `InvalidRequest` if there are several checksums, or if the algorithm is unsupported and so could
- * not be verified
- */
+/** @throws {S3Error} as `declaredAlgorithm`; `BadDigest` for a malformed checksum */
 function parseChecksumHeaders(headers: ObjectBodyOptions["headers"]): Pick<DeclaredBody, "checksum" | "algorithm"> {
   const algorithm = declaredAlgorithm(headers);
-  if (algorithm !== undefined)
-    return { algorithm, checksum: parseDigest(algorithm, headerValue(headers[checksumHeader(algorithm)]) ?? "") };
-  const trailer = headerValue(headers["x-amz-trailer"])
-    ?.toLowerCase()
-    .split(",")
-    .map((name) => name.trim().replace("x-amz-checksum-", ""));
-  const wanted =
-    trailer?.[0] ??
-    headerValue(headers["x-amz-checksum-algorithm"]) ??
-    headerValue(headers["x-amz-sdk-checksum-algorithm"]);
-  return { algorithm: wanted === undefined ? undefined : parseAlgorithm(wanted), checksum: undefined };
-}
-
-/**
- * Returns the algorithm of the `x-amz-checksum-<algorithm>` header, if there is one.
- * @throws {S3Error} `InvalidRequest` if there are several, or if the algorithm is unsupported
- */
-export function declaredAlgorithm(headers: ObjectBodyOptions["headers"]): ChecksumAlgorithm | undefined {
-  const [named, ...more] = Object.keys(headers).flatMap((name) => checksumHeaderPattern.exec(name)?.[1] ?? []);
-  if (more.length > 0) throw new S3Error("InvalidRequest", "Expecting a single x-amz-checksum- header.");
-  return named === undefined ? undefined : parseAlgorithm(named);
+  const text = algorithm && headerValue(headers[checksumHeader(algorithm)]);
+  return {
+    algorithm,
+    checksum: algorithm === undefined || text === undefined ? undefined : parseDigest(algorithm, text),
+  };
 }

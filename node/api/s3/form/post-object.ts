@@ -11,6 +11,8 @@ import { admitAction } from "../auth/admit-action.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import { parseCredential, signaturesMatch, signPolicy, unsignedPayload } from "../auth/signature-v4.ts";
 import { verifySigner } from "../auth/verify-signer.ts";
+import { checksumHeaders } from "../body/checksums.ts";
+import { requireType } from "../body/declared-checksum.ts";
 import { ObjectBody } from "../body/object-body.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
@@ -21,6 +23,7 @@ import { versionIdHeaders } from "../object/versions.ts";
 import { prepareObjectAcl } from "../operations/acl.ts";
 import { parseTagSet, taggingDocument } from "../operations/tagging.ts";
 import { refuseUnsupportedHeaders } from "../operations/unsupported.ts";
+import { dropEmptyHeaders } from "../request/unread-inputs.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { uploadActions } from "../route-actions.ts";
 import { parseXml } from "../xml/reader.ts";
@@ -73,6 +76,7 @@ export async function postObject(
     ...fields,
   ] as const;
   const headers = { ...toHeaders(headerPairs, formHeaderNames) };
+  dropEmptyHeaders(headers);
   admitAction({ grant, bucket, key, query: new Map() }, uploadActions, headers);
   await requireBucket(options, { grant, bucket });
   requireAddObject({ grant, bucket, key });
@@ -86,6 +90,7 @@ export async function postObject(
   // Content-Length covers the whole form, so the size of the file is unknown.
   const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };
   const body = new ObjectBody({ headers: framing, payload: unsignedPayload, signing: undefined, bytes: file });
+  requireType(headers, body.algorithm && "bytes");
   const { record } = await options.service.deposit({
     name: fileNameOf({ bucket, key }),
     body,
@@ -100,8 +105,11 @@ export async function postObject(
     sendContinue: () => undefined,
   });
   options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
-  const version = versionIdHeaders(options, { grant }, record);
-  sendPostResponse(exchange, { bucket: addressed, key, tag: etagOf(record), version }, fields);
+  const described = {
+    ...versionIdHeaders(options, { grant }, record),
+    ...checksumHeaders(record.attributes?.checksum),
+  };
+  sendPostResponse(exchange, { bucket: addressed, key, tag: etagOf(record), described }, fields);
 }
 
 /** Matches the form fields that act as request headers. */
@@ -171,12 +179,12 @@ function sendPostResponse(
     bucket,
     key,
     tag,
-    version,
+    described,
   }: {
     readonly bucket: string;
     readonly key: string;
     readonly tag: string;
-    readonly version: OutgoingHttpHeaders;
+    readonly described: OutgoingHttpHeaders;
   },
   fields: ReadonlyMap<string, string>,
 ): void {
@@ -184,13 +192,13 @@ function sendPostResponse(
   const redirect = URL.parse(fields.get("success_action_redirect") ?? fields.get("redirect") ?? "");
   if (redirect !== null && /^https?:$/.test(redirect.protocol)) {
     for (const [name, value] of Object.entries({ bucket, key, etag: ETag })) redirect.searchParams.set(name, value);
-    return sendEmpty(exchange, 303, { ...version, Location: redirect.href, ETag });
+    return sendEmpty(exchange, 303, { ...described, Location: redirect.href, ETag });
   }
   const status = fields.get("success_action_status");
   const path = key.split("/").map(encodeURIComponent).join("/");
   const Location = objectUrl(exchange.request, `${exchange.target.path.replace(/\/$/, "")}/${path}`);
-  if (status !== "201") return sendEmpty(exchange, status === "200" ? 200 : 204, { ...version, Location, ETag });
-  const headers = { "Content-Type": "application/xml", ...requestIdHeader(exchange), ...version, Location, ETag };
+  if (status !== "201") return sendEmpty(exchange, status === "200" ? 200 : 204, { ...described, Location, ETag });
+  const headers = { "Content-Type": "application/xml", ...requestIdHeader(exchange), ...described, Location, ETag };
   send(exchange, {
     status: 201,
     headers,

@@ -22,7 +22,8 @@ import {
   joinPartChecksums,
   type RunningChecksum,
 } from "../body/checksums.ts";
-import { badDigest, declaredAlgorithm } from "../body/object-body.ts";
+import { declaredAlgorithm, declaredType, requireType } from "../body/declared-checksum.ts";
+import { badDigest } from "../body/object-body.ts";
 import { type S3Code, S3Error, toS3Error } from "../errors.ts";
 import { fileNameOf, refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
 import { etagOf, objectUrl } from "../object/info.ts";
@@ -136,19 +137,30 @@ async function complete(
 }
 
 /**
- * Applies the checksum algorithm that the completion declares. If the upload has no algorithm, the checksum covers the
- * full object.
- * @throws {S3Error} `InvalidRequest` if the upload uses a different algorithm
+ * Applies the checksum that the completion declares to an upload that has none. By default it covers the full object.
+ * @throws as `requireDeclaredKind` does
  */
 function withDeclaredChecksum(upload: Upload, headers: IncomingHttpHeaders): Upload {
-  const algorithm = declaredAlgorithm(headers);
-  if (algorithm === undefined || algorithm === upload.checksum?.algorithm) return upload;
-  if (upload.checksum === undefined) return { ...upload, checksum: { algorithm, of: "bytes" } };
-  const { algorithm: uploadAlgorithm } = upload.checksum;
-  throw new S3Error(
-    "InvalidRequest",
-    `the upload uses ${uploadAlgorithm} checksums, but this request specifies ${algorithm}`,
-  );
+  const algorithm = objectAlgorithm(headers);
+  const { checksum = algorithm && { algorithm, of: declaredType(headers) ?? "bytes" } } = upload;
+  requireDeclaredKind(headers, checksum);
+  return { ...upload, checksum };
+}
+
+/** The SDK's own header and the trailer are about the request's document. */
+function objectAlgorithm(headers: IncomingHttpHeaders): Checksum["algorithm"] | undefined {
+  return declaredAlgorithm({ ...headers, "x-amz-sdk-checksum-algorithm": undefined, "x-amz-trailer": undefined });
+}
+
+/** @throws {S3Error} `InvalidRequest` if the request declares another algorithm; as `requireType` does */
+function requireDeclaredKind(headers: IncomingHttpHeaders, checksum: Upload["checksum"]): void {
+  const declared = objectAlgorithm(headers);
+  if (declared !== undefined && declared !== checksum?.algorithm)
+    throw new S3Error(
+      "InvalidRequest",
+      `the upload uses ${checksum?.algorithm ?? "no"} checksums, but this request specifies ${declared}`,
+    );
+  requireType(headers, checksum?.of);
 }
 
 function requireDeclaredSize(headers: IncomingHttpHeaders, sizeBytes: number): void {
@@ -177,6 +189,7 @@ async function requireSameVersion(
 ): Promise<void> {
   const { grant, request } = exchange;
   requireDeclaredSize(request.headers, blob.sizeBytes);
+  requireDeclaredKind(request.headers, attributes?.checksum);
   requireDeclaredChecksum(request.headers, attributes?.checksum);
   const current = await ignoreNotFound(() => service.record(grant, name, "add"));
   const found =
@@ -310,7 +323,12 @@ function checksumFromParts({ checksum }: Upload, parts: readonly FileRecord[]): 
   const { algorithm, of } = checksum;
   if (of === "bytes") return combinedCrc(algorithm, parts);
   const running = createChecksum(algorithm);
-  for (const part of parts) running.update(Buffer.from(part.attributes?.checksum?.value ?? "", "base64"));
+  for (const part of parts) {
+    const stored = part.attributes?.checksum;
+    if (stored?.algorithm !== algorithm)
+      throw new S3Error("InvalidRequest", `a COMPOSITE checksum needs the ${algorithm} of part ${partNumberOf(part)}`);
+    running.update(Buffer.from(stored.value, "base64"));
+  }
   return { algorithm, of, value: `${running.digest().toString("base64")}-${parts.length}` };
 }
 

@@ -3,14 +3,22 @@
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { copyDepositFields, readSource } from "../../transfer/copy-source.ts";
 import { fileBody } from "../../transfer/file-body.ts";
-import { checksumElement, checksumHeader, createChecksum, fullObjectChecksum } from "../body/checksums.ts";
+import {
+  type ChecksumAlgorithm,
+  checksumElement,
+  checksumHeader,
+  checksumType,
+  createChecksum,
+  fullObjectChecksum,
+} from "../body/checksums.ts";
+import { declaredAlgorithm, declaredType, requireType } from "../body/declared-checksum.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { etagOf, ownerOf, storageClassOf } from "../object/info.ts";
 import { openSource } from "../operations/object/copy-object.ts";
 import { lastModified } from "../operations/object/list-objects.ts";
-import { parseNumberParam } from "../request/pagination.ts";
+import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml, sendXmlWithKeepAlive } from "../response/send.ts";
 import type { XmlFields } from "../xml/writer.ts";
 import {
@@ -30,11 +38,9 @@ export async function putPart(options: S3Options, exchange: S3Exchange): Promise
   const { headers } = request;
   const target = await resolvePart(options, exchange);
   const requestBody = fileBody(options, exchange, extraDigests(headers));
-  const { algorithm } = target.upload.checksum ?? {};
+  const { algorithm } = target;
   const implied = algorithm === undefined ? {} : { "x-amz-sdk-checksum-algorithm": algorithm };
   const body = new ObjectBody({ headers: { ...implied, ...headers }, payload, signing, bytes: requestBody });
-  if (algorithm !== undefined && body.algorithm !== algorithm)
-    throw new S3Error("InvalidRequest", `the upload uses ${algorithm} checksums, but this part uses ${body.algorithm}`);
   try {
     const record = await writePart(target.uploads, target, {
       body,
@@ -61,7 +67,8 @@ async function copyBytes(options: S3Options, exchange: S3Exchange): Promise<XmlF
   const source = await openSource(options, exchange);
   const { blob, attributes } = source.record;
   const range = parseCopyRange(exchange, blob.sizeBytes);
-  const isWhole = range.end - range.start === blob.sizeBytes && target.upload.checksum === undefined;
+  const { algorithm } = target;
+  const isWhole = range.end - range.start === blob.sizeBytes && algorithm === undefined;
   const s3Tag = attributes?.s3Tag;
   if (isWhole && s3Tag?.includes("-") === false) {
     const record = await writePart(target.uploads, target, {
@@ -71,7 +78,6 @@ async function copyBytes(options: S3Options, exchange: S3Exchange): Promise<XmlF
     return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"` };
   }
   const md5 = createChecksum("md5");
-  const algorithm = target.upload.checksum?.algorithm;
   const checksum = algorithm && createChecksum(algorithm);
   const record = await writePart(target.uploads, target, {
     body: readSource(exchange.response, source, range, (chunk) => {
@@ -99,18 +105,31 @@ function parseCopyRange({ request }: S3Exchange, sizeBytes: number): { readonly 
   return range;
 }
 
-async function resolvePart(
-  options: S3Options,
-  exchange: S3Exchange,
-): Promise<{ readonly uploads: ClientUploads; readonly id: string; readonly part: number; readonly upload: Upload }> {
-  const { query } = exchange;
+interface PartTarget {
+  readonly uploads: ClientUploads;
+  readonly id: string;
+  readonly part: number;
+  readonly upload: Upload;
+  /** That of the part's checksum: the upload's, or else the one that the request declares. */
+  readonly algorithm: ChecksumAlgorithm | undefined;
+}
+
+async function resolvePart(options: S3Options, exchange: S3Exchange): Promise<PartTarget> {
+  const { query, request } = exchange;
   const id = query.get("uploadId") ?? "";
   const text = query.get("partNumber") ?? "";
   const part = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (part < 1 || part > maxParts)
     throw new S3Error("InvalidArgument", `Part number must be an integer between 1 and ${maxParts}, inclusive`);
   const uploads = clientUploads(options, exchange);
-  return { uploads, id, part, upload: await requireUpload(uploads, exchange, id) };
+  const upload = await requireUpload(uploads, exchange, id);
+  const declared = declaredAlgorithm(request.headers);
+  // Without a checksum of the upload's own, the completion chooses the type.
+  const { algorithm = declared, of = declared && declaredType(request.headers) } = upload.checksum ?? {};
+  if (declared !== undefined && declared !== algorithm)
+    throw new S3Error("InvalidRequest", `the upload uses ${algorithm} checksums, but this part uses ${declared}`);
+  requireType(request.headers, of);
+  return { uploads, id, part, upload, algorithm };
 }
 
 const maxPartsPerPage = 1000;
@@ -125,18 +144,22 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const pageSize = Math.min(parseNumberParam(query, "max-parts", maxPartsPerPage), maxPartsPerPage);
   const after = (await listParts(uploads, id)).filter((part) => partNumberOf(part) > marker);
   const page = after.slice(0, pageSize);
-  const last = page.at(-1);
+  // Paginators go on for as long as they get a marker.
+  const last = after.length > page.length ? page.at(-1) : undefined;
+  const { encode, encodingType } = parseEncodingType(query);
   sendXml(exchange, "ListPartsResult", {
     Bucket: bucket,
-    Key: key,
+    Key: encode(key),
+    EncodingType: encodingType,
     UploadId: id,
     ...(grant.anonymous === undefined && { Initiator: ownerOf(grant), Owner: ownerOf(grant) }),
     StorageClass: storageClassOf({ replicas }, options.defaultReplicas),
     PartNumberMarker: marker,
-    NextPartNumberMarker: last === undefined ? marker : partNumberOf(last),
+    NextPartNumberMarker: last && partNumberOf(last),
     MaxParts: pageSize,
-    IsTruncated: after.length > page.length,
+    IsTruncated: last !== undefined,
     ChecksumAlgorithm: checksum?.algorithm.toUpperCase(),
+    ChecksumType: checksum && checksumType(checksum.of),
     Part: page.map(describePart),
   });
 }

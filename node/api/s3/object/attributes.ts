@@ -11,7 +11,7 @@ import { maxAttributeLength, maxContentTypeLength } from "../../../catalog/model
 import type { Checksum, FileAttributes } from "../../../catalog/model/types.ts";
 import { storedHeaders } from "../../headers/file-headers.ts";
 import { decodeHeaderValue, metadataFromHeaders } from "../../headers/file-metadata.ts";
-import { checksumHeader } from "../body/checksums.ts";
+import { checksumHeaders } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
 import { parseLockHeaders } from "./lock.ts";
 
@@ -142,10 +142,11 @@ export function addAttributeHeaders(
     else headers["x-amz-missing-meta"] = ++missingCount;
   const tagCount = Object.keys(tags).length;
   if (tagCount > 0) headers["x-amz-tagging-count"] = tagCount;
-  if (checksum === undefined) return;
-  headers[checksumHeader(checksum.algorithm)] = checksum.value;
-  headers["x-amz-checksum-type"] = checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE";
+  if (checksum !== undefined) Object.assign(headers, checksumHeaders(checksum));
 }
+
+/** `REDUCED_REDUNDANCY` allows a store to keep less, and does not ask for it. */
+const defaultClasses = ["", "STANDARD", "REDUCED_REDUNDANCY"];
 
 /**
  * Returns the replica count of a storage class, or undefined for the default count.
@@ -153,7 +154,7 @@ export function addAttributeHeaders(
  */
 export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
   if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
-  return name === "" || name === "STANDARD" ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
+  return defaultClasses.includes(name) ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
 }
 
 function parseReplicaCount(text: string): number {

@@ -3,14 +3,26 @@
  * operation. The router and Signature Version 2 use it.
  */
 
+import { bucketInputs, listBucketsInputs, objectInputs } from "../route-inputs.ts";
+
+const commonParameters = /^(?:x-.*|AWSAccessKeyId|Signature|Expires|content-type|content-md5)$/i;
+
+/** The parameters that modify an operation rather than select one. */
+const ordinaryParameters: ReadonlySet<string> = new Set(
+  [listBucketsInputs, ...Object.values(bucketInputs), ...Object.values(objectInputs)].flatMap(
+    ({ parameters = [] }) => parameters,
+  ),
+);
+
 /**
- * Parameters that modify an operation rather than select one. Unknown `x-` parameters are allowed, because the creator
- * of a URL may add them for logging.
+ * Whether every operation accepts the parameter: those of a signature, and any that begins with `x-`, because the
+ * creator of a URL may add them for logging.
  */
-const ordinaryParameters =
-  /^(?:x-.*|AWSAccessKeyId|Signature|Expires|content-type|content-md5|prefix|delimiter|marker|max-keys|encoding-type|continuation-token|start-after|fetch-owner|key-marker|version-id-marker|upload-id-marker|max-uploads|part-number-marker|max-parts|partNumber|versionId|max-buckets|bucket-region|response-.*|allow-unordered|metadata)$/i;
+export function isCommonParameter(name: string): boolean {
+  return commonParameters.test(name);
+}
 
 /** Returns the name of the subresource, or an empty string if the request addresses the bucket or object itself. */
 export function findSubresource(query: ReadonlyMap<string, string>): string {
-  return [...query.keys()].find((name) => !ordinaryParameters.test(name)) ?? "";
+  return [...query.keys()].find((name) => !ordinaryParameters.has(name) && !isCommonParameter(name)) ?? "";
 }

@@ -80,7 +80,8 @@ test("S3 form: the file is verified against a checksum field, which the policy n
   for (const wrong of ["sailorjerry", createHash("sha256").update("a dog").digest("base64")])
     assert.equal((await sent(wrong)).status, 400);
   assert.equal((await s3.request("HEAD", "/photos/summed")).status, 404);
-  assert.equal((await sent(sum)).status, 204);
+  const { status, headers: answer } = await sent(sum);
+  assert.deepEqual([status, answer["x-amz-checksum-sha256"], answer["x-amz-checksum-type"]], [204, sum, "FULL_OBJECT"]);
   const { headers } = await s3.request("HEAD", "/photos/summed", { headers: { "x-amz-checksum-mode": "ENABLED" } });
   assert.equal(headers["x-amz-checksum-sha256"], sum);
 });

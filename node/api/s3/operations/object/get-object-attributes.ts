@@ -34,9 +34,9 @@ function describeParts({ request }: S3Exchange, attributes: FileAttributes, size
   return {
     PartsCount: sizes.length,
     PartNumberMarker: after,
-    NextPartNumberMarker: after + page.length,
+    NextPartNumberMarker: page.length === 0 ? undefined : after + page.length,
     MaxParts: max,
-    IsTruncated: after + page.length < sizes.length,
+    IsTruncated: page.length > 0 && after + page.length < sizes.length,
     Part: page,
   };
 }

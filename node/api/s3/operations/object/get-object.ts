@@ -10,7 +10,7 @@ import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { linkSecurityPolicyOf } from "../../../headers/browser-display.ts";
-import { floorToSecondMs } from "../../../headers/conditions.ts";
+import { allowsRange, floorToSecondMs } from "../../../headers/conditions.ts";
 import { cacheHeadersOf, fileHeadersOf, storedHeaders } from "../../../headers/file-headers.ts";
 import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
 import { partChecksum } from "../../body/checksums.ts";
@@ -146,7 +146,9 @@ export function selectBytes({ request, query }: S3Exchange, { record }: Retrieva
     throw new S3Error("InvalidRequest", "Send either Range or partNumber, not both.");
   if (partNumber !== undefined) return selectPart(record, partNumber);
   const bytes = selectRange(request.headers, etagsOf(record), sizeBytes);
-  if (bytes !== undefined)
+  // Amazon's common runtime takes the size from the response to a closed range, and a 200 has no `Content-Range`.
+  const isPastEmpty = sizeBytes === 0 && /^bytes=\d+-\d+$/.test(request.headers.range ?? "");
+  if (bytes !== undefined && !(isPastEmpty && etagsOf(record).some((tag) => allowsRange(request.headers, tag))))
     return { ...bytes, checksum: bytes.status === 200 ? record.attributes?.checksum : undefined };
   throw new S3Error("InvalidRange", "The requested range is not satisfiable", {
     RangeRequested: request.headers.range ?? "",

@@ -4,7 +4,8 @@
  */
 
 import { fileBody } from "../../../transfer/file-body.ts";
-import { checksumHeader } from "../../body/checksums.ts";
+import { checksumHeaders } from "../../body/checksums.ts";
+import { requireType } from "../../body/declared-checksum.ts";
 import { extraDigests, ObjectBody } from "../../body/object-body.ts";
 import { fileNameOf, refineIfMatchError, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
@@ -28,6 +29,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
   const startMs = options.clock.monotonicMs();
   const requestBody = fileBody(options, exchange, extraDigests(headers));
   const body = new ObjectBody({ headers, payload, signing, bytes: requestBody });
+  requireType(headers, body.algorithm && "bytes");
   const metadata = parseObjectMetadata(headers, options.settings);
   try {
     const { record } = await options.service.deposit({
@@ -49,9 +51,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
       ETag: `"${etagOf(record)}"`,
       ...expirationHeaders(options, record),
       ...versionIdHeaders(options, exchange, record),
-      ...(checksum === undefined
-        ? {}
-        : { [checksumHeader(checksum.algorithm)]: checksum.value, "x-amz-checksum-type": "FULL_OBJECT" }),
+      ...checksumHeaders(checksum),
     });
   } catch (error) {
     throw await refineIfMatchError(options, exchange, error);
