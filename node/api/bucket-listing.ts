@@ -1,7 +1,9 @@
 /** Lists a client's buckets, in the same way for both APIs. A bucket is a top-level folder with a valid bucket name. */
 
 import { isBucketName } from "../../client/base/bucket-names.ts";
+import type { ClientId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/model/types.ts";
+import type { BucketUsage } from "../service/folders/bucket-usage.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 
@@ -50,6 +52,17 @@ export async function listBucketPage(
     after = page.next;
   } while (after !== undefined);
   return { buckets, next: undefined };
+}
+
+/**
+ * The buckets of one client, or of all, with their stored totals; undefined while those are unknown. The caller decides
+ * who may see them.
+ */
+export function usageOfBuckets(
+  service: Pick<Service, "allBucketUsage">,
+  clientId?: ClientId,
+): Promise<readonly BucketUsage[] | undefined> {
+  return service.allBucketUsage({ clientId, isWanted: isBucketName });
 }
 
 /**

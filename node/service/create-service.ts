@@ -42,6 +42,7 @@ import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
 import { storedDeposit } from "./deposit/replay-deposit.ts";
 import { hasReadableReplica } from "./deposit/replica-probe.ts";
+import { allBucketUsage, bucketTotalsFor } from "./folders/bucket-usage.ts";
 import { bucketOperations } from "./folders/buckets.ts";
 import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
@@ -143,6 +144,8 @@ export function createService(node: ServiceOptions): RunningService {
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders),
+    bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
+    allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
     clients: (page) => listClients(options, page),
     editClient: (clientId, change, context) => editClient(options, clientId, change, context),
     storedDeposit: (request) => storedDeposit(options, request),

@@ -8,6 +8,7 @@ import type { FileName } from "../catalog/model/names.ts";
 import type { Action } from "../catalog/model/rights.ts";
 import type { Address, ClientRecord, FileRecord } from "../catalog/model/types.ts";
 import type { MemberSettings } from "../catalog/placement/members.ts";
+import type { BucketTotals } from "../catalog/tables/bucket-totals.ts";
 import type { Requester } from "../consensus/types.ts";
 import type { ReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
@@ -23,6 +24,7 @@ import type { PolicyOperations } from "./access/policies.ts";
 import type { UserOperations } from "./access/users.ts";
 import type { BatchOperations } from "./batch/types.ts";
 import type { NodeJobs } from "./cluster/cluster-jobs.ts";
+import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
@@ -109,6 +111,10 @@ export interface Service extends KeyOperations, BatchOperations {
   /** Resumable uploads, whichever node stores them. */
   readonly uploads: ClientUploads;
   readonly buckets: BucketOperations;
+  /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
+  bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
+  /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */
+  allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[] | undefined>;
   readonly rules: RuleOperations;
   readonly remotes: RemoteOperations;
   readonly versions: VersionOperations;

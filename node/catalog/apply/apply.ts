@@ -18,9 +18,16 @@ import { Journal } from "../journal/journal.ts";
 import { refuseExpired } from "../journal/recent-commands.ts";
 import { commandWindowEntries } from "../model/limits.ts";
 import type { CatalogView, ClientTotals, MemberRecord, Outcome, TaskRow, Write } from "../model/types.ts";
+import {
+  addBucketTotals,
+  type BucketTotals,
+  encodeBucketTotals,
+  isZero,
+  readBucketTotals,
+} from "../tables/bucket-totals.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
 import { Draft } from "../tables/draft.ts";
-import { isFileKey, isMembersKey } from "../tables/keys.ts";
+import { bucketTotalsKey, isFileKey, isMembersKey } from "../tables/keys.ts";
 import { type CatalogMeta, metaWrite } from "../tables/meta.ts";
 import type { ChangedRow } from "../tables/overlay.ts";
 import { readClient, readMembers } from "../tables/read-rows.ts";
@@ -123,8 +130,10 @@ class ApplyBatch {
   finish(): AppliedEntries {
     const draft = this.#draft;
     this.#journal.flush();
-    const { files, noncurrent, nodes, clients } = draft.totalsDelta;
+    const { files, noncurrent, nodes, clients, buckets } = draft.totalsDelta;
     for (const [clientId, change] of clients) updateClientTotals(draft, clientId, change);
+    for (const [clientId, ofClient] of buckets)
+      for (const [bucket, change] of ofClient) updateBucketTotals(draft, clientId, bucket, change);
     const changes = draft.changes();
     const { totals: before } = this.#before;
     const meta: CatalogMeta = {
@@ -174,6 +183,12 @@ function updateClientTotals(draft: Draft, clientId: ClientId, change: ClientTota
   const client = readClient(draft, clientId);
   invariant(client !== undefined, () => `files changed, but their client ${clientId} is unknown`);
   draft.putClient({ ...client, ...addToClient(client, change, 1) });
+}
+
+function updateBucketTotals(draft: Draft, clientId: ClientId, bucket: string, change: BucketTotals): void {
+  if (isZero(change)) return;
+  const totals = addBucketTotals(readBucketTotals(draft, clientId, bucket), change);
+  draft.write(bucketTotalsKey(clientId, bucket), encodeBucketTotals(totals));
 }
 
 function digestAfter(meta: CatalogMeta, changes: readonly ChangedRow[]): CatalogMeta["digest"] {

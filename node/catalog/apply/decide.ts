@@ -9,12 +9,13 @@
 import type { LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import type { Command } from "../commands/command-types.ts";
-import { hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
+import { hasFeature, hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
 import { refuseOutdatedCommand } from "../model/preconditions.ts";
 import type { DecisionContext, Outcome } from "../model/types.ts";
 import { memberInEpoch } from "../placement/members.ts";
+import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
-import { migrationKey } from "../tables/keys.ts";
+import { migrationKey, recountKey } from "../tables/keys.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
 import { decideAddKey, decideNoteUses, decideRemoveKey, resolveActor } from "./decide-access-keys.ts";
 import {
@@ -24,6 +25,7 @@ import {
   decideRotateSecret,
   decideSealSecret,
 } from "./decide-client.ts";
+import { decideCountFiles } from "./decide-count-files.ts";
 import { decideDeposit } from "./decide-deposit.ts";
 import { decideEdit, decideRestore } from "./decide-edit.ts";
 import { decideFolders, decideForgetPeriods } from "./decide-folders.ts";
@@ -118,6 +120,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideMigrate(draft, index, command);
     case "finish-migration":
       return decideFinishMigration(draft);
+    case "count-files":
+      return decideCountFiles(draft, command);
     case "report-replicas":
       return decideReports(draft, command);
     case "collection-fence":
@@ -196,5 +200,7 @@ export function decideRaiseLevel(
   draft.putLevel(level);
   if (hasFolderAndVersionRows(level) && !hasFolderAndVersionRows(before))
     draft.write(migrationKey, encodeFields([index]));
+  if (hasFeature(level, "bucketUsage") && !hasFeature(before, "bucketUsage"))
+    draft.write(recountKey, encodeRecount({ since: index, through: undefined }));
   return { type: "done" };
 }

@@ -51,6 +51,7 @@ import { permissions } from "../model/rights.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
 import type { FileAttributes, Imported } from "../model/types.ts";
 import { chosenKeyFields, userKeyFields } from "../tables/access-keys.ts";
+import { fileRefField } from "../tables/bucket-totals.ts";
 import { invitationUseFields } from "../tables/invitations.ts";
 import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { policyDocumentField } from "../tables/policies.ts";
@@ -425,6 +426,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "forget-periods": { level: 5, fields: { clientId, periods: keptPeriodsField } },
   ...remoteEvidenceLayouts,
   ...userCommandLayouts,
+  "count-files": { level: 6, fields: { since: logIndex, files: repeated(fileRefField), isLast: bool } },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -386,6 +386,13 @@ export type Command =
       readonly versions: readonly { readonly name: FileName; readonly isNewest: boolean }[];
     }
   | { readonly type: "finish-migration" }
+  /** One step of the count that became due at `since`: the next files that it lacks (`apply/decide-count-files.ts`). */
+  | {
+      readonly type: "count-files";
+      readonly since: LogIndex;
+      readonly files: readonly { readonly clientId: ClientId; readonly name: FileName }[];
+      readonly isLast: boolean;
+    }
   /** Uses up an invitation, and assigns the joining machine a node id. */
   | ({ readonly type: "use-invitation"; readonly at: WallMs } & InvitationUse)
   /**

@@ -6,6 +6,7 @@
 import { type BlobId, type ClientId, logIndex, type NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { encodeFields } from "../codec/fields.ts";
+import { hasFeature } from "../model/level.ts";
 import { type FileName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
@@ -26,6 +27,7 @@ import { changeRemoteReplica } from "../remotes/write-remotes.ts";
 import { indexImportedId } from "../versions/imported-entries.ts";
 import { entryOf } from "../versions/read-history.ts";
 import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
+import { isCounted, readRecount } from "./bucket-totals.ts";
 import {
   accessKeyKey,
   blobKey,
@@ -199,8 +201,15 @@ export class Draft extends Overlay {
     if (before !== undefined) this.#scheduleDeletions(before, after);
     if (after !== undefined) this.#scheduleReplicas(before, after);
     if ((before?.remote ?? after?.remote) !== undefined) changeRemoteReplica(this, this.index, before, after);
-    this.totalsDelta.countFile(after, 1);
-    this.totalsDelta.countFile(before, -1);
+    this.#count(after, 1);
+    this.#count(before, -1);
+  }
+
+  #count(record: FileRecord | undefined, sign: 1 | -1): void {
+    if (record === undefined) return;
+    this.totalsDelta.countFile(record, sign);
+    if (hasFeature(this.cluster.level, "bucketUsage") && isCounted(record, readRecount(this)))
+      this.totalsDelta.countInBucket(record, sign);
   }
 
   #changeBlob(before: FileRecord | undefined, after: FileRecord | undefined): void {

@@ -7,6 +7,7 @@
  *   12                                  clusterId, changes …           the stores that this one was restored from
  *   14                                  level                          the cluster, from level 2 on
  *   16                                  index that raised the level    an unfinished migration to level 4
+ *   17                                  index, client, name            an unfinished count of the buckets' files
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
  *   1A                                  keyId, secret hash, id …       the root keys that were replaced, from level 5
  *   1C                                  expiry, joiner, node id …      the used invitations that have not been dropped
@@ -34,6 +35,7 @@
  *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent history entry (the expiry index)
  *   35 clientId:16 id:16 name:UTF-8     kind, position                 an entry with an imported S3 version id
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
+ *   38 clientId:16 bucket:UTF-8         counts and sizes               a top-level folder with files, from level 6
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
  *   46 remoteId:6 state:1 blobId:16     size                           a replica to upload or to release
@@ -62,6 +64,7 @@ export const table = {
   ancestors: 0x12,
   level: 0x14,
   migration: 0x16,
+  recount: 0x17,
   lastReport: 0x18,
   replacedRootKeys: 0x1a,
   invitations: 0x1c,
@@ -89,6 +92,7 @@ export const table = {
   expiry: 0x34,
   importedId: 0x35,
   event: 0x36,
+  bucketTotals: 0x38,
   task: 0x40,
   blob: 0x44,
   remoteTask: 0x46,

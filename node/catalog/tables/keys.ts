@@ -27,6 +27,7 @@ export const membersKey: Uint8Array = Buffer.of(table.members);
 export const ancestorsKey: Uint8Array = Buffer.of(table.ancestors);
 export const levelKey: Uint8Array = Buffer.of(table.level);
 export const migrationKey: Uint8Array = Buffer.of(table.migration);
+export const recountKey: Uint8Array = Buffer.of(table.recount);
 export const rootKeyKey: Uint8Array = Buffer.of(table.rootKey);
 export const replacedRootKeysKey: Uint8Array = Buffer.of(table.replacedRootKeys);
 export const invitationsKey: Uint8Array = Buffer.of(table.invitations);
@@ -123,6 +124,22 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
     prefixRange(textKey(table.folderIndex, clientId, prefix)),
     keyAfter(folderIndexKey(clientId, after)),
   );
+}
+
+export function bucketTotalsKey(clientId: ClientId, bucket: string): Uint8Array {
+  return textKey(table.bucketTotals, clientId, bucket);
+}
+
+/** The rows of the top-level folders that have files, and of those that have settings: of one client, or of all. */
+export function bucketRanges(clientId: ClientId | undefined): readonly KeyRange[] {
+  return [table.bucketTotals, table.folderIndex].map((tableByte) =>
+    prefixRange(clientId === undefined ? Buffer.of(tableByte) : uuidKey(tableByte, clientId)),
+  );
+}
+
+/** Parses a key of `bucketRanges`. */
+export function parseBucketKey(key: Uint8Array): { readonly clientId: ClientId; readonly bucket: string } {
+  return { clientId: uuidText(key, 1) as ClientId, bucket: textAfterClient(key) };
 }
 
 export function bucketPoliciesKey(clientId: ClientId): Uint8Array {

@@ -1,6 +1,6 @@
 /**
- * Arithmetic for the catalog's running totals of files, bytes and replicas: for the cluster, for each node and for each
- * client. The totals are updated with every change, so reading them needs no scan.
+ * Arithmetic for the catalog's running totals of files, bytes and replicas: for the cluster, and for each node, client
+ * and bucket. The totals are updated with every change, so reading them needs no scan.
  */
 
 import type { ClientId, NodeId } from "../../base/ids.ts";
@@ -15,6 +15,7 @@ import type {
   Replica,
 } from "../model/types.ts";
 import { hasRemoteReplica, hasReplica, isDamagedOnRemote } from "../placement/remote-replica.ts";
+import { bucketOfFile, type FileCount, type FileKind, isBucketMarker, kindOf } from "./bucket-totals.ts";
 
 export const noFileTotals: FileTotals = {
   files: 0,
@@ -34,6 +35,8 @@ const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
 export const noNodeTotals: NodeTotals = { present: 0, missing: 0, pendingDeletion: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
+type BucketSums = Record<FileKind, Mutable<FileCount>>;
+
 /** Accumulates changes to the catalog's totals and the clients' counters. The changes may be negative. */
 export class TotalsDelta {
   files: FileTotals = noFileTotals;
@@ -42,6 +45,7 @@ export class TotalsDelta {
   readonly capped: number[] = [];
   readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
   readonly clients = new Map<ClientId, ClientTotals>();
+  readonly buckets = new Map<ClientId, Map<string, BucketSums>>();
 
   countFile(record: FileRecord | undefined, sign: 1 | -1): void {
     if (record === undefined) return;
@@ -54,6 +58,22 @@ export class TotalsDelta {
       this.capped[nodes] = (this.capped[nodes] ?? 0) + sign;
     }
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
+  }
+
+  countInBucket(record: FileRecord, sign: 1 | -1): void {
+    if (isBucketMarker(record)) return;
+    const sum = this.#bucketSumsOf(record.clientId, bucketOfFile(record))[kindOf(record)];
+    sum.files += sign;
+    sum.bytes += sign * record.blob.sizeBytes;
+  }
+
+  #bucketSumsOf(clientId: ClientId, bucket: string): BucketSums {
+    const known = this.buckets.get(clientId)?.get(bucket);
+    if (known !== undefined) return known;
+    const none = () => ({ files: 0, bytes: 0 });
+    const sums = { current: none(), versions: none(), trash: none(), uploads: none() };
+    this.buckets.set(clientId, (this.buckets.get(clientId) ?? new Map<string, BucketSums>()).set(bucket, sums));
+    return sums;
   }
 
   countReplica(replica: Replica | undefined, sign: 1 | -1): void {

@@ -8,6 +8,7 @@
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
  *   nodes have joined a small cluster  ──► CountGrowth                     ──► raise-counts
  *   rows have the format of level 3    ──► Migration                       ──► migrate
+ *   files are in no bucket's totals    ──► bucketCount                     ──► count-files
  *   a rule names another remote        ──► RemoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
@@ -28,6 +29,7 @@ import { clusterClock } from "../../consensus/cluster-clock.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { AwayDetector } from "./away-detector.ts";
+import { bucketCount } from "./bucket-count.ts";
 import { LevelWatch } from "./cluster-level.ts";
 import { CountGrowth, markCappedCounts } from "./count-growth.ts";
 import type { ScanStep } from "./in-steps.ts";
@@ -88,6 +90,7 @@ function createScans(options: SupervisorOptions): Scans {
       ["placement", () => placement.step()],
       ["count-growth", new CountGrowth(withClusterClock).step],
       ["migration", migration.step],
+      ["bucket-count", bucketCount(options)],
       ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
       ["remote-assignment", new RemoteAssignment(options).step],
       ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],

@@ -12,9 +12,11 @@ import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
 /** Tables that the cluster keeps about itself, or that follow from the files' records. */
 const bookkeeping: ReadonlySet<number | undefined> = new Set([
   table.members,
+  table.recount,
   table.lastReport,
   table.remoteScan,
   table.remoteTotals,
+  table.bucketTotals,
   table.task,
   table.blob,
   table.remoteTask,

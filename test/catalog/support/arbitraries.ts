@@ -397,6 +397,12 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
     versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
   }),
   fc.constant({ type: "finish-migration" }),
+  record({
+    type: fc.constant("count-files" as const),
+    since: anyInteger.map(logIndex),
+    files: fc.array(record({ clientId: anyClientId, name: anyName }), { maxLength: 3 }),
+    isLast: fc.boolean(),
+  }),
   record({ type: fc.constant("forget-periods" as const), clientId: anyClientId, periods: fc.array(anyKeptPeriod) }),
   record({
     type: fc.constant("use-invitation" as const),

@@ -32,6 +32,7 @@ import {
   readMarkerPositions,
 } from "../../../node/catalog/versions/history-entries.ts";
 import { ownImportedId, readImported } from "../../../node/catalog/versions/imported-entries.ts";
+import { bucketTotalsRange, checkBucketTotals } from "./bucket-invariants.ts";
 import type { TestCatalog } from "./fixture.ts";
 import { checkRemotes } from "./remote-invariants.ts";
 
@@ -40,6 +41,7 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkDigest(catalog);
   const files = allFiles(catalog);
   checkCounters(catalog, files);
+  checkBucketTotals(catalog, files, catalog.range(bucketTotalsRange));
   checkHolders(catalog, files, isUnsettled);
   checkExpiryRows(catalog, files);
   checkNoncurrentNulls(catalog, files);

@@ -291,7 +291,7 @@ describe("membership supervisor", () => {
     await cluster.pass(2);
     assert.deepEqual(cluster.proposed, [], "the nodes have not been up long enough");
     await cluster.pass(10);
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration"]);
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "count-files"]);
     assert.equal(readLevel(cluster.replication.catalog), currentLevel);
     await cluster.supervisor.stop();
   });
@@ -306,7 +306,7 @@ describe("membership supervisor", () => {
       cluster.replication.setLeader(leader);
       await cluster.pass(3);
     }
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration"]);
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "count-files"]);
     await cluster.supervisor.stop();
   });
 
