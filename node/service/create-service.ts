@@ -209,7 +209,8 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
       const grant = Grant.forwarded(replication.catalog, info.clientId, undefined, options.clock.wallMs());
       const refusal =
         grant && precheckQuota(options, grant, { name: info.name, sizeBytes: info.sizeBytes + otherUploadBytes });
-      if (refusal?.type !== "refused") return;
+      // The other uploads may be for other buckets, so they count only towards the client's quota.
+      if (refusal?.type !== "refused" || refusal.code === "bucket-full") return;
       const others = `unfinished uploads use another ${otherUploadBytes} bytes: finish or delete some`;
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
     },

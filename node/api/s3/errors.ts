@@ -1,7 +1,7 @@
 /** S3 error codes with their HTTP statuses, the `S3Error` class, and the mapping from service errors to S3 errors. */
 
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
-import { ConditionError } from "../../catalog/commands/refusal-error.ts";
+import { BucketQuotaError, ConditionError } from "../../catalog/commands/refusal-error.ts";
 
 /** The HTTP status of each S3 error code that this API returns. SDKs retry on a status of 500 or above. */
 const statusByCode = {
@@ -68,6 +68,7 @@ const statusByCode = {
   SlowDown: 503,
   UnresolvableGrantByEmailAddress: 400,
   XAmzContentSHA256Mismatch: 400,
+  XMinioAdminBucketQuotaExceeded: 400,
 } as const;
 
 export type S3Code = keyof typeof statusByCode;
@@ -151,6 +152,7 @@ export function toS3Error(error: unknown): S3Error | undefined {
   // An error in the request body was wrapped by `toServiceError` on its way through the service.
   if (error instanceof DepositoError && error.cause instanceof S3Error) return error.cause;
   if (!(error instanceof DepositoError)) return undefined;
+  if (error instanceof BucketQuotaError) return new S3Error("XMinioAdminBucketQuotaExceeded", error.message);
   const code = s3CodeByErrorCode[error.code];
   // The service's message quotes the ETag of the HTTP API, which differs from the S3 ETag.
   const isAddOnly = error instanceof ConditionError && error.condition === "add-only";

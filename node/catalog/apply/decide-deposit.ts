@@ -87,10 +87,8 @@ function decideFile(draft: Draft, context: FileContext, deposit: Deposit): Outco
     if (!isProtected(target, current) || (deposit.isNewVersion !== true && !hasReplica(current)))
       return replaceCopies(draft, target, deposit, current);
   }
-  const incoming = { sizeBytes: deposit.sizeBytes, partsBytes: deposit.completes?.partsBytes };
   const refused =
-    (deposit.isRevert && refuseLossyRevert(target)) ??
-    refuseOverQuota(target, incoming, draft.totalsDelta.clients.get(deposit.clientId));
+    (deposit.isRevert && refuseLossyRevert(target)) ?? refuseOverQuota(draft, target, deposit, draft.totalsDelta);
   if (refused !== undefined) return refused;
   return isWithBytes(deposit) ? storeVersion(draft, target, deposit, isSame) : { type: "bytes-needed" };
 }

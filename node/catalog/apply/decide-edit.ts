@@ -13,13 +13,14 @@ import { expiryTime } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
 import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "../model/preconditions.ts";
 import { originOf, updateRecord } from "../model/record-updates.ts";
-import type { CatalogView, ClientTotals, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
+import type { CatalogView, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { hasReplica } from "../placement/remote-replica.ts";
 import { maxReplicaCount, recountHolders, refuseByCount } from "../placement/replica-count.ts";
 import { replicaByRule, withRemoteReplica } from "../remotes/follow-rule.ts";
 import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readFileByBlob } from "../tables/read-rows.ts";
+import type { TotalsDelta } from "../tables/totals.ts";
 import { staysInHistory } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { blobInfoOf, type DepositWithBytes, deleteUnusedCopies, hasSameBytes, placeCopies } from "./deposit-copies.ts";
@@ -115,7 +116,7 @@ export function decideRestore(draft: Draft, context: FileContext, restore: Comma
     return refuse("precondition-failed", "the file was changed meanwhile");
   return (
     refuseLossyRevert(target) ??
-    refuseMove(target, source, { isCopied: false, pendingTotals: draft.totalsDelta.clients.get(clientId) }) ??
+    refuseMove(draft, target, source, { isCopied: false, pending: draft.totalsDelta }) ??
     relocate(draft, target, source, restore)
   );
 }
@@ -132,7 +133,7 @@ interface Relocation extends FileMetadata<ReplicaCount> {
  */
 function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit): Outcome {
   const isCopied = staysInHistory(source, rulesOfClient(draft, target.client, source.name), edit);
-  const refusal = refuseMove(target, source, { isCopied, pendingTotals: draft.totalsDelta.clients.get(edit.clientId) });
+  const refusal = refuseMove(draft, target, source, { isCopied, pending: draft.totalsDelta });
   if (refusal !== undefined) return refusal;
   if (!isCopied) return relocate(draft, target, source, edit);
   const { copy, defaultReplicas = source.replicas } = edit;
@@ -150,17 +151,18 @@ function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit)
 
 /**
  * Checks whether `source` may move to the target. With `isCopied` the source is kept, so its bytes count twice towards
- * the quota. For `pendingTotals` see `refuseOverQuota`.
+ * the quota. For `pending` see `refuseOverQuota`.
  */
 export function refuseMove(
+  view: CatalogView,
   target: WriteTarget,
   source: FileRecord,
-  { isCopied, pendingTotals }: { readonly isCopied: boolean; readonly pendingTotals?: ClientTotals | undefined },
+  { isCopied, pending }: { readonly isCopied: boolean; readonly pending?: TotalsDelta },
 ): Outcome | undefined {
   if (target.current !== undefined && !hasReplica(source))
     return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
   const incoming = { sizeBytes: source.blob.sizeBytes, source: isCopied ? undefined : source };
-  return refuseDestruction(source, target.time) ?? refuseOverQuota(target, incoming, pendingTotals);
+  return refuseDestruction(source, target.time) ?? refuseOverQuota(view, target, incoming, pending);
 }
 
 function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): Outcome {

@@ -19,6 +19,7 @@ import { refuse } from "../model/preconditions.ts";
 import type { Outcome } from "../model/types.ts";
 import { refuseByCount } from "../placement/replica-count.ts";
 import { readRemote, remoteByRule } from "../remotes/read-remotes.ts";
+import { areBucketsCounted } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
 import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
@@ -112,6 +113,11 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
       return publish(draft, index, { ...before, policy: policy ?? undefined }, { ...change, byPolicy });
     }
     case "set-bucket": {
+      if (typeof command.change.quotaBytes === "number" && !areBucketsCounted(draft))
+        return refuse(
+          "precondition-failed",
+          "the buckets are still being counted after the upgrade, so a quota could not be enforced: set it once `deposito ls` shows their sizes",
+        );
       const { createdAt = command.at } = before;
       return [{ ...before, createdAt, settings: applyPatch(before.settings, command.change) }];
     }

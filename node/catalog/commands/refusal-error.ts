@@ -14,6 +14,13 @@ export class ConditionError extends DepositoError {
   }
 }
 
+/** A write would exceed its bucket's quota. S3 has a code of its own for that. */
+export class BucketQuotaError extends DepositoError {
+  constructor(message: string) {
+    super("not-enough-space", message);
+  }
+}
+
 /**
  * The error for a refusal by `decide`. Some commands are refused only because they took too long: they are too old for
  * duplicate detection, or their copies are too few or may have been garbage-collected. Such a command had no effect, so
@@ -26,6 +33,8 @@ export function refusalError(refusal: Refusal): DepositoError {
   switch (code) {
     case "file-exists":
       return new ConditionError("add-only", detail);
+    case "bucket-full":
+      return new BucketQuotaError(detail);
     case "precondition-failed":
     case "file-not-found":
     case "replicas-out-of-range":

@@ -353,6 +353,7 @@ export type RefusalCode =
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
   | "file-exists" // an add-only deposit found its name in use
+  | "bucket-full" // the write would exceed its bucket's quota
   | "behind-fence" // a copy may have been garbage-collected already: deposit again
   | "too-few-copies" // the replica count was raised during the upload: deposit again
   | "expired"; // the proposal is too old for a duplicate to be detected: propose it again

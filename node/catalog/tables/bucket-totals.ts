@@ -14,6 +14,7 @@ import { decodeFields, encodeFields, idOf, uuidField } from "../codec/fields.ts"
 import { integer, logIndex, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { hasFeature } from "../model/level.ts";
+import { bucketOfUploadFile } from "../model/multipart-names.ts";
 import { isHidden, originalName } from "../model/names.ts";
 import type { CatalogView, FileRecord } from "../model/types.ts";
 import { bucketTotalsKey, fileKey, recountKey } from "./keys.ts";
@@ -25,8 +26,8 @@ export interface FileCount {
   readonly bytes: number;
 }
 
-/** Each file is in exactly one of these. Sizes count a file once, whatever its replicas. */
-export interface BucketTotals {
+/** Each file is of exactly one kind. Sizes count a file once, whatever its replicas. */
+interface CountsByKind {
   readonly current: FileCount;
   /** The noncurrent versions that S3 lists. */
   readonly versions: FileCount;
@@ -36,16 +37,24 @@ export interface BucketTotals {
   readonly uploads: FileCount;
 }
 
-export type FileKind = keyof BucketTotals;
+export type FileKind = keyof CountsByKind;
+
+export interface BucketTotals extends CountsByKind {
+  /** The sum over the current files of size × wanted replicas. */
+  readonly replicaBytes: number;
+  /** How many of the current files are empty and have a folder's name. */
+  readonly folderMarkers: number;
+}
 
 const noFiles: FileCount = { files: 0, bytes: 0 };
-export const noBucketTotals: BucketTotals = { current: noFiles, versions: noFiles, trash: noFiles, uploads: noFiles };
-const kinds = Object.keys(noBucketTotals) as readonly FileKind[];
+const noCounts: CountsByKind = { current: noFiles, versions: noFiles, trash: noFiles, uploads: noFiles };
+const noBucketTotals: BucketTotals = { ...noCounts, replicaBytes: 0, folderMarkers: 0 };
+const kinds = Object.keys(noCounts) as readonly FileKind[];
 
 /** The bucket in which a stored name counts, with its `/`. */
 export function bucketOfFile({ name }: Pick<FileRecord, "name">): string {
-  if (!isHidden(name)) return bucketOf(name);
-  return bucketOf(originalName(name) ?? "");
+  const shown = isHidden(name) ? originalName(name) : name;
+  return shown === undefined ? bucketOfUploadFile(name) : bucketOf(shown);
 }
 
 export function kindOf({ name, ended, s3Version }: Pick<FileRecord, "name" | "ended" | "s3Version">): FileKind {
@@ -63,11 +72,22 @@ export function addBucketTotals(totals: BucketTotals, change: BucketTotals): Buc
     files: totals[kind].files + change[kind].files,
     bytes: totals[kind].bytes + change[kind].bytes,
   });
-  return { current: sum("current"), versions: sum("versions"), trash: sum("trash"), uploads: sum("uploads") };
+  return {
+    current: sum("current"),
+    versions: sum("versions"),
+    trash: sum("trash"),
+    uploads: sum("uploads"),
+    replicaBytes: totals.replicaBytes + change.replicaBytes,
+    folderMarkers: totals.folderMarkers + change.folderMarkers,
+  };
 }
 
 export function isZero(totals: BucketTotals): boolean {
-  return kinds.every((kind) => totals[kind].files === 0 && totals[kind].bytes === 0);
+  return (
+    totals.replicaBytes === 0 &&
+    totals.folderMarkers === 0 &&
+    kinds.every((kind) => totals[kind].files === 0 && totals[kind].bytes === 0)
+  );
 }
 
 const fileCount = rowOf<FileCount>({ files: integer, bytes: integer });
@@ -76,6 +96,8 @@ const totalsRow = rowOf<BucketTotals>({
   versions: fileCount,
   trash: fileCount,
   uploads: fileCount,
+  replicaBytes: integer,
+  folderMarkers: integer,
 });
 
 /** Returns undefined for a bucket without files, which has no row. */

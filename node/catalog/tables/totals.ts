@@ -15,7 +15,14 @@ import type {
   Replica,
 } from "../model/types.ts";
 import { hasRemoteReplica, hasReplica, isDamagedOnRemote } from "../placement/remote-replica.ts";
-import { bucketOfFile, type FileCount, type FileKind, isBucketMarker, kindOf } from "./bucket-totals.ts";
+import {
+  type BucketTotals,
+  bucketOfFile,
+  type FileCount,
+  type FileKind,
+  isBucketMarker,
+  kindOf,
+} from "./bucket-totals.ts";
 
 export const noFileTotals: FileTotals = {
   files: 0,
@@ -35,7 +42,7 @@ const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
 export const noNodeTotals: NodeTotals = { present: 0, missing: 0, pendingDeletion: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
-type BucketSums = Record<FileKind, Mutable<FileCount>>;
+type BucketSums = Record<FileKind, Mutable<FileCount>> & Mutable<Omit<BucketTotals, FileKind>>;
 
 /** Accumulates changes to the catalog's totals and the clients' counters. The changes may be negative. */
 export class TotalsDelta {
@@ -62,16 +69,27 @@ export class TotalsDelta {
 
   countInBucket(record: FileRecord, sign: 1 | -1): void {
     if (isBucketMarker(record)) return;
-    const sum = this.#bucketSumsOf(record.clientId, bucketOfFile(record))[kindOf(record)];
-    sum.files += sign;
-    sum.bytes += sign * record.blob.sizeBytes;
+    const sums = this.bucketSumsOf(record.clientId, bucketOfFile(record));
+    const [kind, bytes] = [kindOf(record), record.blob.sizeBytes];
+    sums[kind].files += sign;
+    sums[kind].bytes += sign * bytes;
+    if (kind !== "current") return;
+    sums.replicaBytes += sign * bytes * record.replicas;
+    if (bytes === 0 && record.name.endsWith("/")) sums.folderMarkers += sign;
   }
 
-  #bucketSumsOf(clientId: ClientId, bucket: string): BucketSums {
+  bucketSumsOf(clientId: ClientId, bucket: string): BucketSums {
     const known = this.buckets.get(clientId)?.get(bucket);
     if (known !== undefined) return known;
     const none = () => ({ files: 0, bytes: 0 });
-    const sums = { current: none(), versions: none(), trash: none(), uploads: none() };
+    const sums = {
+      current: none(),
+      versions: none(),
+      trash: none(),
+      uploads: none(),
+      replicaBytes: 0,
+      folderMarkers: 0,
+    };
     this.buckets.set(clientId, (this.buckets.get(clientId) ?? new Map<string, BucketSums>()).set(bucket, sums));
     return sums;
   }

@@ -195,7 +195,7 @@ function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: Edit
     return planMovedCount(options, ledger, record, { newName, count: stored });
   const context = { index: replication.applied, actor: grant.actorFor(newName) };
   const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
-  const refused = refuseMove(writeTarget, record, { isCopied: true });
+  const refused = refuseMove(replication.catalog, writeTarget, record, { isCopied: true });
   if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));
   const plan = planCopy(options, request, record, replicas);
   return {

@@ -1,12 +1,14 @@
-/** Checks the client's quota before a deposit's body is sent. The binding check runs when the command is applied. */
+/** Checks the quotas before a deposit's body is sent. The binding check runs when the command is applied. */
 
 import { refuseOverLegacyQuota } from "../../catalog/apply/legacy/decide-deposit.ts";
 import { writeTargetOf } from "../../catalog/apply/make-current.ts";
 import { refuseOverQuota } from "../../catalog/apply/quota.ts";
 import type { CompletedUpload } from "../../catalog/commands/command-types.ts";
+import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
+import { bucketOfFile } from "../../catalog/tables/bucket-totals.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -17,14 +19,16 @@ interface DeclaredFile {
   readonly completes?: CompletedUpload | undefined;
 }
 
-/** The refusal that the log would give because of the quota, or undefined if the deposit fits. */
+/** The refusal that the log would give because of a quota, or undefined if the deposit fits. */
 export function precheckQuota(
   { replication, clock }: Pick<ServiceOptions, "replication" | "clock">,
   grant: Grant,
   { name, sizeBytes, completes }: DeclaredFile,
 ): Outcome | undefined {
-  if (grant.client.quotaBytes === undefined) return undefined;
   const { catalog, applied: index } = replication;
+  const hasBucketQuota = () =>
+    readFolderRow(catalog, grant.clientId, bucketOfFile({ name }))?.settings?.quotaBytes !== undefined;
+  if (grant.client.quotaBytes === undefined && !hasBucketQuota()) return undefined;
   const actor = grant.actorFor(name);
   const writeTarget = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
   const { client, current } = writeTarget;
@@ -36,5 +40,5 @@ export function precheckQuota(
     );
   // With the same size, the bytes may be identical to the current file's, and would then use no extra space.
   if (current?.blob.sizeBytes === sizeBytes) return undefined;
-  return refuseOverQuota(writeTarget, { sizeBytes, partsBytes: completes?.partsBytes });
+  return refuseOverQuota(catalog, writeTarget, { sizeBytes, completes });
 }

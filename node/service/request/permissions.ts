@@ -6,7 +6,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { Command, Preconditions } from "../../catalog/commands/command-types.ts";
-import { ConditionError } from "../../catalog/commands/refusal-error.ts";
+import { BucketQuotaError, ConditionError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { type FileName, isHidden } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
@@ -129,8 +129,9 @@ export function redactDepositError(grant: Grant, name: FileName, error: unknown)
   return redactEntityTag(grant, name, redactQuotaError(grant, error));
 }
 
-/** A quota error reveals the total size of the client's files. This hides it from a key that is limited to a folder. */
+/** An error of the client's quota reveals the total size of its files. This hides it from a key that is limited to a folder. */
 export function redactQuotaError({ client, coversAll }: Grant, error: unknown): unknown {
+  if (error instanceof BucketQuotaError) return error;
   if (coversAll || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
   return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
 }

@@ -8,9 +8,10 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
-import { refuseOverQuota } from "../../catalog/apply/quota.ts";
+import { bucketGrowthOf, refuseOverQuota } from "../../catalog/apply/quota.ts";
 import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { fileTag } from "../../catalog/model/preconditions.ts";
@@ -18,7 +19,7 @@ import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { readFile, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
-import { noClientTotals } from "../../catalog/tables/totals.ts";
+import { addToClient, noClientTotals, TotalsDelta } from "../../catalog/tables/totals.ts";
 import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
@@ -190,8 +191,8 @@ class RevertExecutor {
   readonly #names: Record<Result, FileName[]> = { reverted: [], removed: [], unchanged: [], lost: [], busy: [] };
   #commands: (Extract<Step, { type: "command" }> & { readonly name: FileName })[] = [];
   #copies: (CopyStep & { readonly name: FileName })[] = [];
-  /** What a dry run would have copied so far. */
-  #copiedBytes = 0;
+  /** What a dry run would have added to the totals so far. */
+  readonly #pending = new TotalsDelta();
 
   constructor(options: RestoreOptions, request: RevertFolderRequest) {
     this.#options = options;
@@ -226,10 +227,14 @@ class RevertExecutor {
     const moved = step.type === "command" && step.command.type === "restore" ? step.command.blobId : undefined;
     const source = moved && readFileByBlob(catalog, moved);
     const sizeBytes = (step.type === "copy" ? step.source : source)?.blob.sizeBytes ?? 0;
-    const pendingTotals = { ...noClientTotals, bytes: this.#copiedBytes };
-    const refusal = refuseOverQuota(revertTargetOf(this.#options, grant, name), { sizeBytes, source }, pendingTotals);
+    const target = revertTargetOf(this.#options, grant, name);
+    const pending = this.#pending;
+    const refusal = refuseOverQuota(catalog, target, { sizeBytes, source }, pending);
     if (refusal?.type === "refused") throw redactQuotaError(grant, refusalError(refusal));
-    if (step.type === "copy") this.#copiedBytes += sizeBytes;
+    const { clientId } = grant;
+    pending.bucketSumsOf(clientId, bucketOf(name)).current.bytes += bucketGrowthOf(target, { sizeBytes, source });
+    const copied = { ...noClientTotals, bytes: step.type === "copy" ? sizeBytes : 0 };
+    pending.clients.set(clientId, addToClient(pending.clients.get(clientId), copied, 1));
   }
 
   async #flush(): Promise<void> {

@@ -28,11 +28,14 @@ export function checkBucketTotals(view: CatalogView, files: readonly FileRecord[
       files: own.filter(isWanted).length,
       bytes: own.filter(isWanted).reduce((bytes, { blob }) => bytes + blob.sizeBytes, 0),
     });
+    const current = own.filter(({ name }) => !isHidden(name));
     const totals = {
       current: sum(({ name }) => !isHidden(name)),
       versions: sum((file) => file.ended !== undefined && isS3Version(file)),
       trash: sum((file) => file.ended !== undefined && !isS3Version(file)),
       uploads: sum(isOfUpload),
+      replicaBytes: current.reduce((bytes, { blob, replicas }) => bytes + blob.sizeBytes * replicas, 0),
+      folderMarkers: current.filter(({ name, blob }) => name.endsWith("/") && blob.sizeBytes === 0).length,
     };
     return [bucket, totals] as const;
   });

@@ -44,6 +44,15 @@ const lines = `
   version enable s/%-missing
   code stat s/%-one
   code stat s/%-missing
+  quota info s/%-one
+  quota set s/%-one --size 2GiB
+  quota info s/%-one
+  quota set --size 1.5gb s/%-one --json
+  quota info s/%-one --json
+  quota set s/%-one --size much
+  quota set s/%-missing --size 1k
+  quota clear s/%-one
+  quota info s/%-one --json
   mb s/%-files/dir/sub
   real code cp policy.json s/%-files/a+b&ü.json
   real code cp large s/%-files/dir/large

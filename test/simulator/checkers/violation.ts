@@ -10,6 +10,7 @@ export type CheckName =
   | "AppliedGrows"
   | "ApplyAfterSync"
   | "BackupsComplete"
+  | "BucketTotals"
   | "Codec"
   | "CommitGrows"
   | "CommitOwnTerm"

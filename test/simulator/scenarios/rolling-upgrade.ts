@@ -3,7 +3,8 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
-import { allRowsRange, migrationKey } from "../../../node/catalog/tables/keys.ts";
+import { areBucketsCounted } from "../../../node/catalog/tables/bucket-totals.ts";
+import { allRowsRange } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
@@ -58,12 +59,12 @@ async function rewriteInFirstFormat({ coverage }: World, { id, disk }: Simulated
   }
 }
 
-/** Whether every serving node is at the current level and has migrated its rows. */
+/** Whether every serving node is at the current level and has counted its buckets, which follows the migration. */
 export function isUpgraded(world: World): boolean {
   return [...world.hosts.apis.values()].every(({ options }) => {
     const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> = options.replication;
     try {
-      return catalog !== undefined && readLevel(catalog) === currentLevel && catalog.get(migrationKey) === undefined;
+      return catalog !== undefined && readLevel(catalog) === currentLevel && areBucketsCounted(catalog);
     } catch {
       return false; // its catalog is being reinstalled
     }

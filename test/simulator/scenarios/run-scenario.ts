@@ -24,6 +24,7 @@ import { verifyChosenVoters, verifyVoteMoves } from "./automatic-roles.ts";
 import { type Backup, restoreCluster, takeBackup } from "./backup-restore.ts";
 import { verifyBadSector } from "./bad-sector.ts";
 import { depositOverRot, lowerCountAfterRot } from "./bit-rot.ts";
+import { verifyBucketTotals } from "./bucket-totals.ts";
 import { forkCluster } from "./fork.ts";
 import { watchNewerCopies } from "./newer-copies.ts";
 import { maxAppliedIndex, mayOutgrowCatalog, outgrowCatalog } from "./outgrown-catalog.ts";
@@ -210,6 +211,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
   }
   workload.verify();
   await verifyUpgradeWithoutLostNodes(world, members);
+  await verifyBucketTotals(world, members);
   await verifyClientIsolation(world, members, workload.names);
   await verifyCatchUpOnFullDisk(world, members);
   await verifyIntactCopyKept(world, members);

@@ -24,6 +24,7 @@ import { Envelopes } from "./envelope.ts";
 import { AdminError, invalidArgument } from "./errors.ts";
 import { groupCalls } from "./groups.ts";
 import { policyCalls } from "./policies.ts";
+import { quotaCalls } from "./quotas.ts";
 import { infoCalls } from "./server-info.ts";
 import { serviceAccountCalls } from "./service-accounts.ts";
 import { userCalls } from "./users.ts";
@@ -33,7 +34,7 @@ const callPath = /^\/minio\/(admin|kms)\/v(\d+)\/(.*)$/s;
 const maxBodyBytes = 32 * 1024;
 
 const calls: ReadonlyMap<string, AdminCall> = new Map(
-  Object.entries({ ...userCalls, ...groupCalls, ...policyCalls, ...serviceAccountCalls, ...infoCalls }),
+  Object.entries({ ...userCalls, ...groupCalls, ...policyCalls, ...serviceAccountCalls, ...quotaCalls, ...infoCalls }),
 );
 
 const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
@@ -41,12 +42,11 @@ const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
   [/^info-access-key/, "use mc admin user svcacct info"],
   [/^update-service-account/, "remove the service account, and add it again"],
   [/policy-entities/, "mc admin user ls shows the policies of each user, and mc admin group info those of a group"],
-  [/quota/, "deposito client set --quota limits all buckets together"],
   [/^tier/, "use deposito remote"],
   [/^pools/, "use deposito node"],
 ];
 const generalAdvice =
-  "mc admin works for users, groups, policies, service accounts and info. For the rest, use deposito status, deposito client and deposito node";
+  "mc admin works for users, groups, policies, service accounts, quotas and info. For the rest, use deposito status, deposito client and deposito node";
 
 /** A request whose signature was verified with `secret`. */
 type SignedCall = Exchange & Pick<S3Exchange, "grant" | "query" | "signing" | "payload"> & { readonly secret: string };

@@ -1,36 +1,81 @@
 /**
- * The call behind `mc admin info`. Each node is a server, and the usage is the caller's. Figures that deposito lacks,
+ * The calls behind `mc admin info` and the usage in `mc stat`. Each node is a server, and the usage is the caller's. Figures that deposito lacks,
  * such as those of erasure sets, are left out.
  */
 
 import { z } from "zod";
 import { formatAddress } from "../../../base/addresses.ts";
+import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
-import { listBucketPage } from "../../bucket-listing.ts";
+import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
+import { isoTime } from "../../iso-time.ts";
+import { S3Error } from "../errors.ts";
 import { type AdminCalls, type AdminRequest, adminCall } from "./call.ts";
 
 const bucketsPerPage = 1000;
 const query = { metrics: z.literal("false", "must be false: scrape /metrics on each node instead").optional() };
 
-export const infoCalls: AdminCalls = { "GET info": adminCall({ query }, serverInfo) };
+export const infoCalls: AdminCalls = {
+  "GET info": adminCall({ query }, serverInfo),
+  "GET datausageinfo": adminCall({ query: { capacity: z.enum(["true", "false"]).optional() } }, dataUsage),
+};
 
 async function serverInfo(request: AdminRequest): Promise<object> {
-  const { options, grant } = request;
+  const { options } = request;
   const { cluster, nodes, quorums } = await options.service.clusterStatus();
-  const { files, bytes } = await options.service.account(grant);
   const nowMs = options.clock.wallMs();
   return {
     mode: availabilityOf(quorums).acceptsWrites ? "online" : "offline",
     deploymentID: cluster,
-    buckets: { count: await countBuckets(request) },
-    objects: { count: files },
-    usage: { size: bytes },
+    ...(await usageFields(request)),
     servers: nodes.map((node) => {
       const { startedAtMs = nowMs, build, api = node.member.api } = node.status ?? {};
       const state = node.state === "up" ? "online" : "offline";
       const uptime = state === "online" ? Math.max(0, Math.floor((nowMs - startedAtMs) / 1000)) : 0;
       return { state, endpoint: formatAddress(api), uptime, version: build && `deposito ${build.version}` };
     }),
+  };
+}
+
+async function usageFields(request: AdminRequest): Promise<object> {
+  const { options, grant } = request;
+  const buckets = await usageOfBuckets(options.service, grant.clientId);
+  if (buckets !== undefined) {
+    const { objectsCount, versionsCount, size } = sumOf(buckets);
+    const [objects, versions] = [{ count: objectsCount }, { count: versionsCount }];
+    return { buckets: { count: buckets.length }, objects, versions, usage: { size } };
+  }
+  // The client's own totals are known at every level.
+  const { files, bytes } = await options.service.account(grant);
+  return { buckets: { count: await countBuckets(request) }, objects: { count: files }, usage: { size: bytes } };
+}
+
+/** @throws {S3Error} `ServiceUnavailable` while the totals are unknown */
+async function dataUsage({ options, grant }: AdminRequest): Promise<object> {
+  const buckets = await usageOfBuckets(options.service, grant.clientId);
+  if (buckets === undefined)
+    throw new S3Error(
+      "ServiceUnavailable",
+      "the buckets are counted once all nodes are upgraded, and that has not ended yet: use mc du",
+    );
+  const { size: objectsTotalSize, ...counts } = sumOf(buckets);
+  return {
+    lastUpdate: isoTime(options.clock.wallMs()),
+    ...counts,
+    objectsTotalSize,
+    bucketsCount: buckets.length,
+    bucketsUsageInfo: Object.fromEntries(buckets.map((bucket) => [bucket.name, sumOf([bucket])])),
+    bucketsSizes: Object.fromEntries(buckets.map((bucket) => [bucket.name, sumOf([bucket]).size])),
+  };
+}
+
+/** As in MinIO, the size and the versions include the current ones. */
+function sumOf(buckets: readonly BucketUsage[]): Record<"size" | "objectsCount" | "versionsCount", number> {
+  const sum = (of: (bucket: BucketUsage) => number) => buckets.reduce((total, bucket) => total + of(bucket), 0);
+  return {
+    size: sum(({ current, versions }) => current.bytes + versions.bytes),
+    objectsCount: sum(({ current }) => current.files),
+    versionsCount: sum(({ current, versions }) => current.files + versions.files),
   };
 }
 

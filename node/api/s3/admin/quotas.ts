@@ -1,0 +1,44 @@
+/** The calls behind `mc quota`. */
+
+import { z } from "zod";
+import { isBucketName } from "../../../../client/base/bucket-names.ts";
+import { creationTimeOf } from "../../bucket-listing.ts";
+import { invalidBucketName, S3Error } from "../errors.ts";
+import { prefixOf } from "../exchange.ts";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
+
+const bytes = z.int().nonnegative().default(0);
+const noRate = z.literal(0, "must be 0: a quota limits only a bucket's size").optional();
+
+/** A quota as the admin API carries it and MinIO stores it. Older clients call the size `quota`. Zero means none. */
+export const quotaDocument = z
+  .strictObject({
+    size: bytes,
+    quota: bytes,
+    quotatype: z.enum(["", "hard"], "must be hard: a quota never deletes objects").optional(),
+    rate: noRate,
+    requests: noRate,
+  })
+  .transform(({ size, quota }) => size || quota || undefined);
+
+const query = { bucket: nameField };
+
+export const quotaCalls: AdminCalls = {
+  "PUT set-bucket-quota": adminCall({ query, body: "plain" }, async (request, { bucket }) => {
+    const { options, grant, context } = request;
+    const quotaBytes = parseBody(request, quotaDocument) ?? null;
+    await options.service.buckets.set(grant, await requireBucket(request, bucket), { quotaBytes }, context);
+  }),
+  "GET get-bucket-quota": adminCall({ query }, async (request, { bucket }) => {
+    const { options, grant } = request;
+    const { quotaBytes = 0 } = options.service.buckets.settings(grant, await requireBucket(request, bucket));
+    return { quota: quotaBytes, size: quotaBytes, rate: 0, requests: 0, ...(quotaBytes > 0 && { quotatype: "hard" }) };
+  }),
+};
+
+/** Returns the bucket's folder. @throws {S3Error} `InvalidBucketName`, `NoSuchBucket` */
+async function requireBucket({ options, grant }: AdminRequest, bucket: string): Promise<string> {
+  if (!isBucketName(bucket)) throw invalidBucketName(bucket);
+  if ((await creationTimeOf(options.service, grant, prefixOf(bucket))) !== undefined) return prefixOf(bucket);
+  throw new S3Error("NoSuchBucket", `The specified bucket does not exist: mc mb creates ${bucket}`);
+}
