@@ -17,6 +17,7 @@ import { addInvite } from "./commands/cluster/invite.ts";
 import { addLeader } from "./commands/cluster/leader.ts";
 import { addNode } from "./commands/cluster/node.ts";
 import { addRemote } from "./commands/cluster/remote.ts";
+import { addSettings } from "./commands/cluster/settings.ts";
 import { addStatus } from "./commands/cluster/status.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
 import { addMb, addRb } from "./commands/files/buckets.ts";
@@ -70,7 +71,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addCheck,
   ],
   "Access:": [addLogin, addProfile, addUser, addGroup, addKey],
-  "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addClient, addBench],
+  "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addSettings, addClient, addBench],
   "On this machine:": [addDev, addInit, addReset, addCompletion],
 };
 

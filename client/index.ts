@@ -71,6 +71,7 @@ export type {
 } from "./remotes-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
+export type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
 export type { NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";

@@ -15,11 +15,13 @@ import {
   machineRemoval,
   membership,
   newSecret,
+  storeSettings,
 } from "./connection/response-checks.ts";
 import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 import type { ClusterJobsJson } from "./jobs-wire.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
+import type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 import type {
   AddNodeRequest,
   ClientEdit,
@@ -204,6 +206,12 @@ export class OperatorClient extends ClusterView {
     const headers = key === undefined ? {} : { "idempotency-key": `"${key}"` };
     const path = clientPath(clientId, "/secret");
     return this.connection.requestJson({ method: "POST", path, headers, isChange: true, signal }, newSecret);
+  }
+
+  /** Changes the store's settings, which `cluster()` shows. Omitted settings are kept. */
+  editSettings(edit: StoreSettingsEdit, { signal }: Abortable = {}): Promise<StoreSettingsJson> {
+    const path = "/v1/cluster/settings";
+    return this.connection.requestJson({ method: "PATCH", path, json: edit, isChange: true, signal }, storeSettings);
   }
 
   /** Transfers leadership to a voter. Resolves once that voter is the leader. */

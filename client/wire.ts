@@ -8,6 +8,7 @@ import { z } from "zod";
 import { failureCost, writes } from "./failure-cost-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
 import { rights } from "./right-wire.ts";
+import { storeSettings } from "./store-settings-wire.ts";
 
 export const time = z.iso
   .datetime()
@@ -702,9 +703,15 @@ export const clusterStatus = z
       }),
     }),
     formerVersions,
+    unfinishedUploads: z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
+      description:
+        "Unfinished S3 multipart uploads, and the size of their parts. Omitted by older nodes, and until this node has counted the files; `files.total` then includes each upload and each part",
+    }),
+    settings: storeSettings.optional(),
     files: z.object({
       total: nonNegativeInt.meta({
-        description: "The number of current files. Unlike the other counts, it excludes noncurrent versions",
+        description:
+          "The number of current files. Unlike the other counts, it excludes noncurrent versions and unfinished uploads",
       }),
       short: nonNegativeInt.meta({
         description: "Files that are not safe: they have too few readable replicas, or on too few machines",

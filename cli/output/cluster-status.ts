@@ -5,12 +5,12 @@
 
 import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
-import { timeText } from "../../client/display/format.ts";
+import { ageText, timeText } from "../../client/display/format.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
 import { setAsideLines } from "../../client/display/set-aside.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
-import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
+import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import type { Output } from "./output.ts";
 
@@ -25,6 +25,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     ),
     quorumText(status, output),
     replicasText(status, output),
+    ...uploadsLines(status, output),
   ];
   const failingWrites = failingWritesText(status, texts.failingWrites);
   if (failingWrites !== undefined) lines.push(output.styled("red", failingWrites));
@@ -109,6 +110,18 @@ function replicasText(status: ClusterStatusJson, output: Output): string {
   if (files.lost > 0) parts.push(output.styled("red", cluster.lost(files.lost)));
   if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
   return parts.join(", ");
+}
+
+function uploadsLines(status: ClusterStatusJson, { texts }: Output): readonly string[] {
+  const { unfinishedUploads: uploads, settings } = status;
+  if (uploads === undefined || uploads.count === 0 || settings === undefined) return [];
+  const size = statusSizeText(uploads.bytes, status, texts.locale);
+  return [`${texts.cluster.unfinishedUploads(uploads.count, size)}; ${idleUploadsText(settings, texts)}`];
+}
+
+/** Says what the store does with idle multipart uploads. */
+export function idleUploadsText({ idleUploadsDays: days }: StoreSettingsJson, { cluster }: Output["texts"]): string {
+  return days === 0 ? cluster.keepsIdleUploads : cluster.abortsIdleUploads(ageText(days * 86_400));
 }
 
 const expiryWarningMs = 14 * 86_400_000;

@@ -351,6 +351,12 @@ export const english = {
     replicas: (present: number, wanted: number) => `${present} of ${wanted} replicas present`,
     andVersions: (count: number, size: string) =>
       `and ${count === 1 ? "1 noncurrent version" : `${count} noncurrent versions`} (${size})`,
+    unfinishedUploads: (count: number, size: string) =>
+      `${count === 1 ? "1 unfinished multipart upload" : `${count} unfinished multipart uploads`} (${size})`,
+    abortsIdleUploads: (age: string) =>
+      `a multipart upload is aborted after ${age} without a part, unless its bucket has its own period`,
+    keepsIdleUploads:
+      "idle multipart uploads are kept, unless their bucket has a period; to abort them: deposito settings --idle-uploads 7d",
     short: (count: number) => `${count} under-replicated`,
     atRisk: (count: number) => `${count} at risk with one replica left`,
     unreadable: (count: number) => `${count} currently unreadable`,

@@ -348,6 +348,12 @@ export const portuguese: Texts = {
     files: (count) => (count === 1 ? "1 arquivo" : `${count} arquivos`),
     replicas: (present, wanted) => `${present} de ${wanted} réplicas presentes`,
     andVersions: (count, size) => `e ${count === 1 ? "1 versão não atual" : `${count} versões não atuais`} (${size})`,
+    unfinishedUploads: (count, size) =>
+      `${count === 1 ? "1 upload em partes incompleto" : `${count} uploads em partes incompletos`} (${size})`,
+    abortsIdleUploads: (age) =>
+      `um upload em partes é cancelado após ${age} sem receber partes, a menos que o bucket tenha seu próprio prazo`,
+    keepsIdleUploads:
+      "uploads em partes parados são mantidos, a menos que o bucket tenha um prazo; para cancelá-los: deposito settings --idle-uploads 7d",
     short: (count) => `${count} com réplicas faltando`,
     atRisk: (count) => `${count} em risco, com apenas uma réplica`,
     unreadable: (count) => `${count} sem acesso no momento`,

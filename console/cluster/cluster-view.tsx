@@ -56,6 +56,7 @@ export function ClusterView() {
 /** The cluster totals. The health summary above them reports files that lack replicas. */
 function Totals({ status }: { readonly status: ClusterStatusJson }) {
   const { files, replicas, nodes, formerVersions: versions = { count: 0, bytes: 0 } } = status;
+  const { unfinishedUploads: uploads = { count: 0, bytes: 0 } } = status;
   const { totals: strings } = text.value;
   const hasVersions = versions.count > 0;
   return (
@@ -67,6 +68,13 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
             name={strings.versions}
             value={count(versions.count)}
             note={`(${statusSizeText(versions.bytes, status, locale.value)})`}
+          />
+        )}
+        {uploads.count > 0 && (
+          <Total
+            name={strings.uploads}
+            value={count(uploads.count)}
+            note={`(${statusSizeText(uploads.bytes, status, locale.value)})`}
           />
         )}
         {!isSingleServer(status) && (

@@ -46,6 +46,7 @@ export const clusterEn = {
     replicas: "Replicas",
     ofWanted: (wanted: number) => `of ${count(wanted)}`,
     versions: "Earlier versions",
+    uploads: "Unfinished uploads",
     replicasWithVersions: "Replicas of files and versions",
     stored: "Disk space used",
   },

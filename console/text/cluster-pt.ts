@@ -53,6 +53,7 @@ export const clusterPt: typeof clusterEn = {
     replicas: "Réplicas",
     ofWanted: (wanted) => `de ${count(wanted)}`,
     versions: "Versões anteriores",
+    uploads: "Uploads incompletos",
     replicasWithVersions: "Réplicas de arquivos e versões",
     stored: "Espaço em uso",
   },

@@ -38,6 +38,7 @@ import { moveLeadership } from "./cluster/leadership.ts";
 import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./cluster/members.ts";
 import { pruneNode } from "./cluster/prune-node.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
+import { setStoreSettings } from "./cluster/store-settings.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
 import { storedDeposit } from "./deposit/replay-deposit.ts";
@@ -54,6 +55,7 @@ import { whatIf } from "./health/what-if.ts";
 import { whenReplicated } from "./health/when-replicated.ts";
 import { edit, planEdit } from "./modify/edit.ts";
 import { remove } from "./modify/remove.ts";
+import { multipartOperations } from "./multipart/operations.ts";
 import type { ServiceOptions } from "./options.ts";
 import { precheckQuota } from "./placement/quota.ts";
 import { SpaceLedger } from "./placement/space-ledger.ts";
@@ -146,6 +148,7 @@ export function createService(node: ServiceOptions): RunningService {
     buckets: bucketOperations(folders),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
+    multipart: multipartOperations(folders),
     clients: (page) => listClients(options, page),
     editClient: (clientId, change, context) => editClient(options, clientId, change, context),
     storedDeposit: (request) => storedDeposit(options, request),
@@ -179,6 +182,7 @@ export function createService(node: ServiceOptions): RunningService {
     drainMember: (id, how) => drainMember(options, id, how),
     pruneNode: (id, isDryRun) => pruneNode(options, localReplicas, id, isDryRun),
     moveLeadership: (to) => moveLeadership(options, to),
+    setStoreSettings: (change, context) => setStoreSettings(options, change, context),
     raiseLevel: () => raiseLevel(options),
     start: () => {
       localReplicas.start();

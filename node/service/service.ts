@@ -9,6 +9,7 @@ import type { Action } from "../catalog/model/rights.ts";
 import type { Address, ClientRecord, FileRecord } from "../catalog/model/types.ts";
 import type { MemberSettings } from "../catalog/placement/members.ts";
 import type { BucketTotals } from "../catalog/tables/bucket-totals.ts";
+import type { StoreSettings } from "../catalog/tables/store-settings.ts";
 import type { Requester } from "../consensus/types.ts";
 import type { ReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
@@ -30,6 +31,7 @@ import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
 import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
+import type { MultipartOperations } from "./multipart/operations.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
 import type { RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
@@ -111,6 +113,7 @@ export interface Service extends KeyOperations, BatchOperations {
   /** Resumable uploads, whichever node stores them. */
   readonly uploads: ClientUploads;
   readonly buckets: BucketOperations;
+  readonly multipart: MultipartOperations;
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
   bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
   /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */
@@ -175,6 +178,7 @@ export interface Service extends KeyOperations, BatchOperations {
   /** See `cluster/prune-node.ts`. */
   pruneNode(id: NodeId, isDryRun: boolean): Promise<BlobTally>;
   moveLeadership(to: NodeId): Promise<{ readonly term: number }>;
+  setStoreSettings(change: StoreSettings, context?: MembershipContext): Promise<StoreSettings>;
   raiseLevel(): Promise<{ readonly level: number }>;
 }
 

@@ -16,8 +16,10 @@ import type {
   MemberRecord,
   NodeTotals,
 } from "../catalog/model/types.ts";
+import type { StoreSettings } from "../catalog/tables/store-settings.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { FileState } from "../maintenance/health/file-state.ts";
+import type { UploadCounts } from "../maintenance/health/placement-counts.ts";
 import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../raft/types.ts";
@@ -214,6 +216,10 @@ export interface ClusterStatus {
     readonly lastSeenWallMs: number | undefined;
   }[];
   readonly totals: CatalogTotals;
+  /** The number of current files. It includes the hidden files of multipart uploads until `uploads` is known. */
+  readonly files: number;
+  readonly uploads: UploadCounts | undefined;
+  readonly settings: StoreSettings;
   readonly replicas: ReplicaTotals;
   /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };

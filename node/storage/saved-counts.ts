@@ -38,6 +38,8 @@ const countsSchema = z
       /** The digest of the catalog that was counted. */
       digest: z.string(),
       groups: z.array(placementSchema),
+      /** Earlier releases did not save these. */
+      uploads: z.object({ uploads: count, parts: count, bytes: count }).optional(),
     }),
   })
   .partial();

@@ -161,9 +161,12 @@ export class Model extends Store {
         state.uploads.unshift({ name, by, since: this.now, content, id: response?.uploadId ?? "" });
         return;
       }
-      case "uploadPart":
-        this.#unfinished(step.name, by).size = step.size;
+      case "uploadPart": {
+        const upload = this.#unfinished(step.name, by);
+        this.uploadsActiveAt.set(upload.id, this.now);
+        upload.size = step.size;
         return;
+      }
       case "completeUpload":
         return this.#complete(step.name, by);
       case "abortUpload":
@@ -358,6 +361,7 @@ export class Model extends Store {
     const upload = this.#unfinished(name, by);
     const { size, content } = upload;
     if (size === undefined) throw new Refusal("no such part");
+    this.uploadsActiveAt.set(upload.id, this.now);
     refuseIf(Number(content.requestedReplicas) > this.maxReplicas(name), "too many replicas");
     upload.outcome = "completed";
     const isPublic = (content.isPublic && this.takesPublicAcls(name)) || undefined;

@@ -1,4 +1,5 @@
 /** The interface of a server that sequences run against, and its implementation by an in-process cluster. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
@@ -20,6 +21,7 @@ import { silentLogger as logger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { LifecycleScanner } from "../../node/maintenance/leader/lifecycle-scanner.ts";
 import { RemoteAssignment } from "../../node/maintenance/leader/remote-assignment.ts";
+import { UploadExpiry } from "../../node/maintenance/leader/upload-expiry.ts";
 import { VersionExpiry } from "../../node/maintenance/leader/version-expiry.ts";
 import { RequestLatencies } from "../../node/service/cluster/request-latencies.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
@@ -28,7 +30,7 @@ import { InProcessCluster } from "../support/in-process-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 import { addRemote } from "./remote.ts";
-import { type Actor, keyFolders, nodeCount } from "./steps.ts";
+import { type Actor, dayMs, idleUploadsDays, keyFolders, nodeCount } from "./steps.ts";
 
 export interface Request {
   readonly api: "s3" | "http";
@@ -152,6 +154,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
   // `close` stops the nodes. A test hook would keep thousands of clusters in memory.
   const cluster = await InProcessCluster.start(options, { after: () => undefined } as unknown as TestContext);
   const { id: self, service, replication } = cluster.node(0);
+  await service.setStoreSettings({ idleUploadsMs: idleUploadsDays * dayMs });
   const moveBytes = hasRemote ? await addRemote(cluster) : undefined;
   const unused = () => assert.fail("no step uses it");
   const shared = {
@@ -237,7 +240,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
       // New scanners start without a pause. One pass may create work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
-        for (const Job of [RemoteAssignment, LifecycleScanner, VersionExpiry]) {
+        for (const Job of [RemoteAssignment, LifecycleScanner, UploadExpiry, VersionExpiry]) {
           const job = new Job(leader);
           while (await job.step());
         }

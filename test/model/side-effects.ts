@@ -12,7 +12,7 @@ import type { FolderReverted, VersionPage } from "../../client/versions-wire.ts"
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import { Difference, s3Listing, text, uploadListing } from "./listings.ts";
 import type { Request, Response, Server } from "./server.ts";
-import { type Ages, buckets, dayMs, folders, publicNames, type Step } from "./steps.ts";
+import { type Ages, buckets, dayMs, folders, idleUploadsDays, publicNames, type Step } from "./steps.ts";
 
 /** Bytes under a name. Files of one size have the same bytes. */
 interface Stored {
@@ -135,6 +135,7 @@ export class SideEffects {
     const { step, asked, before, after, gone, now } = change;
     const isDue = (item: Stored, at = now) =>
       (item.kind !== "version" && asked.operation === "rule" && asked.accept === true) ||
+      (item.kind === "upload" && step.operation === "wait" && item.since + idleUploadsDays * dayMs <= at) ||
       change.periods.some(({ folder, [periodKinds[item.kind]]: days }) => {
         const isSet = item.kind === "version" ? asked.operation !== "wait" : days !== 0;
         return isSet && item.name.startsWith(folder) && item.since + (days ?? Infinity) * dayMs <= at;

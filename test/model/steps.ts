@@ -32,6 +32,8 @@ export const blocks = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy
 export const sizeUnit = 1000;
 export const maxUploads = 3;
 export const dayMs = 86_400_000;
+/** The store's period for idle uploads. No sum of waits ends within the minutes by which an expiry may be late. */
+export const idleUploadsDays = 2;
 export const nodeCount = 3;
 export const remoteName = "far";
 export const bytesOf = (size: number): string => String(size / sizeUnit).repeat(size);

@@ -14,6 +14,7 @@ import {
   dayMs,
   type Folder,
   folders,
+  idleUploadsDays,
   keyFolders,
   type Mode,
   type Name,
@@ -119,6 +120,8 @@ export function canAccess(by: Actor, path: string): boolean {
 export class Store {
   now = 0;
   #serial = 0;
+  /** When each upload last had a part or a completion in flight, by its id. Even a refused one counts. */
+  readonly uploadsActiveAt = new Map<string, number>();
   state = {
     /** The entries of all names, the newest first. */
     entries: [] as Entry[],
@@ -411,6 +414,8 @@ export class Store {
     for (const upload of this.unfinishedUploads()) {
       const days = this.rule(upload.name, "endUploadsAfterDays") ?? 0;
       if (days > 0 && upload.since + days * dayMs <= this.now) upload.outcome = "aborted";
+      const activeAt = this.uploadsActiveAt.get(upload.id) ?? upload.since;
+      if (activeAt + idleUploadsDays * dayMs <= this.now) upload.outcome = "aborted";
     }
     for (const entry of this.state.entries.toReversed()) {
       if (entry.endedAt === undefined || entry.endedAt + this.keepMs(entry) > this.now) continue;

@@ -32,6 +32,7 @@ import {
   removeNodeRoute,
 } from "./routes/cluster/nodes.ts";
 import { remoteRoutes } from "./routes/cluster/remotes.ts";
+import { editSettingsRoute } from "./routes/cluster/settings.ts";
 import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status.ts";
 import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
 import { whatIfRoute } from "./routes/cluster/what-if.ts";
@@ -123,6 +124,7 @@ export function apiRoutes(
     ...remoteRoutes(options),
     moveLeadershipRoute(options),
     raiseLevelRoute(options),
+    editSettingsRoute(options),
     backupRoute(options),
     livezRoute(options),
     readyzRoute(options),

@@ -113,6 +113,7 @@ const requestedTypes: ReadonlySet<Command["type"]> = new Set([
   "set-bucket-rules",
   "delete-bucket",
   "add-remote",
+  "set-store",
 ] as const);
 
 function isRequested(command: SingleCommand): boolean {

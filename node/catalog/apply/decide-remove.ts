@@ -2,6 +2,7 @@
  * Decides the `remove` command (delete a file) and the `remove-entry` command (permanently delete one entry of a
  * version history). Applies from cluster level 4 on; `legacy/decide-remove.ts` has the rules of earlier levels.
  */
+
 import { type LogIndex, version } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { dueRuleAction } from "../folders/rule-actions.ts";
@@ -19,6 +20,7 @@ import { refuseImport } from "../versions/imported-entries.ts";
 import { readEntry } from "../versions/read-history.ts";
 import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
+import { refuseUnexpiredUpload } from "./decide-uploads.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
 import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "./make-current.ts";
 import { isMigrated, migrateVersion } from "./migrate.ts";
@@ -41,7 +43,9 @@ export function decideRemove(draft: Draft, context: FileContext, remove: Remove)
     return leavesMarker && rules.s3Versions !== undefined ? markDeleted(draft, change) : refuseMissingFile();
   }
   const refusal =
-    refuseByFile(remove.preconditions, file, draft.cluster.level) ?? refuseIfChanged(change, file, remove);
+    refuseByFile(remove.preconditions, file, draft.cluster.level) ??
+    refuseUnexpiredUpload(draft, file, remove) ??
+    refuseIfChanged(change, file, remove);
   if (refusal !== undefined) return refusal;
   if (remove.isPermanent === true || file.ended !== undefined) return destroy(draft, file, remove);
   const pendingTotals = draft.totalsDelta.clients.get(remove.clientId);

@@ -46,6 +46,7 @@ import { decideRemotes } from "./decide-remotes.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
 import { decideSetRootKey } from "./decide-root-key.ts";
+import { decideSetStore } from "./decide-uploads.ts";
 import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy } from "./decide-users.ts";
 import { decideLegacy } from "./legacy/decide-legacy.ts";
 import { decideFinishMigration, decideMigrate } from "./migrate.ts";
@@ -142,6 +143,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideMoveReplicas(draft, command);
     case "raise-counts":
       return decideRaiseCounts(draft, command);
+    case "set-store":
+      return decideSetStore(draft, command);
     case "raise-level":
       return decideRaiseLevel(draft, index, command);
     case "reassign-replicas":

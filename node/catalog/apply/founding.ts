@@ -9,12 +9,13 @@ import type { Configuration } from "../../raft/types.ts";
 import { firstLevel, hasFeature } from "../model/level.ts";
 import type { CatalogView, Founding, MemberInfo, MemberRecord, Write } from "../model/types.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
-import { ancestorsKey, levelKey, membersKey } from "../tables/keys.ts";
+import { ancestorsKey, levelKey, membersKey, storeSettingsKey } from "../tables/keys.ts";
 import { encodeAncestors, readLineage } from "../tables/lineage.ts";
 import { encodeMembers, levelOfMember } from "../tables/member-codec.ts";
 import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../tables/meta.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
 import { encodeLevel } from "../tables/row-codec.ts";
+import { encodeStoreSettings, foundingSettings } from "../tables/store-settings.ts";
 import { noTotals } from "../tables/totals.ts";
 
 /**
@@ -43,6 +44,9 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
   const rows = [
     { key: membersKey, value: encodeMembers(members) },
     ...(level === firstLevel ? [] : [{ key: levelKey, value: encodeLevel(level) }]),
+    ...(hasFeature(level, "bucketOptions")
+      ? [{ key: storeSettingsKey, value: encodeStoreSettings(foundingSettings) }]
+      : []),
   ];
   const digest = new DigestAccumulator();
   for (const { key, value } of rows) digest.add(key, value);

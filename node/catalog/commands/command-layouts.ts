@@ -58,6 +58,7 @@ import { policyDocumentField } from "../tables/policies.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, importedIdField, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
+import { storeSettingFields } from "../tables/store-settings.ts";
 import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
@@ -427,6 +428,11 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   ...remoteEvidenceLayouts,
   ...userCommandLayouts,
   "count-files": { level: 6, fields: { since: logIndex, files: repeated(fileRefField), isLast: bool } },
+  "set-store": {
+    level: 6,
+    fields: {},
+    extras: { ...storeSettingFields, storesResponse: { number: 2, level: 6, ...flag } },
+  },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -23,6 +23,7 @@ import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import type { InvitationUse } from "../tables/invitations.ts";
 import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
+import type { StoreSettings } from "../tables/store-settings.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
 import type { RemoteCommand } from "./remote-commands.ts";
@@ -302,7 +303,7 @@ export type Command =
       readonly isRevert?: true | undefined;
       /** The cluster needs the space. The removal is refused unless the version is in the undo history. */
       readonly isEviction?: true | undefined;
-      /** The removal is refused unless the period of this noncurrent version has ended. */
+      /** The removal is refused unless the period of this noncurrent version or multipart upload has ended. */
       readonly isExpiry?: true | undefined;
       /** As in `deposit`, for the delete marker. */
       readonly imported?: Imported | undefined;
@@ -464,6 +465,8 @@ export type Command =
       readonly membershipEpoch: LogIndex;
       readonly blobIds: readonly BlobId[];
     }
+  /** Changes the store's settings. Omitted ones are kept. */
+  | ({ readonly type: "set-store"; readonly storesResponse?: true | undefined } & StoreSettings)
   /** Raises the cluster to this level (`level.ts`). Ignored if the cluster has already reached it. */
   | { readonly type: "raise-level"; readonly level: number }
   /**

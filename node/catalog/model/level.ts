@@ -124,7 +124,7 @@ const featureLevels = {
   addOnlyDeposits: 6,
   /** A bucket may treat keys as MinIO does, end idle uploads, and have a quota (`BucketSettings`). */
   bucketOptions: 6,
-  /** Multipart uploads are found by their bucket and key, and are limited for each bucket. */
+  /** Multipart uploads are sorted by their target and have no limit. They note their activity, and expire by the log's check. */
   uploadsByBucket: 6,
   /** Lifecycle rules may select by tag and size, name a date, and keep the newest noncurrent versions. */
   filteredLifecycle: 6,

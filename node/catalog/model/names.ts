@@ -66,8 +66,15 @@ export function hiddenName(text: string): FileName {
 const noncurrentPrefix = `${hiddenPrefix}former/`;
 const versionDigits = 14;
 const noncurrentSuffix = new RegExp(`\\0[0-9a-f]{${versionDigits}}$`);
-/** The maximum length of a stored name, including hidden ones, in characters. */
-export const maxStoredNameLength = noncurrentPrefix.length + maxNameBytes + 1 + versionDigits;
+/** The name of a sorted upload's file or part; see `multipart-names.ts`. */
+const sortedUploadName = /^.s3\/(?:uploads|parts)-of\/([^\0]+)\0[\w-]{33}(?:\/\d{5})?$/;
+/** The maximum length of a stored name, including hidden ones, in characters. A part of an upload has the longest. */
+export const maxStoredNameLength = maxNameBytes + 64;
+
+/** The target that the name of a sorted upload's file or part contains; undefined for any other name. */
+export function sortedTargetIn(name: string): string | undefined {
+  return isHidden(name) ? sortedUploadName.exec(name)?.[1] : undefined;
+}
 
 /** The hidden name under which a replaced or deleted version is stored. */
 export function noncurrentName(name: FileName, version: Version): FileName {
@@ -103,14 +110,16 @@ export function originalNameBytes({ bytes, from, to }: ByteSlice): ByteSlice {
 /** Validates a name read from the catalog, which may be hidden. @throws {DepositoError} `invalid-name` */
 export function parseStoredName(text: string): FileName {
   if (!isHidden(text)) return parseFileName(text);
-  if (!text.startsWith(noncurrentPrefix) || !noncurrentSuffix.test(text))
-    return hiddenName(text.slice(hiddenPrefix.length));
-  parseFileName(text.slice(noncurrentPrefix.length, -1 - versionDigits));
+  const isNoncurrent = text.startsWith(noncurrentPrefix) && noncurrentSuffix.test(text);
+  const inner = isNoncurrent ? text.slice(noncurrentPrefix.length, -1 - versionDigits) : sortedTargetIn(text);
+  if (inner === undefined) return hiddenName(text.slice(hiddenPrefix.length));
+  parseFileName(inner);
   return text as FileName;
 }
 
 /** The lowest cluster level that allows this name. */
 export function levelOfName(name: FileName): number {
+  if (sortedTargetIn(name) !== undefined) return 6;
   if (controlCharacter.test(isHidden(name) ? name.slice(hiddenPrefix.length) : name)) return 3;
   const isPlain = !isHidden(name) && !name.endsWith("/") && !name.includes("//");
   return isPlain && (name.length <= maxPlainNameBytes / 3 || Buffer.byteLength(name, "utf8") <= maxPlainNameBytes)

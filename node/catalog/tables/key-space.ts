@@ -5,6 +5,7 @@
  *   key                                 value                          one row for
  *   10                                  members                        the cluster
  *   12                                  clusterId, changes …           the stores that this one was restored from
+ *   13                                  period for idle uploads        the store's settings, from level 6
  *   14                                  level                          the cluster, from level 2 on
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   17                                  index, client, name            an unfinished count of the buckets' files
@@ -62,6 +63,7 @@ export interface KeyRange {
 export const table = {
   members: 0x10,
   ancestors: 0x12,
+  storeSettings: 0x13,
   level: 0x14,
   migration: 0x16,
   recount: 0x17,

@@ -25,6 +25,7 @@ export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
 export const ancestorsKey: Uint8Array = Buffer.of(table.ancestors);
+export const storeSettingsKey: Uint8Array = Buffer.of(table.storeSettings);
 export const levelKey: Uint8Array = Buffer.of(table.level);
 export const migrationKey: Uint8Array = Buffer.of(table.migration);
 export const recountKey: Uint8Array = Buffer.of(table.recount);

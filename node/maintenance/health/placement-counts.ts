@@ -1,10 +1,11 @@
 /**
  * Counts files by the set of nodes that hold them. `RiskCounter` uses these counts to compute the effect of losing
- * nodes or machines without scanning the files.
+ * nodes or machines without scanning the files. The same pass counts the files of multipart uploads.
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import { type LogIndex, writeSequence } from "../../base/ids.ts";
+import { allPartsPrefix, allUploadsPrefix } from "../../catalog/model/multipart-names.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { digestHex } from "../../catalog/tables/digest.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
@@ -28,6 +29,13 @@ interface PlacementCounter extends Placement {
   bytes: number;
 }
 
+/** The unfinished S3 multipart uploads, their parts, and the size of those. Each upload and each part is a hidden file. */
+export interface UploadCounts {
+  readonly uploads: number;
+  readonly parts: number;
+  readonly bytes: number;
+}
+
 export interface PlacementCountsOptions {
   readonly cluster: Pick<Replication, "applied" | "catalog" | "files">;
   readonly counts?: SavedCounts | undefined;
@@ -35,6 +43,7 @@ export interface PlacementCountsOptions {
   readonly throttle: Throttle;
 }
 
+const noUploads = () => ({ uploads: 0, parts: 0, bytes: 0 });
 const pageRows = 200;
 /** One placement has many keys, since rows list their holders in any order. At most this many keys are cached. */
 const maxCachedKeys = 10_000;
@@ -49,6 +58,7 @@ export class PlacementCounts {
   readonly #options: PlacementCountsOptions;
   readonly #counters = new Map<string, PlacementCounter>();
   readonly #byKey = new Map<string, PlacementCounter>();
+  #uploads = noUploads();
   #isComplete = false;
 
   constructor(options: PlacementCountsOptions) {
@@ -56,13 +66,14 @@ export class PlacementCounts {
     this.#options = options;
     counts?.provide("placements", () => this.#countsToSave());
     const saved = counts?.previous.placements;
-    if (saved === undefined || saved.digest !== digestHex(readMeta(cluster.catalog).digest)) return;
+    if (saved?.uploads === undefined || saved.digest !== digestHex(readMeta(cluster.catalog).digest)) return;
     for (const { nodes, files, bytes, replicas, cappedFrom, remote } of saved.groups) {
       const holders = nodes.map(
         (node) => ({ node, state: "present", writeSequence: writeSequence(0), yielding: false }) as const,
       );
       Object.assign(this.#counterFor({ replicas, cappedFrom, holders, remote }), { files, bytes });
     }
+    this.#uploads = { ...saved.uploads };
     cluster.files.watchAll((rows) => this.#applyChanges(rows));
     this.#isComplete = true;
   }
@@ -70,6 +81,11 @@ export class PlacementCounts {
   /** Undefined until all files are counted. */
   get all(): readonly Placement[] | undefined {
     return this.#isComplete ? [...this.#counters.values()].filter(({ files }) => files > 0) : undefined;
+  }
+
+  /** Undefined until all files are counted. */
+  get uploads(): UploadCounts | undefined {
+    return this.#isComplete ? { ...this.#uploads } : undefined;
   }
 
   get isComplete(): boolean {
@@ -84,6 +100,7 @@ export class PlacementCounts {
     const { cluster, snapshotCatalog, throttle } = this.#options;
     this.#counters.clear();
     this.#byKey.clear();
+    this.#uploads = noUploads();
     const buffered: { readonly applied: LogIndex; readonly rows: readonly ChangedRow[] }[] = [];
     let onChange = (rows: readonly ChangedRow[]): void => {
       buffered.push({ applied: cluster.applied, rows });
@@ -109,7 +126,9 @@ export class PlacementCounts {
 
   #countsToSave(): Counts["placements"] {
     const groups = this.all?.map(({ holders, ...group }) => ({ ...group, nodes: holders.map(({ node }) => node) }));
-    return groups && { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups };
+    return (
+      groups && { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups, uploads: this.uploads }
+    );
   }
 
   #applyChanges(rows: readonly ChangedRow[]): void {
@@ -130,6 +149,10 @@ export class PlacementCounts {
     }
     counter.files += files;
     counter.bytes += files * file.sizeBytes;
+    if (name.startsWith(allUploadsPrefix)) this.#uploads.uploads += files;
+    if (!name.startsWith(allPartsPrefix)) return;
+    this.#uploads.parts += files;
+    this.#uploads.bytes += files * file.sizeBytes;
   }
 
   #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas): PlacementCounter {

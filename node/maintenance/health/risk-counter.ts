@@ -20,7 +20,7 @@ import {
   reachabilityOfRemote,
 } from "./file-state.ts";
 import { machineLayoutOf } from "./machine-layout.ts";
-import { type Placement, PlacementCounts, type PlacementCountsOptions } from "./placement-counts.ts";
+import { type Placement, PlacementCounts, type PlacementCountsOptions, type UploadCounts } from "./placement-counts.ts";
 import type { RemoteView } from "./remote-state.ts";
 
 /** Numbers of unhealthy files. The categories overlap. */
@@ -111,6 +111,12 @@ export class RiskCounter {
       }
     }
     return byDomain;
+  }
+
+  /** Undefined until the initial count has finished. */
+  uploads(): UploadCounts | undefined {
+    this.#startCounting();
+    return this.#placements.uploads;
   }
 
   /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */

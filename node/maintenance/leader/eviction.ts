@@ -7,7 +7,7 @@
  *                                  (among the clients that have any; versions that lie only on a remote do not count)
  */
 import type { ClientId, NodeId } from "../../base/ids.ts";
-import { partsFolder } from "../../catalog/model/multipart-names.ts";
+import { allPartsPrefix } from "../../catalog/model/multipart-names.ts";
 import type { ClientRecord, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
@@ -95,7 +95,7 @@ export async function bytesOverQuota(cluster: Pick<ClusterView, "catalog">, clie
   const before = excessWithParts();
   if (before <= 0) return 0;
   let partsBytes = 0;
-  for await (const rows of rangePages(cluster, fileRange(clientId, partsFolder, undefined)))
+  for await (const rows of rangePages(cluster, fileRange(clientId, allPartsPrefix, undefined)))
     for (const row of rows) partsBytes += listedFile(clientId, row).blob.sizeBytes;
   // Parts may be added or removed during the scan.
   return Math.max(0, Math.min(before, excessWithParts()) - partsBytes);

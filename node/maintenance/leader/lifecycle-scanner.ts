@@ -3,7 +3,6 @@
  * them once they are old enough. Each action is an ordinary conditional edit or removal, so it is idempotent.
  *
  *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
- *                      └─► their unfinished uploads                            ──► remove
  *
  * The job persists no state: the next leader finds the same work in the catalog. After a scan, a client's files are not
  * scanned again for an hour unless its rules change. A count is not lowered before the folder's remote has the file, so
@@ -15,7 +14,6 @@ import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
-import { partsFolder, uploadOfPart, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
@@ -27,7 +25,7 @@ import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remot
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { clientOfRow, readClient, readFile } from "../../catalog/tables/read-rows.ts";
+import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
 import type { FolderRules } from "../../catalog/tables/rules.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
@@ -84,8 +82,6 @@ export class LifecycleScanner {
         let isWaiting = false;
         for (const folder of foldersToScan(all)) if (yield* this.#scanFolder(clientId, folder)) isWaiting = true;
         const notBeforeMs = nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
-        if (all.some(({ endUploadsMs = 0 }) => endUploadsMs > 0))
-          yield* expireUploads(this.#options.cluster, { clientId, nowMs: clock.wallMs() });
         this.#lastScans.set(clientId, {
           rules: fingerprint,
           atMs: nowMs,
@@ -168,36 +164,4 @@ function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
     if (!isCovered && (replicas ?? later ?? removeAfterMs) !== undefined) folders.push(folder);
   }
   return folders;
-}
-
-/**
- * Aborts the multipart uploads that have stayed unfinished for longer than their folder's rules allow.
- *
- * Removes the upload before its parts. After that no new part is accepted, and the remaining parts are recognizable as
- * orphans, even to the next leader.
- */
-async function* expireUploads(
-  cluster: Pick<Replication, "catalog" | "propose">,
-  { clientId, nowMs }: { readonly clientId: ClientId; readonly nowMs: WallMs },
-): AsyncGenerator<void, void> {
-  const isExpired = (upload: FileRecord) => {
-    const { endUploadsMs = 0 } = rulesOfClient(
-      cluster.catalog,
-      readClient(cluster.catalog, clientId),
-      uploadTargetName(upload),
-    );
-    return endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs;
-  };
-  const isOrphanedPart = (part: FileRecord) => readFile(cluster.catalog, clientId, uploadOfPart(part)) === undefined;
-  for (const [folder, shouldRemove] of [[uploadsFolder, isExpired] as const, [partsFolder, isOrphanedPart] as const])
-    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
-      const expired = rows.map((row) => listedFile(clientId, row)).filter(shouldRemove);
-      const removals = expired.map(({ name }) => removeCommand(clientId, name, nowMs));
-      yield* proposeInBatches(cluster, removals);
-      yield;
-    }
-}
-
-function removeCommand(clientId: ClientId, name: FileRecord["name"], at: WallMs): FileCommand {
-  return { type: "remove", clientId, name, preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at };
 }

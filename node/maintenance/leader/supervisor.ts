@@ -11,6 +11,7 @@
  *   files are in no bucket's totals    ──► bucketCount                     ──► count-files
  *   a rule names another remote        ──► RemoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
+ *   a multipart upload has expired     ──► UploadExpiry                    ──► remove
  *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
  *
  * Every action is idempotent and can be interrupted, because the catalog always shows what remains to be done.
@@ -39,6 +40,7 @@ import { planMembershipChange } from "./membership-planner.ts";
 import { Migration } from "./migration.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
 import { RemoteAssignment } from "./remote-assignment.ts";
+import { UploadExpiry } from "./upload-expiry.ts";
 import { VersionExpiry } from "./version-expiry.ts";
 
 /** The part of the replicated catalog that the supervisor uses. */
@@ -93,6 +95,7 @@ function createScans(options: SupervisorOptions): Scans {
       ["bucket-count", bucketCount(options)],
       ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
       ["remote-assignment", new RemoteAssignment(options).step],
+      ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],
       ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],
     ],
   };

@@ -9,7 +9,8 @@ import { isStaying, seatOf } from "../../catalog/placement/members.ts";
 import { readRemoteScanDue, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { noNodeTotals } from "../../catalog/tables/totals.ts";
+import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
+import { currentFileTotals, noNodeTotals } from "../../catalog/tables/totals.ts";
 import { lagOf } from "../../consensus/raft-metrics.ts";
 import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
 import { type ClusterView, reachabilityOf, reachabilityOfRemote } from "../../maintenance/health/file-state.ts";
@@ -28,7 +29,7 @@ import { remoteStatus } from "./remote-status.ts";
 /** Uses only local state and contacts no other node, so it also works without a majority. */
 export function clusterStatus(
   options: ServiceOptions,
-  riskCounter: Pick<RiskCounter, "read" | "filesAtStake">,
+  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
 ): ClusterStatus {
   const { replication, gossip, limits, clock } = options;
   const { leader, term, commitIndex } = replication.raft();
@@ -46,6 +47,7 @@ export function clusterStatus(
   );
   const quorums = currentQuorums(options);
   const risk = riskCounter.read();
+  const uploads = riskCounter.uploads();
   return {
     cluster: readMeta(replication.catalog).clusterName,
     leader,
@@ -67,6 +69,9 @@ export function clusterStatus(
       };
     }),
     totals,
+    files: currentFileTotals(totals).files - (uploads === undefined ? 0 : uploads.uploads + uploads.parts),
+    uploads,
+    settings: readStoreSettings(replication.catalog),
     replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),
     // Until that scan ends, some files lack a remote replica that no total includes.
     risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },

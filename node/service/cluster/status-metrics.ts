@@ -2,7 +2,6 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
-import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { countMachines } from "../../maintenance/health/machine-layout.ts";
 import type { BlobTally } from "../../storage/set-aside.ts";
 import type { ClusterStatus } from "../types.ts";
@@ -19,10 +18,10 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
     "Total files, noncurrent versions, and files that are not safe",
     ["state"],
     () => {
-      const { totals, risk } = status() ?? {};
+      const { totals, files = 0, risk } = status() ?? {};
       if (totals === undefined || risk === undefined) return [];
       return [
-        [{ state: "total" }, currentFileTotals(totals).files],
+        [{ state: "total" }, files],
         [{ state: "former" }, totals.noncurrent?.files ?? 0],
         [{ state: "short" }, risk.short],
         [{ state: "colocated" }, risk.colocated],
@@ -32,6 +31,13 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
       ];
     },
   );
+  const uploadGauge = (name: string, help: string, figure: "uploads" | "bytes") =>
+    labeledGauge(name, `${help}; absent until the files are counted`, [], () => {
+      const uploads = status()?.uploads;
+      return uploads === undefined ? [] : [[{}, uploads[figure]]];
+    });
+  uploadGauge("deposito_cluster_multipart_uploads", "Unfinished S3 multipart uploads", "uploads");
+  uploadGauge("deposito_cluster_multipart_bytes", "The size of the parts of unfinished S3 multipart uploads", "bytes");
   const nodes = () => status()?.nodes ?? [];
   labeledGauge(
     "deposito_node_replicas",

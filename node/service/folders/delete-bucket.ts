@@ -6,10 +6,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
-import { uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
-import { fileRange } from "../../catalog/tables/keys.ts";
-import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { uploadsTo } from "../multipart/find-uploads.ts";
 import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireConfigure, requireFullAccess } from "../request/permissions.ts";
@@ -69,11 +66,9 @@ function requireRights({ replication }: FolderOptions, grant: Grant, bucket: str
 
 /** A restricted key can abort only its own uploads, and the completion of another would bring the bucket back. */
 async function requireOnlyOwnUploads({ replication }: FolderOptions, grant: Grant, bucket: string): Promise<void> {
-  for await (const rows of rangePages(replication, fileRange(grant.clientId, uploadsFolder, undefined))) {
-    const uploads = rows.map((row) => listedFile(grant.clientId, row));
-    if (uploads.some((upload) => uploadTargetName(upload).startsWith(bucket) && !grant.covers(upload.name)))
+  for await (const upload of uploadsTo(replication.catalog, grant.clientId, bucket))
+    if (!grant.covers(upload.name))
       requireFullAccess(grant, "delete a bucket in which another key has an unfinished upload");
-  }
 }
 
 /** Whether S3 lists no object, version or delete marker in the bucket. The undo history and an empty marker file do not count. */

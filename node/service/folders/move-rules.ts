@@ -6,12 +6,13 @@
  *
  * Each call does as much as is safe at that moment and remembers nothing, so an interrupted rename can be repeated.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { earlierExpiries } from "../../catalog/folders/periods.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
+import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { noncurrentPrefixOf, parseFileName } from "../../catalog/model/names.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
@@ -27,10 +28,10 @@ import {
   rulesFor,
   trashPeriodMs,
 } from "../../catalog/tables/rules.ts";
+import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
-import { recordsUnder } from "./rules-plan.ts";
 
 export interface RulesMoveRequest {
   /** Both end with `/`, and `to` does not lie in `from`. */
@@ -97,7 +98,7 @@ export async function moveRules(
     if (isTaken) return { outcome: "stayed", reason: "destination-has-rules" };
     // Below level 5, a shorter period would also delete the versions in the destination's trash.
     const folders = moving.map(({ folder }) => folder);
-    if (await hasFiles(options, grant, request, { folders, except: from, countsVersions: !keepsPeriods }))
+    if (await hasFiles(options, grant, { folders, except: from, countsVersions: !keepsPeriods }))
       return { outcome: "stayed", reason: "destination-has-files" };
     if (!isDryRun) {
       try {
@@ -118,7 +119,7 @@ export async function moveRules(
   const others = source.filter((row) => !isSetByS3(row) && !configured.has(row.folder));
   // S3 versions stay under the old name and need quota. Without the rule, the bucket would keep them for good.
   const leaving = others.filter((row) => row.keepFormerMs === undefined || !rulesFor(all, row.folder).s3Versions);
-  if (leaving.length > 0 && (await hasFiles(options, grant, request, { folders: [from] })))
+  if (leaving.length > 0 && (await hasFiles(options, grant, { folders: [from] })))
     return { outcome: "copied", reason: "source-has-files" };
   // A rule that was changed meanwhile has not been copied, and stays.
   if (leaving.length > 0 && !isDryRun)
@@ -220,7 +221,6 @@ interface FileSearch {
 async function hasFiles(
   options: FolderOptions,
   { clientId }: Grant,
-  { isAborted }: RulesMoveRequest,
   { folders, except, countsVersions = false }: FileSearch,
 ): Promise<boolean> {
   const { catalog } = options.replication;
@@ -231,10 +231,9 @@ async function hasFiles(
       for (const part of gap === undefined ? [range] : [{ ...range, before: gap.from }, rangeFrom(range, gap.before)])
         if ((await catalog.range({ ...part, limit: 1 })).length > 0) return true;
     }
-  for await (const upload of recordsUnder(options, { clientId, isAborted }, uploadsFolder)) {
-    const name = uploadTargetName(upload);
-    if (uploadOutcomeOf(upload) !== undefined || (except !== undefined && name.startsWith(except))) continue;
-    if (folders.some((folder) => name.startsWith(folder))) return true;
+  for await (const upload of uploadsTo(catalog, clientId, ...folders)) {
+    const isExcepted = except !== undefined && uploadTargetName(upload).startsWith(except);
+    if (uploadOutcomeOf(upload) === undefined && !isExcepted) return true;
   }
   return false;
 }

@@ -10,7 +10,7 @@ import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/fold
 import { allFolders, foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxAttributeLength } from "../../catalog/model/limits.ts";
-import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
+import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
 import { enclosingPrefix } from "../../catalog/model/rights.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -22,6 +22,7 @@ import {
   publicationChangeFields,
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { uploadsTo } from "../multipart/find-uploads.ts";
 import { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
@@ -34,7 +35,6 @@ import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf }
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
-import { recordsUnder } from "./rules-plan.ts";
 
 /** Changing a publication requires the action `configure` on its folder. Any right shows what is public where it applies. */
 export interface PublicationOperations {
@@ -219,8 +219,8 @@ async function requireNoPublicAcl(
       ? refuse(`${shown(entry.name)} is public by its ACL: make the file private`)
       : refuse(`an earlier version of ${shown(entry.name)} has a public ACL: delete it for good`);
   }
-  for await (const upload of recordsUnder(options, { clientId, isAborted }, uploadsFolder))
-    if (uploadTargetName(upload).startsWith(prefix) && uploadOutcomeOf(upload) === undefined)
+  for await (const upload of uploadsTo(catalog, clientId, prefix))
+    if (uploadOutcomeOf(upload) === undefined)
       throw refuse(`the upload of ${shown(uploadTargetName(upload))} may have a public ACL: complete or abort it`);
 }
 

@@ -2,14 +2,15 @@
  * The dry run of a change to a folder's rules. It scans the folder and counts what the leader's `LifecycleScanner` and
  * `VersionExpiry` would delete or re-replicate.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { ClientId } from "../../base/ids.ts";
+import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
-import { uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
+import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
-import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { readRemote, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
@@ -19,6 +20,7 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import { type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { ServiceOptions } from "../options.ts";
 import { versionRefOf } from "../versions/list-versions.ts";
 
@@ -123,11 +125,9 @@ function expiryOf(version: FileRecord, periods: Periods): WallMs {
 async function planUploads(options: Options, request: PlanRequest): Promise<number> {
   const nowMs = options.clock.wallMs();
   let uploads = 0;
-  for await (const upload of recordsUnder(options, request, uploadsFolder)) {
-    const name = uploadTargetName(upload);
-    const { endUploadsMs = 0 } = rulesFor(request.after.rules, name);
-    if (name.startsWith(request.folder) && endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs) uploads += 1;
-  }
+  for await (const upload of uploadsTo(options.replication.catalog, request.clientId, request.folder))
+    if (isUploadTooOld(upload, rulesFor(request.after.rules, uploadTargetName(upload)).endUploadsMs, nowMs))
+      uploads += 1;
   return uploads;
 }
 

@@ -29,6 +29,7 @@ export interface AuditChange {
     | "set-group"
     | "remove-group"
     | "set-root-key"
+    | "set-store"
     | "add-remote"
     | "set-remote"
     | "rotate-remote-key"

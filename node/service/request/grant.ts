@@ -9,6 +9,7 @@ import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, onlyAdding } from "../../catalog/apply/decide-access-keys.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
+import { hasUploadTag } from "../../catalog/model/multipart-names.ts";
 import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
 import {
   type Action,
@@ -236,7 +237,7 @@ export class Grant {
   may(right: Action | Exception, name: string, details?: Details): boolean {
     if (!isHidden(name)) return this.access.reach(right, name, details) === "all";
     if (right === "bucket" || right === "configure") return false;
-    return this.mayAnywhere("add") && (this.tag === "" || name.includes(`/${this.tag}`));
+    return this.mayAnywhere("add") && (this.tag === "" || hasUploadTag(name, this.tag));
   }
 
   mayAnywhere(right: Action | Exception, details?: Details): boolean {
@@ -283,7 +284,7 @@ export class Grant {
     return isHidden(name) ? this.may("get", name) : this.access.reach("any", name) === "all";
   }
 
-  /** Marks a restricted key's own hidden files: their names contain `/` and this tag. Empty with full access. */
+  /** Marks a restricted key's own uploads: their ids contain this tag. Empty with full access. */
   get tag(): string {
     return this.hasFullAccess ? "" : this.keyId.replaceAll("-", "").slice(0, tagLength);
   }

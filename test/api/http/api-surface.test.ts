@@ -94,6 +94,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/cluster/jobs", "operator"],
   ["post", "/v1/cluster/leader", "operator"],
   ["post", "/v1/cluster/level", "operator"],
+  ["patch", "/v1/cluster/settings", "operator"],
   ["get", "/v1/cluster/backup", "operator"],
   ["get", "/livez", "none"],
   ["get", "/readyz", "none"],

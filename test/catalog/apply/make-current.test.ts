@@ -177,9 +177,9 @@ test("Visibility: an ACL from before an unpublish takes effect again only if it 
 
 /** Begins a multipart upload with one part, and returns the fields of the deposit that completes it. */
 function beginUpload(catalog: TestCatalog, part: string, blob: number) {
-  const name = uploadName(`upload-${blob}`);
+  const name = uploadName({ id: `upload-${blob}`, target: "" });
   put(catalog, name, "", blob);
-  put(catalog, partName(`upload-${blob}`, 1), part, blob + 1);
+  put(catalog, partName(name, 1), part, blob + 1);
   return { completes: { name, partsBytes: part.length } };
 }
 

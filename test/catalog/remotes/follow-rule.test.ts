@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
-import { partName } from "../../../node/catalog/model/multipart-names.ts";
+import { partName, uploadName } from "../../../node/catalog/model/multipart-names.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { countFilesToRaise } from "../../../node/catalog/placement/replica-count.ts";
 import { readObject, readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
@@ -83,7 +83,10 @@ test("Remote rule: it is inherited, exempts a subfolder with `none`, and leaves 
   const { catalog, remote } = start();
   setRules(setRules(catalog, "", { remote }), "b/c/", { remote: "none" });
   for (const [at, name] of ["top", "b/d/a", "b/c/a"].entries()) put(catalog, name, "x", at + 1);
-  applyAll(catalog, { ...deposit("x", 4, [n1, n2]), name: partName("upload", 1) } as Command);
+  applyAll(catalog, {
+    ...deposit("x", 4, [n1, n2]),
+    name: partName(uploadName({ id: "upload", target: "" }), 1),
+  } as Command);
   assignAll(catalog);
   assert.deepEqual(
     [1, 2, 3, 4].map((blob) => placeOf(catalog, blob)),

@@ -397,6 +397,7 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
     versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
   }),
   fc.constant({ type: "finish-migration" }),
+  record({ type: fc.constant("set-store" as const), idleUploadsMs: anyInteger }),
   record({
     type: fc.constant("count-files" as const),
     since: anyInteger.map(logIndex),

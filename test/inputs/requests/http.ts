@@ -434,6 +434,7 @@ const cluster = [
   route("GET /v1/cluster/jobs", () => ({}), operator),
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
   route("POST /v1/cluster/invitations", () => withJson({ expiresInSeconds: 60 }), operator),
+  route("PATCH /v1/cluster/settings", () => withJson({ idleUploadsDays: 7 }), operator),
   route("POST /v1/cluster/level", undefined, operator),
   route("GET /v1/cluster/backup", undefined, operator),
 ];

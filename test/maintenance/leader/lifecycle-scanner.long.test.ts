@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../../node/base/ids.ts";
-import { partName, targetNameAttributes, uploadName } from "../../../node/catalog/model/multipart-names.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
-import { chunksOf, InProcessCluster } from "../../support/in-process-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;
@@ -49,32 +48,6 @@ class LifecycleHarness {
     while (await this.scanner.step());
     const commands = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
     return commands.map(({ type, name }) => `${type} ${name}`);
-  }
-
-  /** Starts an S3 multipart upload with one part. */
-  async beginUpload(upload: string, name: string): Promise<void> {
-    const bytes = Buffer.from(upload);
-    const { cluster } = this;
-    const { service } = cluster.node(0);
-    const file = {
-      declaredBytes: bytes.length,
-      declaredSha256: undefined,
-      expectsContinue: false,
-      grant: cluster.grant,
-    };
-    const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
-    for (const [hidden, attributes] of [
-      [uploadName(upload), targetNameAttributes(name)] as const,
-      [partName(upload, 1)] as const,
-    ])
-      await service.deposit({
-        ...file,
-        name: hidden,
-        body: chunksOf(bytes),
-        metadata: { attributes },
-        preconditions,
-        sendContinue: () => undefined,
-      });
   }
 
   replicasOf(...names: readonly string[]): Promise<readonly number[]> {
@@ -186,36 +159,6 @@ test("Rules: hundreds of files are processed page by page, and a pass without ru
   cluster.clock.advance(20_000);
   assert.equal((await harness.pass()).length, 300);
   assert.equal((await cluster.record(0, parseFileName("f/299"))).replicas, 1);
-});
-
-test("Rules: a stale multipart upload is deleted with its parts, under the rule for its target name", async () => {
-  const harness = await LifecycleHarness.start();
-  const { cluster } = harness;
-  await harness.beginUpload("old", "logs/1");
-  await harness.beginUpload("other", "photos/1");
-  cluster.clock.advance(5 * dayMs);
-  await harness.beginUpload("young", "logs/1");
-  const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
-  assert.equal(plan.uploads, 1);
-  await harness.rule("logs/", { endUploadsMs: 3 * dayMs });
-  await harness.rule("logs/kept/", { endUploadsMs: 0 });
-  assert.deepEqual(await harness.pass(), [`remove ${uploadName("old")}`, `remove ${partName("old", 1)}`]);
-  cluster.clock.advance(3 * dayMs);
-  assert.deepEqual(await harness.pass(), [`remove ${uploadName("young")}`, `remove ${partName("young", 1)}`]);
-});
-
-test("Rules: an upload is kept if the rule that would delete it is withdrawn during the file scan", async () => {
-  const harness = await LifecycleHarness.start();
-  const { cluster } = harness;
-  await cluster.deposit(0, "logs/1", Buffer.from("1"));
-  await harness.beginUpload("going-on", "logs/2");
-  cluster.clock.advance(5 * dayMs);
-  cluster.node(0).replication.intercept = async (command, propose) => {
-    if (command.type === "batch") await harness.rule("logs/", { endUploadsMs: null });
-    return propose();
-  };
-  await harness.rule("logs/", { removeAfterMs: dayMs, endUploadsMs: dayMs });
-  assert.deepEqual(await harness.pass(), ["remove logs/1"]);
 });
 
 test("Rules: no replica count change is proposed for a locked file until its lock expires", async () => {

@@ -89,6 +89,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "post /v1/cluster/leader": "moveLeadership",
   "post /v1/cluster/invitations": "createInvitation",
   "post /v1/cluster/level": "raiseLevel",
+  "patch /v1/cluster/settings": "editSettings",
   "get /v1/cluster/backup": "readBackup",
   "get /livez": "readLiveness",
   "get /readyz": "readReadiness",

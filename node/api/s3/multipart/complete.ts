@@ -45,6 +45,7 @@ import {
   requireProtections,
   requireUpload,
   type Upload,
+  uploadFileOf,
 } from "./upload-store.ts";
 
 const minPartBytes = 5 * 1024 * 1024;
@@ -104,6 +105,7 @@ async function complete(
   const uploads = clientUploads(options, exchange);
   if (requestedParts.length === 0) throw new S3Error("MalformedXML", "the request must list at least one part");
   const name = fileNameOf(exchange);
+  const uploadFile = uploadFileOf(exchange, id);
   const { grant } = exchange;
   const request = { grant, name, operation: "deposit", retriesRefusals: true } as const;
   const idempotency = new RequestIdempotency({ ...request, key: `upload ${id}`, impliesSameBytes: true });
@@ -113,11 +115,18 @@ async function complete(
   try {
     if (record === undefined) {
       const upload = withDeclaredChecksum(await requireUpload(uploads, exchange, id), exchange.request.headers);
-      const storedParts = await listParts(uploads, id);
+      const storedParts = await listParts(uploads, uploadFile);
       const parts = resolveParts(requestedParts, storedParts);
-      const completion = { id, uploads, upload, parts, completes: completedUpload(id, storedParts), idempotency };
-      record = await createVersion(options, exchange, (blobId) =>
-        assembleObject(options, exchange, completion, blobId),
+      const completion = {
+        id,
+        uploads,
+        upload,
+        parts,
+        completes: completedUpload(uploadFile, storedParts),
+        idempotency,
+      };
+      record = await options.service.multipart.keepActive(grant, uploadFile, () =>
+        createVersion(options, exchange, (blobId) => assembleObject(options, exchange, completion, blobId)),
       );
       isRetry = false;
     }
@@ -131,7 +140,7 @@ async function complete(
   // The upload was completed with a different list of parts, so this request is not a retry.
   if (etagOf(record) !== multipartEtag(requestedParts.map(etagOfElement))) throw noSuchUpload(id);
   if (isRetry) await requireSameVersion(options, exchange, record);
-  await removeUpload(uploads, id);
+  await removeUpload(uploads, uploadFile);
   setVersionIdHeader(options, exchange, record);
   return resultOf(exchange, record);
 }

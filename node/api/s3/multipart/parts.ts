@@ -29,6 +29,7 @@ import {
   partNumberOf,
   requireUpload,
   type Upload,
+  uploadFileOf,
   writePart,
 } from "./upload-store.ts";
 
@@ -142,7 +143,7 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const { checksum, replicas } = await requireUpload(uploads, exchange, id);
   const marker = parseNumberParam(query, "part-number-marker", 0);
   const pageSize = Math.min(parseNumberParam(query, "max-parts", maxPartsPerPage), maxPartsPerPage);
-  const after = (await listParts(uploads, id)).filter((part) => partNumberOf(part) > marker);
+  const after = (await listParts(uploads, uploadFileOf(exchange, id))).filter((part) => partNumberOf(part) > marker);
   const page = after.slice(0, pageSize);
   // Paginators go on for as long as they get a marker.
   const last = after.length > page.length ? page.at(-1) : undefined;

@@ -1,9 +1,7 @@
 /**
  * Stores unfinished S3 multipart uploads as hidden files. They are replicated like any other file, so they are equally
- * durable and any node can serve the next request:
- *
- *   s3/uploads/<upload>        the `Upload` as JSON: the parameters of CreateMultipartUpload
- *   s3/parts/<upload>/<part>   the bytes of a part
+ * durable and any node can serve the next request. The upload's file holds the `Upload` as JSON, and each part has a file
+ * of its own (`catalog/model/multipart-names.ts`).
  *
  * Completing or aborting an upload first records that outcome in the upload's file, which only one request can do, and
  * then deletes both. The parts are deleted first, so that an upload whose cleanup was
@@ -17,18 +15,23 @@ import type { RandomSource } from "../../../base/random-source.ts";
 import type { CompletedUpload, Preconditions } from "../../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import {
+  isSortedId,
+  isUploadId,
   partName,
-  partsFolder,
+  partsFolderOf,
+  plainIdLength,
+  sortedUploadId,
   targetNameAttributes,
+  type UploadRef,
+  unsortedUploadsFolder,
   uploadName,
   uploadOutcomeOf,
-  uploadsFolder,
   withUploadOutcome,
 } from "../../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
-import { compareNames } from "../../../catalog/model/names.ts";
 import { recordTag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { UploadEntry, UploadListRequest, UploadPage } from "../../../service/multipart/list-uploads.ts";
 import type { DepositRequest } from "../../../service/request/file-requests.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { requireDeposit } from "../../../service/request/permissions.ts";
@@ -59,14 +62,8 @@ export interface Upload extends FileMetadata {
 /** An upload with the record of its file. */
 type StoredUpload = Upload & { readonly record: FileRecord };
 
-export interface ListedUpload extends Pick<Upload, "key" | "startedAt" | "replicas"> {
-  readonly uploadId: string;
-}
-
-const idLength = 22;
-const uploadIdPattern = /^[A-Za-z0-9_-]{22}$/;
-/** The limit on a client's unfinished uploads, because a listing loads them all at once. */
-const maxUploads = 10_000;
+/** The limit on a client's uploads below level 6, where each listing reads them all. */
+const maxUnsortedUploads = 10_000;
 export const maxParts = 10_000;
 const pageSize = 1000;
 
@@ -81,24 +78,24 @@ export function clientUploads({ service }: S3Options, exchange: S3Exchange): Cli
 }
 
 /**
- * Returns an unguessable upload id. For a restricted key, the id starts with the key's tag, which confines the key to its
+ * Returns an unguessable upload id. For a restricted key, the id has the key's tag, which confines the key to its
  * own uploads.
  */
 export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">): string {
-  return (tag + encodeSecret(Buffer.from(random.secret(16)))).slice(0, idLength);
+  return (tag + encodeSecret(Buffer.from(random.secret(16)))).slice(0, plainIdLength);
 }
 
-/** Stores a new upload. @throws {S3Error} `SlowDown` if too many uploads are unfinished */
-export async function writeUpload(uploads: ClientUploads, id: string, upload: Upload): Promise<void> {
-  // The owner's limit counts everybody's uploads.
-  const limit = uploads.context.grant.anonymous === undefined ? maxUploads : maxUploads / 10;
-  if ((await listUploadRecords(uploads)).length >= limit)
-    throw new S3Error(
-      "SlowDown",
-      `the limit of ${limit} unfinished uploads is reached; complete or abort some of them`,
-    );
+/** The name of the file of the requested object's upload `id`. */
+export function uploadFileOf(object: Pick<S3Exchange, "bucket" | "key">, id: string): FileName {
+  return uploadName({ id, target: fullNameOf(object) });
+}
+
+/** Stores a new upload, and returns its id. @throws {S3Error} `InvalidRequest` if too many uploads are unfinished */
+export async function writeUpload(uploads: ClientUploads, plainId: string, upload: Upload): Promise<string> {
+  const id = uploads.service.multipart.sortsUploads() ? sortedUploadId(plainId, upload.startedAt) : plainId;
+  if (!isSortedId(id)) await requireRoomForUnsorted(uploads);
   const bytes = Buffer.from(JSON.stringify(upload));
-  await depositHidden(uploads, uploadName(id), {
+  await depositHidden(uploads, uploadFileOf(upload, id), {
     body: [bytes],
     declaredBytes: bytes.length,
     // Using the object's replica count here rejects an impossible count before any part is sent.
@@ -107,6 +104,19 @@ export async function writeUpload(uploads: ClientUploads, id: string, upload: Up
       attributes: targetNameAttributes(fullNameOf(upload)),
     },
   });
+  return id;
+}
+
+/** The refusal is not `SlowDown`, which SDKs would retry in vain. */
+async function requireRoomForUnsorted(uploads: ClientUploads): Promise<void> {
+  const { anonymous, tag } = uploads.context.grant;
+  // The owner's limit counts everybody's uploads.
+  const limit = anonymous === undefined ? maxUnsortedUploads : maxUnsortedUploads / 10;
+  if ((await listHidden(uploads, unsortedUploadsFolder + tag)).length >= limit)
+    throw new S3Error(
+      "InvalidRequest",
+      `${limit} multipart uploads are unfinished, which is the limit until all nodes are upgraded: abort some (aws s3api list-multipart-uploads --bucket all-files lists them), or finish the upgrade`,
+    );
 }
 
 /**
@@ -124,10 +134,11 @@ function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Up
 }
 
 /** @throws {S3Error} `NoSuchUpload` */
-async function readUpload({ service, context }: ClientUploads, id: string): Promise<StoredUpload> {
-  if (!uploadIdPattern.test(id)) throw noSuchUpload(id);
+async function readUpload({ service, context }: ClientUploads, ref: UploadRef): Promise<StoredUpload> {
+  const { id } = ref;
+  if (!isUploadId(id)) throw noSuchUpload(id);
   try {
-    const retrieval = await service.retrieve(context.grant, uploadName(id));
+    const retrieval = await service.retrieve(context.grant, uploadName(ref));
     const range = { start: 0, end: retrieval.record.blob.sizeBytes };
     const cached = retrieval.readCached(range);
     const chunks = cached === undefined ? [] : [cached];
@@ -142,7 +153,7 @@ async function readUpload({ service, context }: ClientUploads, id: string): Prom
 
 /** Returns the upload `id`, which must belong to the requested object. @throws {S3Error} `NoSuchUpload` */
 async function readUploadOf(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<StoredUpload> {
-  const upload = await readUpload(uploads, id);
+  const upload = await readUpload(uploads, { id, target: fullNameOf(exchange) });
   if (fullNameOf(upload) === fullNameOf(exchange)) return upload;
   throw noSuchUpload(id);
 }
@@ -190,9 +201,9 @@ export async function abortAndRemove(uploads: ClientUploads, exchange: S3Exchang
       });
     } catch (error) {
       if (!hasCode(error, "precondition-failed") && !hasCode(error, "file-not-found")) throw error;
-      ({ record } = await readUpload(uploads, id));
+      ({ record } = await readUploadOf(uploads, exchange, id));
     }
-  await removeUpload(uploads, id);
+  await removeUpload(uploads, record.name);
   if (uploadOutcomeOf(record) === "completed") throw noSuchUpload(id);
 }
 
@@ -210,23 +221,38 @@ export function noSuchUpload(id: string): S3Error {
   return new S3Error("NoSuchUpload", message, { UploadId: id });
 }
 
-/** Returns the bucket's unfinished uploads, sorted by key and then by start time. */
-export async function readUploads(uploads: ClientUploads, bucket: string): Promise<readonly ListedUpload[]> {
-  const found: ListedUpload[] = [];
-  const prefix = prefixOf(bucket);
-  for (const { name } of await listUploadRecords(uploads)) {
-    const id = name.slice(uploadsFolder.length);
-    try {
-      const upload = await readUpload(uploads, id);
-      const fullName = fullNameOf(upload);
-      const { startedAt, replicas } = upload;
-      if (fullName.startsWith(prefix) && uploads.context.grant.covers(fullName))
-        found.push({ key: fullName.slice(prefix.length), startedAt, replicas, uploadId: id });
-    } catch (error) {
-      if (!(error instanceof S3Error)) throw error; // an S3Error means that the upload was just completed or aborted
-    }
+/** Returns a page of the key's uploads. Targets and prefixes are full file names. */
+export function pageOfUploads(
+  uploads: ClientUploads,
+  request: Pick<UploadListRequest, "prefix" | "delimiter" | "after" | "limit">,
+): Promise<UploadPage> {
+  const readTarget = async (id: string) => {
+    const upload = await findUpload(uploads, { id, target: "" });
+    return upload && fullNameOf(upload);
+  };
+  const { grant, isAborted } = uploads.context;
+  return uploads.service.multipart.list({ ...request, grant, readTarget, ...(isAborted && { isAborted }) });
+}
+
+/** Returns undefined if the upload has been removed. */
+export async function findUpload(uploads: ClientUploads, ref: UploadRef): Promise<Upload | undefined> {
+  try {
+    return await readUpload(uploads, ref);
+  } catch (error) {
+    if (error instanceof S3Error) return undefined;
+    throw error;
   }
-  return found.sort((one, other) => compareNames(one.key, other.key) || one.startedAt - other.startedAt);
+}
+
+/** Deletes the key's uploads to a bucket. */
+export async function removeUploadsTo(uploads: ClientUploads, bucket: string): Promise<void> {
+  const request = { prefix: prefixOf(bucket), delimiter: undefined, limit: pageSize };
+  let after: UploadEntry | undefined;
+  do {
+    const { entries, isTruncated } = await pageOfUploads(uploads, { ...request, after });
+    for (const { id = "", target } of entries) await removeUpload(uploads, uploadName({ id, target }));
+    after = isTruncated ? entries.at(-1) : undefined;
+  } while (after !== undefined);
 }
 
 export function partNumberOf({ name }: Pick<FileRecord, "name">): number {
@@ -234,17 +260,17 @@ export function partNumberOf({ name }: Pick<FileRecord, "name">): number {
 }
 
 /** Returns the upload's parts, sorted by part number. */
-export function listParts(uploads: ClientUploads, id: string): Promise<readonly FileRecord[]> {
-  return listHidden(uploads, `${partsFolder}${id}/`);
+export function listParts(uploads: ClientUploads, upload: FileName): Promise<readonly FileRecord[]> {
+  return listHidden(uploads, partsFolderOf(upload));
 }
 
 /**
  * Returns the reference to the upload that accompanies the deposit of each part and of the final object. The catalog
  * uses it to verify that the upload still exists.
  */
-export function completedUpload(id: string, parts: readonly FileRecord[]): CompletedUpload {
+export function completedUpload(name: FileName, parts: readonly FileRecord[]): CompletedUpload {
   const partsBytes = parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
-  return { name: uploadName(id), partsBytes };
+  return { name, partsBytes };
 }
 
 /** @throws {S3Error} `NoSuchUpload` if the upload was completed or aborted while the part was in flight */
@@ -256,9 +282,12 @@ export async function writePart(
 ): Promise<FileRecord> {
   try {
     // With `completes`, the catalog refuses the part if the upload is gone. Nothing would ever remove such a part.
-    const completes = completedUpload(target.id, []);
+    const file = uploadFileOf(target.upload, target.id);
+    const completes = completedUpload(file, []);
     const metadata = { replicas: replicasWhileUnfinished(uploads, target.upload) };
-    return await depositHidden(uploads, partName(target.id, target.part), { ...request, metadata, completes });
+    return await uploads.service.multipart.keepActive(uploads.context.grant, file, () =>
+      depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes }),
+    );
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw noSuchUpload(target.id);
     throw error;
@@ -266,14 +295,14 @@ export async function writePart(
 }
 
 /** Deletes the upload and its parts, or whatever remains of them. */
-export async function removeUpload(uploads: ClientUploads, id: string): Promise<void> {
+export async function removeUpload(uploads: ClientUploads, upload: FileName): Promise<void> {
   const removeParts = async () =>
     removeAll(
       uploads,
-      (await listParts(uploads, id)).map(({ name }) => name),
+      (await listParts(uploads, upload)).map(({ name }) => name),
     );
   await removeParts();
-  await removeAll(uploads, [uploadName(id)]);
+  await removeAll(uploads, [upload]);
   await removeParts(); // parts that arrived in the meantime
 }
 
@@ -291,10 +320,6 @@ async function removeAll({ service, context }: ClientUploads, names: readonly Fi
     }
   };
   await Promise.all(Array.from({ length: Math.min(32, names.length) }, worker));
-}
-
-function listUploadRecords(uploads: ClientUploads): Promise<readonly FileRecord[]> {
-  return listHidden(uploads, uploadsFolder + uploads.context.grant.tag);
 }
 
 async function listHidden({ service, context }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {

@@ -6,24 +6,24 @@
 import { hasCode } from "../../../base/errors.ts";
 import { refusalError } from "../../../catalog/commands/refusal-error.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
-import { compareNames } from "../../../catalog/model/names.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
+import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { parseAlgorithm } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
 import { writeConditions } from "../request/conditions.ts";
-import { type NameEncoding, parseEncodingType, parseNumberParam } from "../request/pagination.ts";
+import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
 import type { XmlFields } from "../xml/writer.ts";
 import {
   abortAndRemove,
   clientUploads,
-  type ListedUpload,
+  findUpload,
   newUploadId,
-  readUploads,
+  pageOfUploads,
   type Upload,
   writeUpload,
 } from "./upload-store.ts";
@@ -36,9 +36,8 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
   const metadata = parseObjectMetadata(headers, options.settings);
   await precheckDeposit(options, exchange, metadata);
   const uploads = clientUploads(options, exchange);
-  const id = newUploadId(exchange.grant, options.random);
   const checksum = parseChecksumHeaders(headers);
-  await writeUpload(uploads, id, {
+  const id = await writeUpload(uploads, newUploadId(exchange.grant, options.random), {
     bucket,
     key,
     startedAt: options.clock.wallMs(),
@@ -113,73 +112,39 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const idMarker = query.get("upload-id-marker") ?? "";
   const { encode, encodingType } = parseEncodingType(query);
   const maxUploads = Math.min(parseNumberParam(query, "max-uploads", maxUploadsPerPage), maxUploadsPerPage);
-  const entries = groupByDelimiter(await readUploads(clientUploads(options, exchange), bucket), prefix, delimiter);
-  const from = startIndex(entries, keyMarker, idMarker);
-  const page = entries.slice(from, from + maxUploads);
-  const last = entries.length > from + page.length ? page.at(-1) : undefined;
+  const uploads = clientUploads(options, exchange);
+  const folder = prefixOf(bucket);
+  const keyOf = ({ target }: UploadEntry) => encode(target.slice(folder.length));
+  const after = keyMarker === "" ? undefined : { target: folder + keyMarker, id: idMarker || undefined };
+  const page = await pageOfUploads(uploads, { prefix: folder + prefix, delimiter, after, limit: maxUploads });
+  const last = page.isTruncated ? page.entries.at(-1) : undefined;
+  const described: XmlFields[] = [];
+  for (const { id, target } of page.entries) {
+    const upload = id === undefined ? undefined : await findUpload(uploads, { id, target });
+    if (upload) described.push({ Key: keyOf({ target }), UploadId: id, ...describeUpload(options, exchange, upload) });
+  }
   sendXml(exchange, "ListMultipartUploadsResult", {
     Bucket: bucket,
     KeyMarker: encode(keyMarker),
     UploadIdMarker: idMarker,
-    NextKeyMarker: last && encode(last.text),
-    NextUploadIdMarker: last?.upload?.uploadId,
+    NextKeyMarker: last && keyOf(last),
+    NextUploadIdMarker: last?.id,
     Prefix: encode(prefix),
     Delimiter: delimiter && encode(delimiter),
     EncodingType: encodingType,
     MaxUploads: maxUploads,
     IsTruncated: last !== undefined,
-    Upload: page
-      .flatMap(({ upload }) => upload ?? [])
-      .map((upload) => describeUpload(options, exchange, upload, encode)),
-    CommonPrefixes: page.filter(({ upload }) => upload === undefined).map(({ text }) => ({ Prefix: encode(text) })),
+    Upload: described,
+    CommonPrefixes: page.entries.filter(({ id }) => id === undefined).map((group) => ({ Prefix: keyOf(group) })),
   });
-}
-
-/** One entry of the listing: an upload, or a common prefix (then `upload` is undefined). */
-interface ListEntry {
-  readonly text: string;
-  readonly upload: ListedUpload | undefined;
-}
-
-function groupByDelimiter(
-  uploads: readonly ListedUpload[],
-  prefix: string,
-  delimiter: string | undefined,
-): readonly ListEntry[] {
-  const entries: ListEntry[] = [];
-  for (const upload of uploads) {
-    const { key } = upload;
-    if (!key.startsWith(prefix)) continue;
-    const index = delimiter === undefined ? -1 : key.indexOf(delimiter, prefix.length);
-    const commonPrefix = delimiter === undefined || index === -1 ? undefined : key.slice(0, index + delimiter.length);
-    if (commonPrefix === undefined) entries.push({ text: key, upload });
-    else if (entries.at(-1)?.text !== commonPrefix) entries.push({ text: commonPrefix, upload: undefined });
-  }
-  return entries;
-}
-
-/**
- * Returns the index of the first entry after the markers. If the marker's upload no longer exists, resumes at the first
- * upload with the same key, since those may not have been listed yet.
- */
-function startIndex(entries: readonly ListEntry[], key: string, id: string): number {
-  const markerIndex = entries.findIndex(({ text, upload }) => text === key && upload?.uploadId === id);
-  if (markerIndex !== -1) return markerIndex + 1;
-  const isAfterMarker = ({ text, upload }: ListEntry) =>
-    (id !== "" && upload?.key === key) || compareNames(text, key) > 0;
-  const next = entries.findIndex(isAfterMarker);
-  return next === -1 ? entries.length : next;
 }
 
 function describeUpload(
   { defaultReplicas }: S3Options,
   { grant }: S3Exchange,
-  { key, uploadId, startedAt, replicas }: ListedUpload,
-  encode: NameEncoding["encode"],
+  { startedAt, replicas }: Upload,
 ): XmlFields {
   return {
-    Key: encode(key),
-    UploadId: uploadId,
     ...(grant.anonymous === undefined && { Initiator: ownerOf(grant), Owner: ownerOf(grant) }),
     StorageClass: storageClassOf({ replicas }, defaultReplicas),
     Initiated: new Date(startedAt).toISOString(),

@@ -5,7 +5,7 @@ import { afterEach, test } from "node:test";
 import { type ChecksumAlgorithm, createChecksum } from "../../../../node/api/s3/body/checksums.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../../../node/base/ids.ts";
-import { partName } from "../../../../node/catalog/model/multipart-names.ts";
+import { partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
 import { damage } from "../../../support/disk-faults.ts";
 import { InProcessCluster, minFreeBytes } from "../../../support/in-process-cluster.ts";
@@ -74,7 +74,8 @@ class Upload {
   }
 
   part(number: number): Promise<FileRecord> {
-    return cluster.node(0).service.record(cluster.grant, partName(this.id, number));
+    const upload = uploadName({ id: this.id, target: this.url.slice(1, this.url.indexOf("?")) });
+    return cluster.node(0).service.record(cluster.grant, partName(upload, number));
   }
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import { hiddenName } from "../../../../node/catalog/model/names.ts";
+import { allPartsPrefix } from "../../../../node/catalog/model/multipart-names.ts";
 import { codeOf, uploadIdOf } from "../support/responses.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
@@ -233,9 +233,18 @@ test("S3: a part that arrives after its upload was aborted leaves nothing behind
   removal.mock.restore();
   cluster.onCall = () => undefined;
   assert.deepEqual([response.status, codeOf(response)], [404, "NoSuchUpload"]);
-  const prefix = hiddenName(`s3/parts/${id}/`);
-  const all = { grant: cluster.grant, prefix, delimiter: undefined, after: undefined, limit: 10, withHidden: true };
-  assert.deepEqual((await cluster.node(1).service.list(all)).records, []);
+  const all = {
+    grant: cluster.grant,
+    prefix: allPartsPrefix,
+    delimiter: undefined,
+    after: undefined,
+    limit: 1000,
+    withHidden: true,
+  };
+  assert.deepEqual(
+    (await cluster.node(1).service.list(all)).records.filter(({ name }) => name.includes(id)),
+    [],
+  );
 });
 
 test("S3: an SDK retry of a version's legal hold or tags does not undo a later change", async () => {

@@ -17,7 +17,6 @@ import { baseUrlOf } from "../../../../base/addresses.ts";
 import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import type { NoncurrentTotals } from "../../../../catalog/model/types.ts";
 import { machineOf } from "../../../../catalog/placement/machines.ts";
-import { currentFileTotals } from "../../../../catalog/tables/totals.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
@@ -37,6 +36,7 @@ import type { Route } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
+import { storeSettingsJson } from "./settings.ts";
 
 /** `GET /v1/cluster`: the members, the leader and the health of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
@@ -70,6 +70,9 @@ function clusterStatusJson(
     level,
     nodes,
     totals,
+    files,
+    uploads,
+    settings,
     replicas,
     risk,
     quorums,
@@ -92,7 +95,9 @@ function clusterStatusJson(
     nodes: nodes.map((node) => nodeJson(node, endpointOf(node.member, endpoints), nameOf(machineOf(node.member)))),
     replicas,
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
-    files: { total: currentFileTotals(totals).files, short, colocated, atRisk, unreadable, lost, isExact },
+    files: { total: files, short, colocated, atRisk, unreadable, lost, isExact },
+    ...(uploads && { unfinishedUploads: { count: uploads.uploads, bytes: uploads.bytes } }),
+    settings: storeSettingsJson(settings),
     writes: writesJson(quorums),
     failureCost: failureCostJson(failureCost, nameOf),
     sizesRounded: false,
@@ -152,13 +157,14 @@ function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string)
 
 /** Rounds all byte counts, because exact values would reveal the size of other clients' deposits. */
 function roundForClients(status: ClusterStatusJson): ClusterStatusJson {
-  const { nodes, formerVersions: versions, failureCost: cost } = status;
+  const { nodes, formerVersions: versions, unfinishedUploads: uploads, failureCost: cost } = status;
   const round = (domain: DomainCostJson) => ({ ...domain, bytes: approximateBytes(domain.bytes) });
   return {
     ...status,
     sizesRounded: true,
     nodes: nodes.map(roundNode),
     formerVersions: versions && { ...versions, bytes: approximateBytes(versions.bytes) },
+    unfinishedUploads: uploads && { ...uploads, bytes: approximateBytes(uploads.bytes) },
     failureCost: cost && {
       ...cost,
       machines: cost.machines.map(round),

@@ -14,7 +14,6 @@ import {
   newBucket,
 } from "../../../../../client/bucket-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../../../catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { trashMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
@@ -146,17 +145,11 @@ function deleteRoute({ service }: ApiOptions): Route {
  * @throws {DepositoError} `bucket-not-empty`
  */
 async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: FileName): Promise<void> {
-  const request = { grant, prefix: uploadsFolder, delimiter: undefined, limit: 1000, withHidden: true };
-  let after: string | undefined;
-  do {
-    const { records, next } = await service.list({ ...request, after });
-    if (records.some((upload) => uploadTargetName(upload).startsWith(folder) && uploadOutcomeOf(upload) === undefined))
-      throw new DepositoError(
-        "bucket-not-empty",
-        `an S3 upload to ${folder} is unfinished: abort it, or delete the bucket through S3, which aborts it`,
-      );
-    after = next;
-  } while (after !== undefined);
+  if (await service.multipart.hasOpenUpload(grant, folder))
+    throw new DepositoError(
+      "bucket-not-empty",
+      `an S3 upload to ${folder} is unfinished: abort it, or delete the bucket through S3, which aborts it`,
+    );
 }
 
 function nameOf({ target }: Exchange): string {

@@ -8,7 +8,7 @@ import { listBucketPage } from "../../../bucket-listing.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";
 import { prefixOf, requireBucket, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { clientUploads, readUploads, removeUpload } from "../../multipart/upload-store.ts";
+import { clientUploads, removeUploadsTo } from "../../multipart/upload-store.ts";
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";
@@ -49,9 +49,7 @@ export async function deleteBucket(options: S3Options, exchange: S3Exchange): Pr
   await requireBucket(options, exchange);
   const uploads = clientUploads(options, exchange);
   // Abort the bucket's unfinished uploads, which would otherwise use space without being listed anywhere.
-  const whenEmpty = async () => {
-    for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
-  };
+  const whenEmpty = () => removeUploadsTo(uploads, bucket);
   const context = { ...idempotentBucketContext(exchange, "deletion"), whenEmpty };
   const remove = () => options.service.buckets.remove(grant, prefixOf(bucket), context).catch(asBucketStateError);
   if (bucket === allFilesBucket || !(await remove()))

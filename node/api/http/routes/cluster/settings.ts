@@ -1,0 +1,38 @@
+/** The HTTP route that changes the settings of the whole store. The cluster's status shows them. */
+
+import { type StoreSettingsJson, storeSettings, storeSettingsEdit } from "../../../../../client/store-settings-wire.ts";
+import type { StoreSettings } from "../../../../catalog/tables/store-settings.ts";
+import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { sendJson } from "../../../response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { membershipContextOf, randomIdempotencyHeader } from "./nodes.ts";
+
+/** `PATCH /v1/cluster/settings` */
+export function editSettingsRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "patch",
+    path: "/v1/cluster/settings",
+    auth: "operator",
+    doc: {
+      summary: "Change the store's settings. A period also applies to the uploads that exist",
+      request: { headers: randomIdempotencyHeader, body: jsonBody(storeSettingsEdit) },
+      responses: { 200: jsonResponse("The settings after the change", storeSettings) },
+      problems: ["node-mismatch", "invalid-header"],
+    },
+    async handle(exchange) {
+      const { idleUploadsDays: days } = await readJson(exchange, storeSettingsEdit, config.limits);
+      // A tiny period must not become 0, which means never.
+      const idleUploadsMs = days && Math.max(1, Math.round(days * dayMs));
+      const settings = await service.setStoreSettings({ idleUploadsMs }, membershipContextOf(exchange));
+      exchange.response.locals.audit?.onChange({ change: "set-store" }, true);
+      sendJson(exchange, 200, storeSettingsJson(settings));
+    },
+  };
+}
+
+export function storeSettingsJson({ idleUploadsMs = 0 }: StoreSettings): StoreSettingsJson {
+  return { idleUploadsDays: idleUploadsMs / dayMs };
+}

@@ -1,0 +1,30 @@
+/** The rules for the expiry of S3 multipart uploads, and the command that sets the store's period for it. */
+
+import type { CommandOf } from "../commands/command-types.ts";
+import { isUploadExpired } from "../folders/idle-uploads.ts";
+import { hasFeature } from "../model/level.ts";
+import { expiryTime } from "../model/locks.ts";
+import { allUploadsPrefix } from "../model/multipart-names.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { FileRecord, Outcome } from "../model/types.ts";
+import type { Draft } from "../tables/draft.ts";
+import { storeSettingsKey } from "../tables/keys.ts";
+import { encodeStoreSettings, readStoreSettings } from "../tables/store-settings.ts";
+
+export function decideSetStore(draft: Draft, { idleUploadsMs }: CommandOf<"set-store">): Outcome {
+  const before = readStoreSettings(draft);
+  draft.write(storeSettingsKey, encodeStoreSettings({ idleUploadsMs: idleUploadsMs ?? before.idleUploadsMs }));
+  return { type: "done" };
+}
+
+/** Since the leader read the upload, a part may have begun, or the period may have been lengthened. */
+export function refuseUnexpiredUpload(
+  draft: Draft,
+  file: FileRecord,
+  remove: CommandOf<"remove">,
+): Outcome | undefined {
+  if (remove.isExpiry !== true || !file.name.startsWith(allUploadsPrefix)) return undefined;
+  if (!hasFeature(draft.cluster.level, "uploadsByBucket") || isUploadExpired(draft, file, expiryTime(remove)))
+    return undefined;
+  return refuse("precondition-failed", "this upload has not expired");
+}

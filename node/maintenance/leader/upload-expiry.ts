@@ -1,0 +1,106 @@
+/**
+ * The leader's job that aborts expired S3 multipart uploads (`catalog/folders/idle-uploads.ts`).
+ *
+ * It removes an upload's file before its parts. After that the log accepts neither a part nor a completion, and the
+ * remaining parts are recognizable as orphans, even to the next leader.
+ */
+
+import type { ClientId } from "../../base/ids.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
+import { isUploadExpired } from "../../catalog/folders/idle-uploads.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import { allPartsPrefix, allUploadsPrefix, partsFolderOf, uploadOfPart } from "../../catalog/model/multipart-names.ts";
+import { ageStartOf } from "../../catalog/model/record-updates.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { afterFilePrefix, clientRange, fileRange, keyAfter, rangeFrom } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { clientOfRow, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import type { AgeClock } from "../../consensus/cluster-clock.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { proposeInBatches } from "../propose-batch.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
+
+export interface UploadExpiryOptions {
+  readonly cluster: Pick<Replication, "catalog" | "propose">;
+  readonly clock: AgeClock;
+}
+
+/** A pass is frequent while it is cheap, since a user who has shortened a period may be waiting. */
+const pauses = { minMs: 10_000, maxMs: 3_600_000, timesDuration: 100 };
+const partsPerRead = 64;
+
+export class UploadExpiry {
+  readonly #options: UploadExpiryOptions;
+  readonly step: ScanStep;
+
+  constructor(options: UploadExpiryOptions) {
+    const { clock } = options;
+    const pause = { clock, ms: pauses.minMs };
+    this.#options = options;
+    this.step = inSteps({ pass: () => this.#runPass(pause), pause });
+  }
+
+  async *#runPass(pause: { ms: number }): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    for await (const rows of rangePages(cluster, clientRange(undefined))) {
+      for (const { clientId, files } of rows.map(clientOfRow)) {
+        if (files === 0) continue;
+        yield* this.#removeExpiredUploads(clientId);
+        yield* this.#removeOrphanedParts(clientId);
+      }
+      yield;
+    }
+    const durationMs = clock.monotonicMs() - startMs;
+    pause.ms = Math.min(pauses.maxMs, Math.max(pauses.minMs, pauses.timesDuration * durationMs));
+  }
+
+  async *#removeExpiredUploads(clientId: ClientId): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    for await (const rows of rangePages(cluster, fileRange(clientId, allUploadsPrefix, undefined))) {
+      if (rows.length === 0) return;
+      const nowMs = clock.wallMs();
+      const expired: FileRecord[] = [];
+      for (const upload of rows.map((row) => listedFile(clientId, row))) {
+        if (!isUploadExpired(cluster.catalog, upload, nowMs)) continue;
+        if (isUploadExpired(cluster.catalog, upload, nowMs, await this.#lastPartAt(upload))) expired.push(upload);
+      }
+      yield* this.#remove(expired);
+      yield;
+    }
+  }
+
+  async #lastPartAt({ clientId, name }: FileRecord): Promise<WallMs> {
+    let lastAt = 0;
+    for await (const rows of rangePages(this.#options.cluster, fileRange(clientId, partsFolderOf(name), undefined)))
+      lastAt = Math.max(lastAt, ...rows.map((row) => ageStartOf(listedFile(clientId, row))));
+    return lastAt;
+  }
+
+  /** Skips the rest of an upload that exists, so a pass does not read all parts. */
+  async *#removeOrphanedParts(clientId: ClientId): AsyncGenerator<void, void> {
+    const { catalog } = this.#options.cluster;
+    const isOrphan = (part: FileRecord) => readFile(catalog, clientId, uploadOfPart(part)) === undefined;
+    for (let range = fileRange(clientId, allPartsPrefix, undefined); ; ) {
+      const rows = await catalog.range({ ...range, limit: partsPerRead });
+      const parts = rows.map((row) => listedFile(clientId, row));
+      const [lastRow, last] = [rows.at(-1), parts.at(-1)];
+      if (lastRow === undefined || last === undefined) return;
+      const next = isOrphan(last)
+        ? keyAfter(lastRow.key)
+        : afterFilePrefix(clientId, partsFolderOf(uploadOfPart(last)));
+      range = rangeFrom(range, next);
+      yield* this.#remove(parts.filter(isOrphan));
+      yield;
+    }
+  }
+
+  #remove(files: readonly FileRecord[]): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    const isExpiry = hasFeature(readLevel(cluster.catalog), "uploadsByBucket") || undefined;
+    const common = { preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at: clock.wallMs(), isExpiry };
+    const removals = files.map(({ clientId, name }): FileCommand => ({ type: "remove", clientId, name, ...common }));
+    return proposeInBatches(cluster, removals);
+  }
+}

@@ -1,0 +1,29 @@
+/** Changes the settings of the whole store, for an operator. */
+
+import { DepositoError } from "../../base/errors.ts";
+import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { readStoreSettings, type StoreSettings } from "../../catalog/tables/store-settings.ts";
+import type { ServiceOptions } from "../options.ts";
+import { type MembershipContext, memberChangeIdempotency, proposeOnce } from "../request/propose-once.ts";
+
+/**
+ * Returns the settings after the change. Omitted ones are kept.
+ * @throws {DepositoError} `node-mismatch` if the cluster's level has no such settings; `no-quorum`
+ */
+export async function setStoreSettings(
+  { replication }: Pick<ServiceOptions, "replication">,
+  change: StoreSettings,
+  { key, isAborted }: MembershipContext = {},
+): Promise<StoreSettings> {
+  const command = { type: "set-store", ...change } as const;
+  await replication.barrier();
+  if (levelOfCommand(command) > readLevel(replication.catalog))
+    throw new DepositoError(
+      "node-mismatch",
+      `the store has settings from level ${levelOfCommand(command)}: upgrade all nodes, and run deposito node raise-level`,
+    );
+  const idempotency = key === undefined ? undefined : memberChangeIdempotency(key, [command]);
+  await proposeOnce(replication, command, { isAborted, idempotency }, "operator");
+  return readStoreSettings(replication.catalog);
+}
