@@ -7,6 +7,7 @@ import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import { hasCode } from "../base/errors.ts";
 import { minioStamp } from "../server/directory/minio-state.ts";
+import { serverLayout } from "../server/directory/server-directory.ts";
 import { refusal } from "../server/refusal.ts";
 import type { Job } from "./job.ts";
 import { totalsText } from "./progress.ts";
@@ -29,12 +30,12 @@ export interface Checked extends Scan {
 export async function checkMinio(job: Job, { maxListed = Infinity, verify = false }): Promise<Checked> {
   const report = new Report(job.skips, job.print, maxListed);
   const [scan, stamps] = await whileWatching(job, report, () => scanMinio(job, report.add, verify));
-  const paths = job.directories.map(shellQuote).join(" ");
+  const paths = job.sources.map(shellQuote).join(" ");
   if (hasChanged(job, scan))
     throw refusal(
       `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
     );
-  job.print([summaryOf(scan)]);
+  job.print([summaryOf(scan), ...warningsOf(job, scan).map((warning) => `Warning: ${warning}`)]);
   const advice = report.conclude();
   // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
   if (job.stored.length === 0) await checkSpace(job, scan);
@@ -87,6 +88,18 @@ function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, to
   return `Found ${totalsText(totals)}; ${texts.join(", ")}`;
 }
 
+function warningsOf({ sources, directories }: Job, { volume }: Scan): readonly string[] {
+  const dead = sources.filter((path) => !directories.includes(path));
+  const blank = directories.filter((path) => !volume.disks.includes(path));
+  return [
+    ...volume.warnings,
+    ...dead.map((path) => `deposito cannot use ${path}, and runs without it`),
+    ...blank.map(
+      (path) => `${path} becomes a disk of deposito. If it is only the mount point of a dead disk, leave it out`,
+    ),
+  ];
+}
+
 export async function stampsOf(directories: readonly string[]): Promise<Stamps> {
   return new Map(await Promise.all(directories.map(async (path) => [path, await minioStamp(path)] as const)));
 }
@@ -94,7 +107,8 @@ export async function stampsOf(directories: readonly string[]): Promise<Stamps> 
 async function checkSpace({ directories, config, print }: Job, { totals, readableBytes }: Scan): Promise<void> {
   const replicas = Math.min(config.defaultReplicas, directories.length);
   const replicaBytes = readableBytes + totals.versions * overheadBytes;
-  const disks = await Promise.all(directories.map(freeSpaceOf));
+  const states = directories.map((path) => serverLayout(path).state);
+  const disks = await Promise.all(states.map(freeSpaceOf));
   let [usable, free] = [0, 0];
   for (const sharing of Map.groupBy(disks, ({ device }) => device).values()) {
     const bytes = Math.max(0, (sharing[0]?.freeBytes ?? 0) - config.limits.minFreeBytes);
@@ -109,7 +123,8 @@ async function checkSpace({ directories, config, print }: Job, { totals, readabl
   if (usable < replicas * replicaBytes)
     throw refusal(
       `the import lacks ${sizeText(replicas * replicaBytes - usable, "en")} of space. Nothing was changed. Free that ` +
-        "much, or copy the buckets to another machine with mc mirror (docs/from-minio.md)",
+        `much, or mount another disk at ${states.length > 1 ? "each of " : ""}${states.join(", ")}, where the copy goes. ` +
+        "Or copy the buckets to another machine with mc mirror (docs/from-minio.md)",
     );
 }
 

@@ -3,7 +3,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { repeatEvery, systemClock } from "../base/clock.ts";
+import { hasCode } from "../base/errors.ts";
 import { newServerDirectory, updatedServerDirectory } from "../server/choose-manifest.ts";
+import { minioStamp } from "../server/directory/minio-state.ts";
 import { type ServerDirectory, serverLayout } from "../server/directory/server-directory.ts";
 import { findRefusal, knownFrom, manifestOf } from "../server/disks/disk-rules.ts";
 import { expandDirectories } from "../server/disks/ellipsis.ts";
@@ -18,7 +20,9 @@ import { parseSkips } from "./report.ts";
 
 export interface Job extends ServerConfig, Disposable {
   readonly settings: ServerSettings;
-  /** Absolute. */
+  /** Absolute. All that were named, and so may hold a disk of MinIO. */
+  readonly sources: readonly string[];
+  /** Those of them that deposito can use. A dead disk is left out, as it is by the ordinary start. */
   readonly directories: readonly string[];
   /** The directories that an earlier start has written to. */
   readonly stored: readonly ServerDirectory[];
@@ -35,10 +39,8 @@ const progressEveryMs = 5000;
 /** Writes nothing. Prints the progress until the job is disposed. @throws {DepositoError} `config-invalid` */
 export async function openJob(settings: ServerSettings, control: Pick<Job, "print" | "stop">): Promise<Job> {
   const skips = parseSkips(settings.importSkip);
-  const directories = expandDirectories(settings.directories).map((path) => resolve(path));
-  const disks = await Promise.all(
-    directories.map(async (path) => ({ path, state: await inspectDisk(path, settings) })),
-  );
+  const sources = expandDirectories(settings.directories).map((path) => resolve(path));
+  const disks = await Promise.all(sources.map(async (path) => ({ path, state: await inspectDisk(path, settings) })));
   const conflict = findRefusal(disks, knownFrom(disks));
   if (conflict !== undefined) throw refusal(conflict);
   const stored = disks.flatMap(({ state }) => (state.type === "member" ? [state.directory] : []));
@@ -49,8 +51,14 @@ export async function openJob(settings: ServerSettings, control: Pick<Job, "prin
     throw refusal(
       `${early.layout.root} is a copy from before the import had finished: put the newest directory back, or leave it out`,
     );
+  const usable = disks.filter(({ state }) => !("reason" in state));
+  const directories = usable.map(({ path }) => path);
   for (const disk of isFinished ? [] : disks) {
-    if ("reason" in disk.state) throw refusal(disk.state.reason);
+    if ("reason" in disk.state) {
+      if (usable.length === 0) throw refusal(disk.state.reason);
+      await requireDead(disk.path, disk.state.reason);
+      continue;
+    }
     const manifest = manifestOf(disk);
     if (manifest === undefined ? existsSync(serverLayout(disk.path).data) : manifest.minioImport === undefined)
       throw refusal(
@@ -79,6 +87,12 @@ export async function openJob(settings: ServerSettings, control: Pick<Job, "prin
     progress.sample(systemClock.monotonicMs());
     if (settings.output !== "quiet") control.print([progress.text]);
   });
-  const job = { settings, directories, stored, isFinished, network, skips, progress };
+  const job = { settings, sources, directories, stored, isFinished, network, skips, progress };
   return { ...control, ...config, ...job, [Symbol.dispose]: stopPrinting };
+}
+
+/** A disk that still shows MinIO's files, or keeps them from this user, has a fault that the operator can correct. */
+async function requireDead(path: string, reason: string): Promise<void> {
+  const isAlive = await minioStamp(path).then(Boolean, (error: unknown) => hasCode(error, "config-invalid"));
+  if (isAlive) throw refusal(`${reason}. If that disk is failing, leave it out: the import then uses parity`);
 }

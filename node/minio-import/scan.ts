@@ -28,7 +28,7 @@ export interface Scan {
 export async function scanMinio(job: Job, report: ReportProblem, verify = false): Promise<Scan> {
   const totals = job.progress.begin("Checking");
   let readableBytes = 0;
-  const volume = await openVolume(job.directories, report);
+  const volume = await openVolume(job.sources, report);
   const digest = await Digest.ofSettings(volume);
   const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id ?? replacementRootUser });
   await reportUploads(volume, report);

@@ -10,6 +10,7 @@ import { hiddenKeyAdvice } from "./announce.ts";
 import { formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
+import { noteMountedState } from "./directory/mounted-state.ts";
 import {
   findLastStart,
   findServerDirectory,
@@ -29,7 +30,7 @@ export interface OpenServer extends ServerConfig {
   readonly inspection: Inspection;
   readonly directory: ServerDirectory;
   readonly lock: DiskLock;
-  /** What has changed for the worse since an earlier start. */
+  /** What has changed for the worse since an earlier start, or may at the next. */
   readonly warnings: readonly string[];
   readonly lastStart: LastStart;
 }
@@ -83,7 +84,8 @@ export async function openServer(
     await lock.release();
     throw error;
   }
-  return { ...config, settings, inspection, directory, lock, lastStart, warnings: lostTlsWarnings(lastStart) };
+  const warnings = [...lostTlsWarnings(lastStart), ...noteMountedState(layout)];
+  return { ...config, settings, inspection, directory, lock, lastStart, warnings };
 }
 
 // Notices that a server which had TLS runs without it, as when the mount with its certificate is missing.

@@ -162,20 +162,58 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     const container = await startOn(t, volume);
 
     assert.match(await userOf(container), /^0:/);
-    assert.match(container.output(), /runs as root.*cannot read \S+format\.json/);
+    assert.match(container.output(), /runs as root.*cannot read \S+\.minio\.sys/);
     assert.equal(await send(container, application, { path: "one.txt" }), letter);
   });
 
+  test("Root: one file of MinIO that only another user can read keeps root too", {
+    skip: lacks("minio"),
+  }, async (t) => {
+    const volume = await minioVolume(t);
+    const [part = ""] = fs.globSync(join(volume, "letters/one.txt/*/part.1"));
+    fs.chownSync(part, 1001, 1001);
+    fs.chmodSync(part, 0o600);
+
+    const container = await startOn(t, volume);
+
+    assert.match(await userOf(container), /^0:/);
+    assert.match(container.output(), /runs as root.*cannot read \S+part\.1/);
+    assert.equal(await send(container, application, { path: "one.txt" }), letter);
+  });
+
+  test("Root: a second volume at .deposito takes the copy, and the server does not start without it", {
+    skip: lacks("minio"),
+  }, async (t) => {
+    const [volume, second] = [await minioVolume(t), await hostFolder()];
+    for (const folder of [join(volume, ".deposito"), join(second, "lost+found")]) fs.mkdirSync(folder, 0o700);
+    const mount = { source: second, target: "/data/.deposito", isWritable: true };
+    const volumes = [{ source: volume, target: "/data", isWritable: true }, mount];
+    const start = async (service: Service = {}) =>
+      startContainer(t, await theImage(), { environment, ...service }, { volumes });
+
+    const container = await start();
+
+    assert.equal(await userOf(container), "1000:1000");
+    assert.equal(await send(container, application, { path: "one.txt" }), letter);
+    await container.stop();
+    await assertRefused(await startOn(t, volume), /is not mounted at \/data\/\.deposito/);
+    const reset = await start({ command: ["reset", "/data", "--force"] });
+    assert.equal((await reset.exited()).code, 0, reset.output());
+    assert.deepEqual(fs.readdirSync(second), ["lost+found"]);
+  });
+
   for (const advice of ["chmod -R a+rX * .minio.sys", 'user: "0:0"'])
-    test(`Root: the dry run and the start refuse a bucket that only root can read, and ${advice} helps`, {
+    test(`Root: the dry run and the start of a chosen user refuse a bucket that only root can read, and ${advice} helps`, {
       skip: lacks("minio"),
     }, async (t) => {
       const volume = await minioVolume(t);
+      fs.chownSync(volume, 1000, 1000);
       fs.chmodSync(join(volume, "letters"), 0o700);
+      const user = "1000:1000";
       const before = entriesOf(volume);
-      await assertRefused(await startOn(t, volume, { command: ["import", "/data", "--dry-run"] }), /EACCES/);
+      await assertRefused(await startOn(t, volume, { user, command: ["import", "/data", "--dry-run"] }), /EACCES/);
       assert.deepEqual(entriesOf(volume), before);
-      const refused = await startOn(t, volume);
+      const refused = await startOn(t, volume, { user });
       await assertRefused(refused, /EACCES/);
       assert.ok(refused.output().includes(advice), refused.output());
 

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdirSync, rmSync, utimesSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { findServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { resetDirectory } from "../../node/server/directory/write-directory.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
+import { runDeposito } from "../support/run-deposito.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
 
 const names = ["d1", "d2", "d3", "d4"];
@@ -41,15 +42,12 @@ test("Import: every disk of a set takes replicas, so the data outlives any one o
   for (let count = 0; count < 40; count++) assert.equal(await machine.s3("GET", `/photos/${count}`), photo(count));
 });
 
-test("Import: no disk serves if one of the set is missing, or if MinIO has written since", async (t) => {
+test("Import: no disk serves if most of the set is missing, or if MinIO has written since", async (t) => {
   const machine = await TestMachine.create(t);
   fill(machine);
   machine.launch(["d1", "--import-skip", "missing-disk"]);
   assert.equal(await machine.exited, 1);
   assert.match(machine.stderr, /has 4 disks, and only 1 of them are here/);
-  machine.launch(names.slice(0, 3));
-  assert.equal(await machine.exited, 1);
-  assert.match(machine.stderr, /--import-skip missing-disk/);
   await machine.start(...names);
   await machine.stop();
   for (const name of names) {
@@ -77,4 +75,24 @@ test("Import: a disk that was reset joins again, although it has MinIO's files",
 
   await machine.eventually("d3 is a member", () => machine.nodeId("d3") !== undefined);
   assert.doesNotMatch(machine.stdout, /Importing/);
+});
+
+test("Import: a dead disk in the command costs no object, and does not keep MinIO's files from being removed", async (t) => {
+  const machine = await TestMachine.create(t);
+  fill(machine);
+  rmSync(machine.path("d1"), { recursive: true });
+  writeFileSync(machine.path("d1"), "");
+
+  await machine.start(...names);
+
+  assert.match(machine.stdout, /Warning: This MinIO has 4 disks, and only 3 .*\nWarning: deposito cannot use \S+d1/);
+  await machine.settled(names.slice(1));
+  const { clientId, secret } = machine.rootKey;
+  const variables = { DEPOSITO_PROFILES: "none", MINIO_ROOT_USER: clientId, MINIO_ROOT_PASSWORD: secret };
+  const removal = await runDeposito(["import", ...names, "--remove-minio", "--force"], variables, {
+    folder: machine.folder,
+  });
+  assert.equal(removal.code, 0, removal.stdout + removal.stderr);
+  assert.ok(!existsSync(machine.path("d2/photos")));
+  for (let count = 0; count < 40; count++) assert.equal(await machine.s3("GET", `/photos/${count}`), photo(count));
 });

@@ -72,7 +72,7 @@ test("Removing MinIO's files: after a stop at any file, no disk is MinIO's, and 
     const onDeleted = () => assert.ok(++count < stopAt, "stopped");
     await assert.rejects(finishRemoval(directories, ["photos"], { ...silent, onDeleted }), /stopped/);
     assert.ok(!directories.some((disk) => existsSync(join(disk, ".minio.sys/format.json"))));
-    const disks = findMinioDisks(directories);
+    const disks = await findMinioDisks(directories);
     assert.equal(await finishRemoval(disks, interruptedRemoval(disks)!, silent), true);
     assert.deepEqual(directories.flatMap(entriesOf), []);
   }
@@ -89,8 +89,21 @@ test("Removing MinIO's files: nothing is deleted without a comparison while MinI
   assert.equal(interruptedRemoval(disks), undefined);
 });
 
-test("Removing MinIO's files: a .minio.sys that is a link is refused", (t) => {
+test("Removing MinIO's files: a .minio.sys that is a link is refused", async (t) => {
   const disk = diskWith(t, []);
   symlinkSync(join(diskWith(t, minioFiles), ".minio.sys"), join(disk, ".minio.sys"));
-  assert.throws(() => findMinioDisks([disk]), /is a symbolic link or a mount point/);
+  await assert.rejects(findMinioDisks([disk]), /is a symbolic link or a mount point/);
+});
+
+test("Removing MinIO's files: buckets without .minio.sys go too, but not beside formatted disks", async (t) => {
+  const bare = [diskWith(t, ["photos/a/xl.meta"]), diskWith(t, ["photos/a/xl.meta"])];
+  const formatted = diskWith(t, minioFiles);
+  assert.deepEqual(await findMinioDisks([formatted, ...bare]), [formatted]);
+  assert.equal(interruptedRemoval(await findMinioDisks(bare)), undefined, "nothing is deleted without a comparison");
+
+  await beginRemoval(bare.slice(0, 1), ["photos"]);
+
+  const disks = await findMinioDisks(bare);
+  assert.equal(await finishRemoval(disks, interruptedRemoval(disks)!, silent), true);
+  assert.deepEqual(bare.flatMap(entriesOf), []);
 });

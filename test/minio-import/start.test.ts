@@ -3,11 +3,15 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import {
+  cpSync,
   existsSync,
   globSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
+  symlinkSync,
   truncateSync,
   utimesSync,
   writeFileSync,
@@ -22,7 +26,7 @@ import { importMinio } from "../../node/minio-import/run.ts";
 import { openWaitingPorts } from "../../node/minio-import/waiting-ports.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
 import { findServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
-import { updateManifest, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
+import { resetDirectory, updateManifest, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
 import type { ServerFlags } from "../../node/server/flags.ts";
 import { restoreServer, type ServerRestoreOptions } from "../../node/server/recovery/server-recovery.ts";
 import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
@@ -323,9 +327,60 @@ test("Import: too little space is refused before any write", async (t) => {
   const config = join(server.folder, "config.json");
   writeFileSync(config, JSON.stringify({ limits: { minFreeBytes: 2 ** 50 } }));
 
-  await assert.rejects(minio.import({ config }), /lacks 1.0 KiB of space/);
+  await assert.rejects(minio.import({ config }), /lacks 1.0 KiB of space.*mount another disk at \S+\.deposito, /);
 
   assert.ok(!existsSync(minio.path(".deposito")));
+});
+
+test("Import: buckets without .minio.sys are imported once, with a warning, and keep their locks", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  const id = randomUUID();
+  volume.put("photos", "held", [{ id, body: "held", headers: { "x-amz-object-lock-legal-hold": "ON" } }]);
+  rmSync(minio.path(".minio.sys"), { recursive: true });
+  assert.equal(await minio.state(), "unimported");
+
+  await minio.import();
+
+  assert.match(minio.output(), /Warning: There is no \.minio\.sys, so there are no users/);
+  assert.equal(await minio.state(), undefined);
+  await server.start();
+  assert.deepEqual([await server.buckets(), await minio.read("/photos/a")], [["empty", "photos"], "first"]);
+  assert.equal((await server.s3("DELETE", `/photos/held?versionId=${id}`)).status, 403);
+  assert.doesNotMatch(server.logged.join(), /not served/);
+  assert.ok(existsSync(minio.path("empty")));
+});
+
+test("Import: neither a bucket nor the folder above MinIO's directory is taken for one", async (t) => {
+  const { server, volume, ...minio } = await onMinio(t);
+  volume.put("photos", "folder/b", [{}]);
+  volume.put("photos", "top", [{}]);
+
+  for (const directory of [server.folder, minio.path("photos")])
+    await assert.rejects(inspectDirectory(directory), /holds other files/);
+});
+
+test("Import: a store on another disk is not imported again without that disk, until it is reset", async (t) => {
+  const { server, ...minio } = await onMinio(t);
+  const [state, disk] = [minio.path(".deposito"), join(server.folder, "disk")];
+  mkdirSync(join(disk, "lost+found"), { recursive: true });
+  symlinkSync(disk, state);
+  await minio.import();
+  const absent = /is not mounted at \S+\.deposito\. .*rm \S+\.deposito-mounted/;
+
+  renameSync(disk, `${disk}-away`);
+  mkdirSync(disk);
+  await assert.rejects(minio.import(), absent);
+  renameSync(`${disk}-away`, disk);
+  // An older copy, which the mount had hidden.
+  rmSync(state);
+  cpSync(disk, state, { recursive: true });
+  await assert.rejects(minio.state(), absent);
+  rmSync(state, { recursive: true });
+  symlinkSync(disk, state);
+  assert.equal(await minio.state(), undefined);
+
+  await resetDirectory(findServerDirectory(server.directory)!);
+  assert.deepEqual([readdirSync(disk), await minio.state()], [["lost+found"], "unimported"]);
 });
 
 test("Import: MinIO's data goes only into a new store, and no other command takes its directory", async (t) => {

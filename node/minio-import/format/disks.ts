@@ -6,16 +6,13 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { parseJson } from "../../base/json.ts";
 import { minioFolder } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
-import type { ReportProblem } from "../problems.ts";
-import { asUnreadable, readBytes, statOf } from "./files.ts";
-
-/** The directories of the disks that share their keys, in MinIO's order. A missing disk is undefined. */
-export type ErasureSet = readonly (string | undefined)[];
+import { UnreadableError } from "../problems.ts";
+import { arrangeBareDisks } from "./bare-buckets.ts";
+import { asUnreadable, linkError, readBytes, statOf } from "./files.ts";
+import { type ErasureSet, isReadable } from "./quorum.ts";
 
 /** MinIO keeps its settings as the objects of this bucket. */
 export const systemBucket = minioFolder;
-/** MinIO ignores other folders, such as `lost+found` and `.deposito`. */
-export const bucketName = /^(?!minio$)[a-z\d][\w.:-]{1,61}[a-z\d]$/i;
 
 const maxFormatBytes = 1024 * 1024;
 const mirrorAdvice = "Start deposito on another directory, and copy the objects from a running MinIO with mc mirror.";
@@ -30,13 +27,21 @@ const formatSchema = z.object({
 });
 type Format = z.infer<typeof formatSchema>;
 
-/** Reports each missing disk. @throws {DepositoError} a refusal, unless the directories are disks of one pool */
-export async function findSets(directories: readonly string[], report: ReportProblem): Promise<ErasureSet[]> {
+export interface Disks {
+  readonly sets: readonly ErasureSet[];
+  /** What is missing, as far as it costs no object. */
+  readonly warnings: readonly string[];
+}
+
+/** @throws {DepositoError} a refusal, unless the directories are enough disks of one pool */
+export async function findDisks(directories: readonly string[]): Promise<Disks> {
   const found = new Map<string, string>();
+  const faults = new Map<string, string>();
   let first: { readonly directory: string; readonly format: Format } | undefined;
   for (const directory of directories) {
-    const format = await readFormat(directory);
-    if (format === undefined) continue;
+    const format = await readFormat(directory).catch(asUnreadable);
+    if (format instanceof UnreadableError) faults.set(directory, format.message);
+    if (format === undefined || format instanceof UnreadableError) continue;
     first ??= { directory, format };
     const twin = found.get(format.xl.this);
     const both = `${shellQuote(twin ?? first.directory)} and ${shellQuote(directory)}`;
@@ -46,51 +51,55 @@ export async function findSets(directories: readonly string[], report: ReportPro
     if (twin !== undefined) throw refusal(`${both} hold the same MinIO disk. Name only the one that MinIO used.`);
     found.set(format.xl.this, directory);
   }
-  if (first === undefined)
+  if (first === undefined) return await withoutFormat(directories, [...faults.values()]);
+  const sets = first.format.xl.sets.map((set) => set.map((id) => found.get(id)));
+  const others = directories.filter((directory) => !sets.flat().includes(directory));
+  const causes = others.map((directory) => faults.get(directory) ?? `${directory} holds none of MinIO's disks`);
+  const count = `This MinIO has ${sets.flat().length} disks, and only ${found.size} of them are here`;
+  // MinIO itself can read nothing with fewer, so there is nothing that a flag could accept.
+  if (!sets.every(isReadable))
+    throw refusal(`${[count, ...causes].join("; ")}. Name all directories. Each set needs half of its disks.`);
+  const isWhole = found.size === sets.flat().length;
+  return { sets, warnings: isWhole ? [] : [`${[count, ...causes].join("; ")}. Parity stands in for the rest`] };
+}
+
+async function withoutFormat(directories: readonly string[], faults: readonly string[]): Promise<Disks> {
+  if (faults.length > 0)
+    throw refusal(
+      `${faults.join("; ")}. Restore it from a backup. If MinIO still starts on these files, start deposito on ` +
+        "another directory, and copy the objects with mc mirror.",
+    );
+  // A copy or a removal that has stopped halfway may have left a user without the policy that limits it.
+  const folders = await Promise.all(directories.map((directory) => statOf(join(directory, systemBucket))));
+  const sets = folders.some(Boolean) ? undefined : await arrangeBareDisks(directories);
+  if (sets === undefined)
     throw refusal(
       `There is no ${systemBucket}/format.json in ${directories.map(shellQuote).join(", ")}, so MinIO's data cannot ` +
-        `be read. If MinIO stored objects there, restore that file. If it never finished its first start, ` +
+        `be read. Restore that file. To import only the objects, or if MinIO never finished its first start, ` +
         `move ${systemBucket} away.`,
     );
-  const { sets } = first.format.xl;
-  const ids = sets.flat();
-  // MinIO itself can read nothing with fewer, so there is nothing that a flag could accept.
-  if (sets.some((set) => 2 * set.filter((id) => found.has(id)).length < set.length))
-    throw refusal(`This MinIO has ${ids.length} disks, and only ${found.size} of them are here. Name all directories.`);
-  for (const [index, id] of ids.entries())
-    if (!found.has(id))
-      report({
-        kind: "missing-disk",
-        subject: `disk ${index + 1} of ${ids.length}`,
-        reason: `no directory holds MinIO's disk ${id}; name its directory, or let MinIO heal a blank one first`,
-      });
-  return sets.map((set) => set.map((id) => found.get(id)));
+  const warning =
+    `There is no ${systemBucket}, so there are no users, policies or bucket settings to import. Every bucket becomes ` +
+    `private. If you have that folder, put it beside the buckets before the import`;
+  return { sets, warnings: [warning] };
 }
 
 export function severalPools(): Error {
   return refusal(`This MinIO has several server pools, which deposito cannot import. ${mirrorAdvice}`);
 }
 
-/** Undefined for a blank disk. */
+/** Undefined for a blank disk. @throws {UnreadableError} */
 async function readFormat(directory: string): Promise<Format | undefined> {
-  const path = join(directory, systemBucket, "format.json");
-  const unreadable = (why: string): Error =>
-    refusal(
-      `${shellQuote(path)} ${why}. Restore it from a backup. If MinIO still starts on these files, start deposito on ` +
-        "another directory, and copy the objects with mc mirror.",
-    );
-  let file: Buffer | undefined;
-  try {
-    if ((await statOf(join(directory, systemBucket)))?.isSymbolicLink()) throw unreadable("is behind a symbolic link");
-    file = await readBytes(path, maxFormatBytes);
-  } catch (error) {
-    throw unreadable(`cannot be read: ${asUnreadable(error).message}`);
-  }
+  const folder = join(directory, systemBucket);
+  const path = join(folder, "format.json");
+  if ((await statOf(folder))?.isSymbolicLink()) throw linkError(folder);
+  const file = await readBytes(path, maxFormatBytes);
   if (file === undefined) return undefined;
   const json = parseJson(file.toString());
   if (z.object({ format: z.literal("fs") }).safeParse(json).success) throw plainFilesRefusal(directory);
   const format = formatSchema.safeParse(json).data;
-  if (format === undefined) throw unreadable("is damaged, or describes a format that deposito does not know");
+  if (format === undefined)
+    throw new UnreadableError("damaged", `${path} is damaged, or describes a format that deposito does not know`);
   return format;
 }
 

@@ -5,9 +5,9 @@
 
 import { isUtf8 } from "node:buffer";
 import * as fs from "node:fs";
+import { constants } from "node:os";
 import { promisify } from "node:util";
-import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { refusal } from "../../server/refusal.ts";
+import { unreadableRefusal } from "../../server/directory/minio-state.ts";
 import { UnreadableError } from "../problems.ts";
 
 // These cost half as much as the file handles of fs/promises.
@@ -18,6 +18,12 @@ const readv = promisify(fs.readv);
 const readOnly = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
 /** A folder up to this size has few entries, and is listed with one call. */
 const smallFolderBytes = 16 * 1024;
+
+const { EIO, ENXIO, ENODEV, EBADMSG } = constants.errno;
+/** How a failing disk answers. XFS and ext4 report damaged metadata as EBADMSG or EUCLEAN, which Node does not name. */
+const mediumFaults = new Map(
+  Object.entries({ EIO, ENXIO, ENODEV, EBADMSG, EUCLEAN: 117 }).map(([name, number]) => [-number, name]),
+);
 
 export type FolderEntry = fs.Dirent<Buffer>;
 
@@ -104,15 +110,10 @@ export function asUnreadable(error: unknown): UnreadableError {
 
 function absentOrThrow(error: unknown, path: string): undefined {
   if (error instanceof UnreadableError) throw error;
-  const { code } = error as NodeJS.ErrnoException;
+  const { code, errno = 0 } = error as NodeJS.ErrnoException;
   if (code === "ENOENT" || code === "ENOTDIR") return undefined;
   if (code === "ELOOP") throw linkError(path);
-  if (code === "EIO") throw new UnreadableError("damaged", `the disk cannot read ${path} (EIO)`);
-  const next =
-    code === "EACCES"
-      ? "To let every user read MinIO's files, run chmod -R a+rX * .minio.sys in its directory. Or run deposito as the " +
-        "owner of MinIO's files, after giving .deposito to that user with chown -R. In a container that is usually " +
-        'root: set user: "0:0", or in Kubernetes runAsUser: 0 and an empty DEPOSITO_RUN_AS.'
-      : "Remove the cause, and start again.";
-  throw refusal(`MinIO's ${shellQuote(path)} cannot be read (${code ?? String(error)}). ${next}`, error);
+  const fault = mediumFaults.get(errno);
+  if (fault !== undefined) throw new UnreadableError("damaged", `the disk cannot read ${path} (${fault})`);
+  throw unreadableRefusal(path, error);
 }

@@ -6,6 +6,9 @@
 import { UnreadableError } from "../problems.ts";
 import type { VersionRecord } from "./xl-meta.ts";
 
+/** The directories of the disks that share their keys, in MinIO's order. A missing disk is undefined. */
+export type ErasureSet = readonly (string | undefined)[];
+
 /** What one disk says about a key: its versions, newest first and possibly none, or why that is unknown. */
 export type DiskView = readonly VersionRecord[] | UnreadableError;
 
@@ -18,7 +21,19 @@ export interface AgreedVersion {
   readonly doubt: UnreadableError | undefined;
 }
 
-export const healAdvice = "let MinIO heal it first (mc admin heal)";
+/** A write succeeds on more than half of the disks, so any half knows of it. MinIO reads nothing with fewer. */
+export function isReadable(set: ErasureSet): boolean {
+  return 2 * set.filter((disk) => disk !== undefined).length >= set.length;
+}
+
+/** Whether what some disks of a set have was deleted while they were away, or never written to enough of them. */
+export function isLeftOver(counts: {
+  readonly having: number;
+  readonly lacking: number;
+  readonly all: number;
+}): boolean {
+  return 2 * counts.lacking >= counts.all && counts.lacking > counts.having;
+}
 
 /** Returns the versions, oldest first. @throws {UnreadableError} if too few disks say anything about the key */
 export function agreedVersions(views: readonly DiskView[]): AgreedVersion[] {
@@ -69,10 +84,10 @@ function judge(copies: AgreedVersion["copies"], fault: UnreadableError | undefin
   // MinIO's read quorum is the number of data shards, and half of the disks for a version without bytes.
   const hasBytes = layout?.parts.some(({ storedBytes }) => storedBytes > 0);
   const hasQuorum = records.length >= (layout && hasBytes ? layout.dataShardCount : copies.length / 2);
-  // A deletion succeeds once it has reached a majority.
-  if (!hasQuorum && copies.filter((copy) => copy === undefined).length > copies.length / 2) return undefined;
+  const lacking = copies.filter((copy) => copy === undefined).length;
+  if (!hasQuorum && isLeftOver({ having: records.length, lacking, all: copies.length })) return undefined;
   // Among all disks, a tie is an update that failed, so either side is right. Otherwise it may hide a newer lock.
   if (hasQuorum && (fault === undefined || common.length > second.length)) return { record, copies, doubt: undefined };
-  const reason = `only ${common.length} of ${copies.length} disks agree on this version; ${healAdvice}`;
+  const reason = `only ${common.length} of ${copies.length} disks agree on this version`;
   return { record, copies, doubt: new UnreadableError(fault?.kind ?? "damaged", reason) };
 }

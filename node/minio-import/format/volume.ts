@@ -11,73 +11,97 @@
  */
 
 import { buffer } from "node:stream/consumers";
+import { minioBucketName } from "../../server/directory/minio-state.ts";
+import { refusal } from "../../server/refusal.ts";
 import { type ReportProblem, UnreadableError } from "../problems.ts";
-import { bucketName, type ErasureSet, findSets, severalPools, systemBucket } from "./disks.ts";
+import { findDisks, severalPools, systemBucket } from "./disks.ts";
 import { asUnreadable, linkError, listFolder, readBytes, statOf } from "./files.ts";
-import { agreedVersions, type DiskView } from "./quorum.ts";
+import { agreedVersions, type DiskView, isLeftOver } from "./quorum.ts";
 import type { StoredObject, StoredVersion, Volume } from "./types.ts";
 import { openVersion } from "./version.ts";
-import { childOf, type Folder, walk } from "./walk.ts";
+import { childOf, type Folder, topOf, walk, withoutDisk } from "./walk.ts";
 import { decodeXlMeta } from "./xl-meta.ts";
 
 const folderSuffix = "__XLDIR__";
-const missingDisk = new UnreadableError("missing-disk", "a disk that holds a part of it is missing");
+const missingDisk = new UnreadableError("missing-disk", "a disk that holds a part of it is missing or fails");
 
 /**
- * Reports missing disks, and buckets that are symbolic links.
+ * Reports buckets that are symbolic links.
  * @throws {DepositoError} a refusal, if the directories as a whole cannot be read. So does every method.
  */
 export async function openVolume(directories: readonly string[], report: ReportProblem): Promise<Volume> {
-  const sets = await findSets(directories, report);
-  const disks = sets.flat().filter((disk) => disk !== undefined);
-  const buckets = await findBuckets(sets, report);
+  const { sets, warnings } = await findDisks(directories);
+  const { top, buckets, faults } = await findBuckets(topOf(sets), report);
   const find = async (path: string): Promise<Folder | undefined> => {
-    let folder: Folder | undefined = { path: "", disks };
+    let folder: Folder | undefined = top;
     for (const name of path.split("/"))
       folder = folder === undefined || /^\.{0,2}$/.test(name) ? undefined : await childOf(folder, name);
     return folder;
   };
   const volume: Volume = {
-    disks: directories.filter((directory) => disks.includes(directory)),
+    disks: directories.filter((directory) => top.disks.includes(directory)),
+    warnings: [...warnings, ...faults.map((fault) => `${fault}. Parity stands in for that disk`)],
     buckets: async () => buckets,
     async *objects(bucket, reportKey, prefix = "") {
       const subject = `${bucket}/${prefix}`.replace(/\/$/, "");
       const root = await find(subject).catch(asUnreadable);
       if (root instanceof UnreadableError) reportKey({ kind: root.kind, subject, reason: root.message });
-      else if (root !== undefined) yield* walk(root, (folder) => readObject(sets, folder), reportKey);
+      else if (root !== undefined) yield* walk(root, readObject, reportKey);
     },
     async object(bucket, key) {
       const folder = await find(`${bucket}/${key.replace(/\/$/, folderSuffix)}`);
-      return folder && readObject(sets, folder);
+      return folder && readObject(folder);
     },
   };
   if (await hasSeveralPools(volume)) throw severalPools();
   return volume;
 }
 
-async function findBuckets(sets: readonly ErasureSet[], report: ReportProblem): Promise<string[]> {
-  const buckets = new Set<string>();
-  for (const set of sets) {
-    const disks = set.filter((disk) => disk !== undefined);
-    const counts = new Map<string, number>();
-    // The dot follows a directory that the operator named by a symbolic link.
-    for (const disk of disks)
-      for await (const entry of listFolder(`${disk}/.`)) {
-        const name = entry.name.toString();
-        if (!bucketName.test(name)) continue;
-        if (entry.isDirectory()) counts.set(name, (counts.get(name) ?? 0) + 1);
-        if (entry.isSymbolicLink())
-          report({ kind: "unsupported", subject: name, reason: linkError(`${disk}/${name}`).message });
+/** Also returns the top folder without the disks that cannot be listed, and their faults. */
+async function findBuckets(
+  whole: Folder,
+  report: ReportProblem,
+): Promise<{ readonly top: Folder; readonly buckets: string[]; readonly faults: string[] }> {
+  const listed = new Map<string | undefined, readonly string[]>();
+  const faults: string[] = [];
+  let top = whole;
+  for (const disk of whole.disks) {
+    const names = await listBuckets(disk, report).catch(asUnreadable);
+    if (Array.isArray(names)) listed.set(disk, names);
+    else {
+      faults.push(names.message);
+      try {
+        top = withoutDisk(top, disk, names);
+      } catch (error) {
+        throw refusal(`${faults.join("; ")}. Repair the disk, or restore it from a backup.`, error);
       }
-    // A bucket that most disks lack was deleted while the others were away.
-    for (const [name, count] of counts) if (disks.length - count <= set.length / 2) buckets.add(name);
+    }
   }
-  return [...buckets].sort();
+  const buckets = top.sets.flatMap((set) => {
+    const lists = set.map((disk) => listed.get(disk)).filter((names) => names !== undefined);
+    return [...Map.groupBy(lists.flat(), (name) => name)]
+      .filter(([, { length }]) => !isLeftOver({ having: length, lacking: lists.length - length, all: set.length }))
+      .map(([name]) => name);
+  });
+  return { top, buckets: [...new Set(buckets)].sort(), faults };
 }
 
-async function readObject(sets: readonly ErasureSet[], folder: Folder): Promise<StoredObject | undefined> {
+async function listBuckets(disk: string, report: ReportProblem): Promise<string[]> {
+  const names: string[] = [];
+  // The dot follows a directory that the operator named by a symbolic link.
+  for await (const entry of listFolder(`${disk}/.`)) {
+    const name = entry.name.toString();
+    if (!minioBucketName.test(name)) continue;
+    if (entry.isDirectory()) names.push(name);
+    if (entry.isSymbolicLink())
+      report({ kind: "unsupported", subject: name, reason: linkError(`${disk}/${name}`).message });
+  }
+  return names;
+}
+
+async function readObject(folder: Folder): Promise<StoredObject | undefined> {
   let found: StoredVersion[] | undefined;
-  for (const set of sets) {
+  for (const set of folder.sets) {
     const views = await Promise.all(set.map((disk) => readView(disk, folder).catch(asUnreadable)));
     if (views.every((view) => view === missingDisk || (Array.isArray(view) && view.length === 0))) continue;
     const folders = set.map((disk) => disk && `${disk}/${folder.path}`);
@@ -109,7 +133,7 @@ async function hasSeveralPools(volume: Volume): Promise<boolean> {
     // In this MessagePack, the field `pls` lists the pools, and 0x91 starts a list of one.
     return version !== undefined && /\xa3pls[\x92-\x9f\xdc]/.test((await buffer(version.read())).toString("latin1"));
   } catch (error) {
-    // A missing disk is reported already, and MinIO itself needs this file only to decommission a pool.
+    // MinIO itself needs this file only to decommission a pool.
     asUnreadable(error);
     return false;
   }

@@ -2,12 +2,15 @@
 
 import { type ReportProblem, UnreadableError } from "../problems.ts";
 import { asUnreadable, type FolderEntry, linkError, listFolder, nameOf, statOf } from "./files.ts";
+import { type ErasureSet, isReadable } from "./quorum.ts";
 
 export interface Folder {
   /** From a disk's directory, so it starts with the bucket. */
   readonly path: string;
   /** The disks that have this folder. */
   readonly disks: readonly string[];
+  /** A disk that fails at this folder or above it counts as missing here. */
+  readonly sets: readonly ErasureSet[];
 }
 
 /** The entries of a folder on one disk that are still to be visited. */
@@ -24,19 +27,34 @@ interface Visit<Result> {
 
 const concurrentVisits = 32;
 
-/** Undefined if no disk has such a folder. A symbolic link is not a folder. `known` is a disk that has it. */
-export async function childOf(parent: Folder, name: string, known?: string): Promise<Folder | undefined> {
+export function topOf(sets: readonly ErasureSet[]): Folder {
+  return { path: "", disks: sets.flat().filter((disk) => disk !== undefined), sets };
+}
+
+/** Goes on without a disk that has failed. @throws `error`, if the other disks of its set may not know all keys */
+export function withoutDisk({ path, disks, sets }: Folder, disk: string, error: unknown): Folder {
+  const fault = asUnreadable(error);
+  const rest = sets.map((set) => set.map((each) => (each === disk ? undefined : each)));
+  if (!rest.every(isReadable)) throw fault;
+  return { path, disks: disks.filter((each) => each !== disk), sets: rest };
+}
+
+/** Undefined if no disk has such a folder. A symbolic link is not a folder. `lister` is a disk that has listed it. */
+export async function childOf(parent: Folder, name: string, lister?: string): Promise<Folder | undefined> {
   const path = parent.path === "" ? name : `${parent.path}/${name}`;
-  const disks: string[] = [];
+  let folder: Folder = { path, disks: [], sets: parent.sets };
+  if (parent.disks.length === 1 && lister !== undefined) return { ...folder, disks: [lister] };
   for (const disk of parent.disks) {
-    const stats = disk === known ? undefined : await statOf(`${disk}/${path}`);
-    if (stats?.isSymbolicLink() && known === undefined) throw linkError(`${disk}/${path}`);
-    if (disk !== known && !stats?.isDirectory()) continue;
+    const stats = await statOf(`${disk}/${path}`).catch((error: unknown) => {
+      folder = withoutDisk(folder, disk, error);
+    });
+    if (stats?.isSymbolicLink() && lister === undefined) throw linkError(`${disk}/${path}`);
+    if (!stats?.isDirectory()) continue;
     // The first disk that has a folder visits it, so no set of the visited names is needed.
-    if (known !== undefined && disks.length === 0 && disk !== known) return undefined;
-    disks.push(disk);
+    if (lister !== undefined && folder.disks.length === 0 && disk !== lister) return undefined;
+    folder = { ...folder, disks: [...folder.disks, disk] };
   }
-  return disks.length === 0 ? undefined : { path, disks };
+  return folder.disks.length === 0 ? undefined : folder;
 }
 
 /** Yields what `read` finds in each folder below `root`, and reports the folders that cannot be read. */
@@ -50,25 +68,16 @@ export async function* walk<Result>(
     report({ kind, subject, reason: message });
     return undefined;
   };
-  const list = (folder: Folder): Listing[] =>
-    folder.disks.flatMap((disk): Listing[] => {
-      try {
-        const all = listFolder(`${disk}/${folder.path}`);
-        if (!Array.isArray(all)) return [{ folder, disk, entries: all }];
-        return all.every((entry) => entry.isFile()) ? [] : [{ folder, disk, entries: all.values() }];
-      } catch (error) {
-        return reporter(folder.path)(error) ?? [];
-      }
-    });
+  const listOrReport = async (folder: Folder) => (await list(folder).catch(reporter(folder.path))) ?? [];
   const visit = async ({ folder: parent, disk }: Listing, entry: FolderEntry): Promise<Visit<Result>> => {
     const path = `${parent.path}/${entry.name.toString()}`;
     const folder = await enter(parent, disk, entry).catch(reporter(path));
     if (folder === undefined) return { listings: [] };
-    return { result: await read(folder).catch(reporter(path)), listings: list(folder) };
+    return { result: await read(folder).catch(reporter(path)), listings: await listOrReport(folder) };
   };
 
   // Depth first, so that few listings are open.
-  const open = list(root);
+  const open = await listOrReport(root);
   const visits: Promise<Visit<Result>>[] = [];
   try {
     while (open.length > 0 || visits.length > 0) {
@@ -91,6 +100,27 @@ export async function* walk<Result>(
   } finally {
     await Promise.allSettled([...visits, ...open.map(async ({ entries }) => entries.return?.())]);
   }
+}
+
+async function list(whole: Folder): Promise<Listing[]> {
+  let folder = whole;
+  const found: Omit<Listing, "folder">[] = [];
+  for (const disk of whole.disks) {
+    const path = `${disk}/${whole.path}`;
+    try {
+      const all = listFolder(path);
+      if (Array.isArray(all)) {
+        if (!all.every((entry) => entry.isFile())) found.push({ disk, entries: all.values() });
+        continue;
+      }
+      // The other disks leave to this one what it has, so a failure must show before the first entry is visited.
+      if (whole.disks.length > 1) for await (const _ of listFolder(path));
+      found.push({ disk, entries: all });
+    } catch (error) {
+      folder = withoutDisk(folder, disk, error);
+    }
+  }
+  return found.map((listing) => ({ ...listing, folder }));
 }
 
 async function enter(parent: Folder, disk: string, entry: FolderEntry): Promise<Folder | undefined> {

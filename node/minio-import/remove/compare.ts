@@ -1,6 +1,7 @@
 /** Finds what exists only in MinIO's directories, by comparing them with what the running server returns. */
 
 import { createHash } from "node:crypto";
+import { resolve } from "node:path";
 import aws4 from "aws4";
 import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { refusal } from "../../server/refusal.ts";
@@ -26,11 +27,13 @@ export interface RunningServer {
 
 /**
  * Prints each difference, and returns their number with the buckets that it has compared.
+ * `disks` are those that are to be emptied.
  * @throws {DepositoError} if the server cannot read one of its files
  */
 export async function compareMinio(
   job: Job,
   server: RunningServer,
+  disks: readonly string[],
 ): Promise<{ readonly buckets: readonly string[]; readonly differences: number }> {
   let differences = 0;
   const list = (line: string): void => {
@@ -44,10 +47,13 @@ export async function compareMinio(
   });
   if (job.stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest))
     list("objects or settings that MinIO has changed since the import");
+  job.print(volume.warnings.map((warning) => `Warning: ${warning}`));
+  for (const disk of disks)
+    if (!volume.disks.includes(resolve(disk))) list(`${disk}: this disk cannot be read, so it was not compared`);
   const buckets = await volume.buckets();
   const done = job.progress.begin("Comparing", totals);
   for (const bucket of buckets) {
-    for (const disk of job.directories) for (const line of uncomparedFiles(disk, bucket)) list(line);
+    for (const disk of volume.disks) for (const line of uncomparedFiles(disk, bucket)) list(line);
     await forEachObject(volume.objects(bucket, report), (object) => compareObject(server, object, done, report));
   }
   job.print([`Compared ${totalsText(done)} with deposito. Differences: ${differences}`]);

@@ -13,7 +13,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { readJsonFile } from "../../config/settings-file.ts";
-import { minioFolder as system } from "../../server/directory/minio-state.ts";
+import { hasBareBuckets, minioFolder as system } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
 import { syncFolder } from "../../storage/system/atomic-file.ts";
 
@@ -62,9 +62,16 @@ export function* uncomparedFiles(disk: string, bucket: string): Generator<string
 }
 
 /** The directories that are MinIO's disks, or were until a removal began. @throws {DepositoError} `config-invalid` */
-export function findMinioDisks(directories: readonly string[]): readonly string[] {
-  const disks = directories.filter((directory) => has(directory, format) || has(directory, plan));
-  const linked = disks.find((disk) => isLink(fs.lstatSync(join(disk, system)), fs.statSync(disk).dev));
+export async function findMinioDisks(directories: readonly string[]): Promise<readonly string[]> {
+  // Beside formatted disks, the import does not read one that has lost its format, so it is not compared either.
+  const isFormatted = directories.some((directory) => has(directory, format) || has(directory, renamedFormat));
+  const disks: string[] = [];
+  for (const directory of directories)
+    if (has(directory, format) || has(directory, plan) || (!isFormatted && (await hasBareBuckets(directory))))
+      disks.push(directory);
+  const linked = disks.find(
+    (disk) => has(disk, system) && isLink(fs.lstatSync(join(disk, system)), fs.statSync(disk).dev),
+  );
   if (linked === undefined) return disks;
   throw refusal(`${join(linked, system)} is a symbolic link or a mount point. Nothing was deleted. Move it into place`);
 }
@@ -76,17 +83,19 @@ export function findMinioDisks(directories: readonly string[]): readonly string[
 export function interruptedRemoval(disks: readonly string[]): readonly string[] | undefined {
   if (disks.some((disk) => has(disk, format) && has(disk, renamedFormat))) return undefined;
   const begun = disks.filter((disk) => !has(disk, format));
-  if (begun[0] === undefined) return undefined;
-  if (begun.length === disks.length) return planSchema.parse(readJsonFile(join(begun[0], plan)));
+  const planned = begun.find((disk) => has(disk, plan));
+  if (planned === undefined) return undefined;
+  if (begun.length === disks.length) return planSchema.parse(readJsonFile(join(planned, plan)));
   const moves = begun.map((disk) => `mv ${shellQuote(join(disk, renamedFormat))} ${shellQuote(join(disk, format))}`);
   throw refusal(`an earlier removal stopped before it deleted anything. Run ${moves.join("; ")}, and try again`);
 }
 
 export async function beginRemoval(disks: readonly string[], buckets: readonly string[]): Promise<void> {
   for (const disk of disks) {
+    fs.mkdirSync(join(disk, system), { recursive: true });
     fs.rmSync(join(disk, plan), { force: true });
     fs.writeFileSync(join(disk, plan), JSON.stringify(buckets), { flag: "wx", flush: true });
-    await syncFolder(join(disk, system));
+    for (const folder of [join(disk, system), disk]) await syncFolder(folder);
   }
 }
 
@@ -98,7 +107,7 @@ export async function finishRemoval(
 ): Promise<boolean> {
   for (const disk of disks) {
     if (has(disk, format)) fs.renameSync(join(disk, format), join(disk, renamedFormat));
-    await syncFolder(join(disk, system));
+    await syncFolder(has(disk, system) ? join(disk, system) : disk);
   }
   let isComplete = true;
   for (const top of [...buckets, system])

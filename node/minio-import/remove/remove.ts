@@ -1,9 +1,9 @@
 /** `deposito import DIR --remove-minio`: decides whether MinIO's files may be deleted, beside the running server. */
 
-import { realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { minioFolder, minioStamp } from "../../server/directory/minio-state.ts";
-import { type LocalServer, readServerDirectory } from "../../server/directory/server-directory.ts";
+import { type LocalServer, readServerDirectory, serverLayout } from "../../server/directory/server-directory.ts";
 import { expandDirectories } from "../../server/disks/ellipsis.ts";
 import { healthcheck } from "../../server/healthcheck.ts";
 import { findLocalServers } from "../../server/local-servers.ts";
@@ -27,9 +27,14 @@ const filesPerProgressLine = 10_000;
 /** Returns whether MinIO's files are gone, or in a dry run would be. @throws {DepositoError} `config-invalid` */
 export async function removeMinio(settings: ServerSettings, options: RemoveOptions): Promise<boolean> {
   const { print } = options;
-  const directories = expandDirectories(settings.directories);
+  const named = expandDirectories(settings.directories);
+  // The command may name a dead disk, as the server's does.
+  const served = named.filter((directory) => existsSync(serverLayout(directory).manifest));
+  const directories = served.length === 0 ? named : served;
   const local = await findServer(directories);
-  const disks = findMinioDisks(directories);
+  for (const path of named)
+    if (!directories.includes(path)) print([`The server does not use ${path}, so it stays as it is.`]);
+  const disks = await findMinioDisks(directories);
   if (disks.length === 0) {
     print([`There is no disk of MinIO in ${directories.join(", ")}. Nothing was deleted.`]);
     return true;
@@ -52,7 +57,7 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
   // Asked first, because the comparison would go stale while the question waits.
   const question = `${interrupted === undefined ? "Compare and delete" : "Delete"} ${what}? MinIO cannot start on them again.`;
   if (!options.isDryRun && !(await options.confirm(question))) return false;
-  const buckets = interrupted ?? (await compare(settings, server, options));
+  const buckets = interrupted ?? (await compare(settings, server, disks, options));
   // The comparison may have taken hours.
   await findServer(directories);
   await requireSafe();
@@ -76,10 +81,11 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
 async function compare(
   settings: ServerSettings,
   server: RunningServer,
+  disks: readonly string[],
   { acceptsLoss, print }: RemoveOptions,
 ): Promise<readonly string[]> {
   using job = await openJob(settings, { print, stop: new AbortController().signal });
-  const { buckets, differences } = await compareMinio(job, server);
+  const { buckets, differences } = await compareMinio(job, server, disks);
   if (differences === 0 || acceptsLoss) return buckets;
   throw stopped(
     "what is listed above exists only in MinIO's directories",

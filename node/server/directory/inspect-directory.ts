@@ -1,13 +1,14 @@
 /** Decides whether `deposito server` may use a directory, and finds the folders that ask for buckets. Writes nothing. */
 
-import type { Dirent } from "node:fs";
+import { type Dirent, opendirSync } from "node:fs";
 import { opendir } from "node:fs/promises";
 import { join, sep } from "node:path";
 import { bucketNameRule } from "../../../client/base/bucket-names.ts";
 import { parsePublicName } from "../../catalog/tables/publications.ts";
 import { refusal } from "../refusal.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
-import { hasMinioEntry, type MinioState, minioStateOf } from "./minio-state.ts";
+import { findsMinioFiles, hasMinioEntry, type MinioState, minioStateOf } from "./minio-state.ts";
+import { requireMountedState } from "./mounted-state.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -51,9 +52,7 @@ export async function inspectDirectory(
     throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
   if (stored !== undefined && stored.manifest.lent === undefined && command === "lend")
     throw refusal(`${root} holds a server's data: start it with deposito server, or lend another directory`);
-  const [minio, hasMinioFiles] = await Promise.all([minioStateOf(root, stored?.manifest), hasMinioEntry(root)]).catch(
-    (error: unknown) => Promise.reject(explainAccessError(layout, error)),
-  );
+  const { minio, hasMinioFiles } = await inspectPlace(layout, stored, command);
   if (minio === "unimported" && command !== "server")
     throw refusal(`${root} holds MinIO's data, which deposito server would import: ${command} another directory`);
   if (minio === "unimported") return { layout, stored, bucketFolders: [], warnings: [], minio, hasMinioFiles };
@@ -76,6 +75,12 @@ export async function inspectDirectory(
   const names = `${foreign.sort().slice(0, maxNamed).join(", ")}${foreign.length > maxNamed ? ` and ${foreign.length - maxNamed} more` : ""}`;
   if (foreign.length > 0 && stored === undefined && command === "lend")
     throw refusal(`${root} holds other files (${names}). Nothing was changed. Lend a new or empty directory`);
+  const closed = stored === undefined && foreign.find((name) => isClosed(join(root, name)));
+  if (closed)
+    throw refusal(
+      `user ${process.geteuid?.()} cannot read ${join(root, closed)}. Nothing was changed. If it is a bucket of MinIO, ` +
+        "run deposito as its owner, or let this user read it with chmod -R a+rX. Otherwise move it away",
+    );
   if (foreign.length > 0 && stored === undefined)
     throw refusal(
       `${root} holds other files (${names}), which deposito would not serve. Nothing was changed. ` +
@@ -86,12 +91,36 @@ export async function inspectDirectory(
   return { layout, stored, bucketFolders: bucketFolders.sort(), warnings, minio, hasMinioFiles };
 }
 
+async function inspectPlace(
+  layout: ServerLayout,
+  stored: ServerDirectory | undefined,
+  command: string,
+): Promise<Pick<Inspection, "minio" | "hasMinioFiles">> {
+  try {
+    // A restore fills the disk that replaces a lost one.
+    if (command !== "restore") requireMountedState(layout);
+    const hasMinioFiles = await findsMinioFiles(layout.root, stored?.manifest);
+    return { hasMinioFiles, minio: await minioStateOf(layout.root, stored?.manifest, hasMinioFiles) };
+  } catch (error) {
+    throw explainAccessError(layout, error);
+  }
+}
+
 async function entriesOf(layout: ServerLayout): Promise<AsyncIterable<Dirent> | readonly Dirent[]> {
   try {
     return await opendir(layout.root);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
     throw explainAccessError(layout, error);
+  }
+}
+
+function isClosed(path: string): boolean {
+  try {
+    opendirSync(path).closeSync();
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EACCES";
   }
 }
 

@@ -10,6 +10,7 @@
  *   DIR/.deposito/lock/            held by the process that uses the directory
  *   DIR/.deposito/new-buckets/     empty folders that root has moved here (`bucket-folders.ts`)
  *   DIR/.deposito/data/            the node's data directory
+ *   DIR/.deposito-mounted          says that `.deposito` is on another disk (`mounted-state.ts`)
  *   DIR/<name>/                    an empty folder that asks for a bucket
  */
 
@@ -25,7 +26,7 @@ import type { Variables } from "../settings/variables.ts";
 export const stateFolder = ".deposito";
 
 export type ServerLayout = Readonly<
-  Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data", string>
+  Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data" | "mountNote", string>
 >;
 
 /** Returns absolute paths. */
@@ -40,6 +41,7 @@ export function serverLayout(directory: string): ServerLayout {
     lastStart: join(state, "last-start.json"),
     lock: join(state, "lock"),
     data: join(state, "data"),
+    mountNote: `${state}-mounted`,
   };
 }
 

@@ -1,7 +1,8 @@
 /** Locks a directory of `deposito server`, and writes its small files atomically and durably. */
 
+import { existsSync } from "node:fs";
 import { access, constants, lchown, mkdir, rename, rm, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
@@ -11,6 +12,7 @@ import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
+import { clearMountNote, isStateElsewhere, stateEntries } from "./mounted-state.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -92,6 +94,7 @@ async function writePrivateFile(path: string, text: string): Promise<void> {
 
 /** Deletes the node with all its replicas. @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
 export async function resetDirectory({ layout, manifest }: ServerDirectory): Promise<void> {
+  if (isStateElsewhere(layout)) return await emptyState(layout);
   const discarded = `${layout.state}-discarded`;
   const lock = await lockServerDirectory(layout);
   try {
@@ -109,4 +112,24 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   await mkdir(layout.state, { mode: 0o700 });
   // The server's user need not own the directory. If this fails, the server says what to do.
   if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
+}
+
+/** A mount point cannot be renamed. The manifest goes last, so that an interrupted reset can be repeated. */
+async function emptyState(layout: ServerLayout): Promise<void> {
+  const discarded = join(layout.state, "discarded");
+  const lock = await lockServerDirectory(layout);
+  try {
+    await rm(discarded, { recursive: true, force: true });
+    // In one step, so that no node starts on a part of its data.
+    if (existsSync(layout.data)) await rename(layout.data, discarded);
+    await syncFolder(layout.state);
+    for (const path of stateEntries(layout).map((name) => join(layout.state, name)))
+      if (path !== layout.manifest && path !== layout.lock) await rm(path, { recursive: true });
+    clearMountNote(layout);
+    await rm(layout.manifest);
+    await syncFolder(layout.state);
+  } finally {
+    await lock.release();
+  }
+  await rm(layout.lock, { recursive: true });
 }

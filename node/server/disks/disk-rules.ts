@@ -94,7 +94,7 @@ export function whyNotInitialize({ path, state }: InspectedDisk, known: readonly
 /** Warns of directories that one failing disk would take together. */
 export function sharedDeviceWarnings(disks: readonly InspectedDisk[]): readonly string[] {
   const located = disks.filter((disk) => locationOf(disk) !== undefined);
-  return [...Map.groupBy(located, (disk) => locationOf(disk)?.device).values()]
+  return [...Map.groupBy(located, (disk) => locationOf(disk)?.dataDevice ?? locationOf(disk)?.device).values()]
     .filter((group) => group.length > 1)
     .map(
       (group) =>

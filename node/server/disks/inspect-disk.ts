@@ -17,6 +17,8 @@ export interface DiskLocation {
   /** Without symbolic links. */
   readonly realPath: string;
   readonly device: string;
+  /** That of `.deposito`, if it exists. It may be another disk. */
+  readonly dataDevice?: string | undefined;
   /** Absent if the directory does not exist. */
   readonly inode?: string | undefined;
 }
@@ -41,9 +43,10 @@ export async function inspectDisk(path: string, settings: Pick<ServerSettings, "
   const layout = serverLayout(path);
   let failure: "unreadable" | "foreign" | "unwritable" = "unreadable";
   try {
-    const { existing, location } = await locate(layout.root);
+    const { existing, location: place } = await locate(layout.root);
     const names = existing === layout.root ? await readdir(layout.root) : [];
     const isMarked = names.includes(relative(layout.root, layout.state));
+    const location = isMarked ? { ...place, dataDevice: (await locate(layout.state)).location.device } : place;
     // A damaged manifest is a failure of the disk, not a mistake in the command.
     if (!isMarked || findServerDirectory(layout.root)?.manifest.lent !== undefined) failure = "foreign";
     const { stored, minio } = await inspectDirectory(layout.root, settings);

@@ -25,8 +25,8 @@ export interface Job {
   readonly folders: readonly string[];
   /** The files that it reads. */
   readonly files: readonly (string | undefined)[];
-  /** What it also reads if the folders are new. */
-  readonly firstFiles?: readonly string[];
+  /** What it also reads if the folders are new. Of a tree, it need name only one file that the user cannot read. */
+  readonly firstFiles?: (user: User) => Promise<readonly string[]>;
   readonly ports?: readonly (number | undefined)[];
   /** Root's last work, once the user is chosen. */
   readonly prepare?: (user: User) => void | Promise<void>;
@@ -49,7 +49,8 @@ export async function dropRoot(job: Job): Promise<readonly string[]> {
   }
   const user = ownership?.user ?? image;
   if (user === undefined) return [];
-  const obstacle = findObstacle(user, [...job.files, ...((ownership ? undefined : job.firstFiles) ?? [])], job.ports);
+  const firstFiles = ownership === undefined ? await job.firstFiles?.(user) : undefined;
+  const obstacle = findObstacle(user, [...job.files, ...(firstFiles ?? [])], job.ports);
   if (obstacle !== undefined && ownership === undefined)
     return [`this node runs as root, and its data will belong to root, because ${obstacle.cause}`];
   if (obstacle !== undefined)
@@ -72,7 +73,7 @@ export function configuredJob(self: NodeConfig, files: Job["files"]): Job {
   return {
     folders: [self.dataDir],
     files,
-    firstFiles: [`${nearestVisible(dirname(self.dataDir))}/.`],
+    firstFiles: async () => [`${nearestVisible(dirname(self.dataDir))}/.`],
     ports: [self.api, self.s3, self.peer].map((port) => port && listenAddress(port).port),
     prepare: (user) => giveFolder(self.dataDir, user),
   };

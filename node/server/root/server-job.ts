@@ -1,21 +1,26 @@
 /** What a command needs on directories of `deposito server`, and how root prepares them for its user. */
 
 import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { moveBucketFolders } from "../directory/bucket-folders.ts";
 import { type Inspection, inspectDirectory } from "../directory/inspect-directory.ts";
+import { findsMinioFiles, minioBucketName, minioFolder } from "../directory/minio-state.ts";
+import { giveMountNote } from "../directory/mounted-state.ts";
 import { serverLayout } from "../directory/server-directory.ts";
 import { expandDirectories } from "../disks/ellipsis.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
-import { asUser, isImageRoot, testAs, type User } from "./users.ts";
+import { asUser, isImageRoot, runAs, testAs, type User } from "./users.ts";
 
 interface Start extends Partial<Pick<ServerSettings, "tls" | "node">>, Pick<Job, "isDryRun"> {
   readonly command?: "server" | "lend" | "restore";
   /** Set if the command is going to refuse directories that are all blank. */
   readonly needsData?: boolean;
 }
+
+const searchTimeoutMs = 10_000;
 
 /** `dropRoot` for `deposito server` and `lend`. Returns the settings with its warnings. */
 export async function dropRootForServer(
@@ -43,12 +48,33 @@ export function directoryJob(directories: readonly string[], files: Job["files"]
   return {
     folders: layouts.map(({ state }) => state),
     files,
-    // MinIO gives all its files the modes that its umask allows, so one file stands for all.
-    firstFiles: layouts.flatMap(({ root }) => [`${nearestVisible(root)}/.`, join(root, ".minio.sys/format.json")]),
+    async firstFiles(user) {
+      const closed = await Promise.all(layouts.map(({ root }) => closedMinioFiles(root, user)));
+      return [...layouts.map(({ root }) => `${nearestVisible(root)}/.`), ...closed.flat()];
+    },
     async prepare(user) {
       for (const inspection of await preparable(directories, start, user)) await prepare(inspection, user);
     },
   };
+}
+
+/**
+ * The first of MinIO's files or folders that the user cannot read, if there is one. Their modes differ if MinIO's umask
+ * or user has changed. No port is open yet, so the search is cut short; the import then names any file that it missed.
+ */
+async function closedMinioFiles(root: string, user: User): Promise<readonly string[]> {
+  // If root cannot read the directory either, the start says why.
+  const names = await findsMinioFiles(root, undefined)
+    .then((has) => (has ? readdir(root) : []))
+    .catch(() => []);
+  const folders = names.filter((name) => name === minioFolder || minioBucketName.test(name)).sort();
+  if (folders.length === 0) return [];
+  const isClosed =
+    "-type d ( ! -readable -o ! -executable ) -o -type f ( -name xl.meta -o -name part.* -o -name format.json ) ! -readable";
+  const search = [...folders.map((name) => join(root, name)), "(", ...isClosed.split(" "), ")", "-print0", "-quit"];
+  const [path = ""] = runAs(user, ["/usr/bin/find", ...search], searchTimeoutMs).stdout?.split("\0") ?? [];
+  // A folder is of use only if it can also be entered.
+  return path === "" ? [] : [path, `${path}/.`];
 }
 
 /**
@@ -63,7 +89,9 @@ async function preparable(directories: readonly string[], start: Start, user: Us
   // The mount point of a disk that is missing must stay as it is.
   const known = new Set(members.flatMap(({ disks }) => disks.map(({ path }) => path)));
   if (members.length > 0) return all.filter(({ layout }) => existsSync(layout.state) || !known.has(layout.root));
-  const failure = results.find((result) => result.status === "rejected");
+  // The import decides whether it can do without a disk.
+  const isImport = all.some(({ minio }) => minio === "unimported");
+  const failure = isImport ? undefined : results.find((result) => result.status === "rejected");
   // On NFS, the user may have rights that root lacks.
   if (failure !== undefined && directories.every((path) => testAs(user, "-w", path))) return [];
   if (failure !== undefined) throw failure.reason;
@@ -75,6 +103,7 @@ async function preparable(directories: readonly string[], start: Start, user: Us
 
 async function prepare({ layout, bucketFolders, hasMinioFiles }: Inspection, user: User): Promise<void> {
   giveFolder(layout.state, user);
+  if (hasNoLinks(layout.root)) giveMountNote(layout, user);
   if (hasMinioFiles || bucketFolders.length === 0) return;
   if (hasNoLinks(layout.state) && testAs(user, "-w", nearestVisible(layout.state)))
     await moveBucketFolders(layout, bucketFolders, (work) => asUser(user, work));

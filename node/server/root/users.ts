@@ -1,6 +1,6 @@
 /** The user to whom the container image drops root, and the ways in which root acts as another user. Linux only. */
 
-import { spawnSync } from "node:child_process";
+import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { refusal } from "../refusal.ts";
 
 export interface User {
@@ -44,9 +44,19 @@ export function groupsOf({ gid }: User): readonly number[] {
  * once changed its user is hidden from `findRunningNodes`.
  */
 export function testAs(user: User, ...expression: readonly string[]): boolean {
+  return runAs(user, ["/bin/sh", "-c", 'test "$@"', "test", ...expression]).status === 0;
+}
+
+/** Runs a program as the user, and kills it after `timeoutMs`. */
+export function runAs(user: User, command: readonly string[], timeoutMs?: number): SpawnSyncReturns<string> {
   const ids = [`--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${groupsOf(user).join()}`];
-  const args = [...ids, "/bin/sh", "-c", 'test "$@"', "test", ...expression];
-  return spawnSync("/usr/bin/setpriv", args, { env: {}, stdio: "ignore" }).status === 0;
+  return spawnSync("/usr/bin/setpriv", [...ids, ...command], {
+    env: {},
+    cwd: "/",
+    stdio: ["ignore", "pipe", "ignore"],
+    encoding: "utf8",
+    timeout: timeoutMs,
+  });
 }
 
 /**

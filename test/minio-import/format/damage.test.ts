@@ -55,9 +55,9 @@ test("MinIO's format: nonsense behind a valid checksum is an error about that ke
 });
 
 test("MinIO's format: a truncated or flipped part file fails before its first wrong byte", async (t) => {
-  const fake = FakeVolume.create(t, 4);
+  const fake = FakeVolume.create(t);
   fake.put("photos", "a", [{ body: bodies[0], blockBytes: 100, isInline: false }]);
-  const [path = ""] = globSync(join(String(fake.disks[1]), "photos/a/*/part.1"));
+  const [path = ""] = globSync(join(String(fake.disks[0]), "photos/a/*/part.1"));
   const file = readFileSync(path);
   await fc.assert(
     fc.asyncProperty(damages(file), async (damaged) => {

@@ -136,6 +136,8 @@ for (const diskCount of [1, 4])
     }
     await stop();
     for (const [bucket, keys] of expected) assert.deepEqual(await stored(disks.toReversed(), bucket), keys);
+    // The key decides which disks hold its data shards, so some keys keep both, some one, and some only parity.
+    if (diskCount > 1) assert.deepEqual(await stored(disks.slice(2), "locked"), expected.get("locked"));
     const { objects } = await scan(disks, "locked");
     assert.ok(objects.get("gaps.txt")?.versions[0]?.internal["x-minio-internal-compression"]);
   });
@@ -155,6 +157,9 @@ test("MinIO's format: the keys of all erasure sets are found, and an encrypted o
   await stop();
   assert.deepEqual(await stored(disks.toReversed(), "photos"), expected);
   assert.deepEqual(await contentsOf((await scan(disks, "secret")).objects.get("a")), ["encrypted"]);
+  assert.deepEqual(await stored(disks.slice(1, -1), "photos"), expected, "each set has lost a disk");
+  for (const disk of disks) rmSync(join(disk, ".minio.sys"), { recursive: true });
+  assert.deepEqual(await stored(disks, "photos"), expected, "the order of the directories makes the sets");
 });
 
 test("MinIO's format: several pools are refused, also if only one is named", { skip }, async (t) => {
@@ -181,6 +186,6 @@ test("MinIO's format: a disk from an earlier backup changes no key's versions", 
   cpSync(backup, join(String(disks[0]), "photos"), { recursive: true });
   const { objects, keys } = await scan(disks, "photos");
   assert.deepEqual(keys, ["added", "replaced"]);
-  // The key decides whether that disk holds a data shard.
-  for (const object of objects.values()) assert.match(String(await contentsOf(object)), /^(new|damaged)$/);
+  for (const object of objects.values()) assert.deepEqual(await contentsOf(object), ["new"]);
+  assert.deepEqual(await stored(disks.slice(0, 3), "photos"), await stored(disks, "photos"), "and another is dead");
 });

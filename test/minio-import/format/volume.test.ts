@@ -1,16 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
-import {
-  chmodSync,
-  cpSync,
-  globSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
@@ -177,35 +167,6 @@ test("Volume: a version has the tags and locks of most disks, and is in doubt if
   assert.equal((await scan(fake.disks, "photos")).objects.get("a")?.versions[0]?.headers[hold], "ON");
   assert.deepEqual(await contents(fake.disks), ["x"]);
   assert.deepEqual(await contents(fake.disks.slice(0, 2)), ["missing-disk"]);
-});
-
-test("Volume: a missing or blank disk is reported once, and costs only its data shards", async (t) => {
-  const fake = FakeVolume.create(t, 4);
-  fake.put("photos", "a", [
-    { id: idA, body: "bytes" },
-    { id: idB, isMarker: true },
-  ]);
-  assert.deepEqual(await contents(fake.disks.slice(0, 3)), ["bytes", "marker"]);
-  rmSync(join(String(fake.disks[0]), ".minio.sys"), { recursive: true });
-  assert.deepEqual(await contents(fake.disks), ["missing-disk", "marker"]);
-  assert.deepEqual(summaries((await scan(fake.disks, "photos")).problems), ["missing-disk disk 1 of 4"]);
-  assert.deepEqual((await open(fake.disks)).disks, fake.disks.slice(1));
-});
-
-test("Volume: a data shard that is absent, corrupt, outdated or from another disk asks for healing", async (t) => {
-  const fake = FakeVolume.create(t, 4);
-  const [first = "", second = ""] = fake.disks;
-  for (const key of ["absent", "corrupt", "outdated", "misplaced"]) fake.put("photos", key, [{ body: "ab" }]);
-  rmSync(join(first, "photos/absent"), { recursive: true });
-  writeFileSync(join(first, "photos/corrupt/xl.meta"), "");
-  fake.put("photos", "outdated", [{ body: "cd", modifiedAtMs: 1 }], [first]);
-  cpSync(join(second, "photos/misplaced"), join(first, "photos/misplaced"), { recursive: true });
-  const { objects } = await scan(fake.disks, "photos");
-  assert.equal(objects.size, 4);
-  for (const object of objects.values()) {
-    assert.deepEqual(await contentsOf(object), ["damaged"]);
-    assert.match(String(object.versions[0]?.unreadable?.reason), /let MinIO heal it/);
-  }
 });
 
 test("Volume: directories that are not the disks of one MinIO are refused", async (t) => {

@@ -1,4 +1,4 @@
-/** Writes small MinIO volumes by hand, for tests that need no real MinIO. Parity shards hold zeros. */
+/** Writes small MinIO volumes by hand, for tests that need no real MinIO. */
 
 import { createHash, randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { Packr } from "msgpackr";
 import { metadataChecksum, shardHash } from "../../../node/minio-import/format/hashes.ts";
+import { computeShard } from "../../../node/minio-import/format/parity.ts";
 
 export interface FakeVersion {
   /** A UUID; without it, the `null` version. */
@@ -128,8 +129,13 @@ function encodeShards(body: Uint8Array, blockBytes: number, diskIndex: number, d
   const frames: Uint8Array[] = [];
   for (let start = 0; start < body.length; start += blockBytes) {
     const block = body.subarray(start, start + blockBytes);
-    const shard = Buffer.alloc(Math.ceil(block.length / dataCount));
-    shard.set(block.subarray(diskIndex * shard.length, (diskIndex + 1) * shard.length));
+    const size = Math.ceil(block.length / dataCount);
+    const padded = Buffer.concat([block], size * dataCount);
+    const data = Array.from(
+      { length: dataCount },
+      (_, at) => [at, padded.subarray(at * size, (at + 1) * size)] as const,
+    );
+    const shard = data[diskIndex]?.[1] ?? computeShard(diskIndex, new Map(data));
     frames.push(shardHash(shard), shard);
   }
   return Buffer.concat(frames);
