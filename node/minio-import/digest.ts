@@ -7,6 +7,7 @@ import { hash } from "node:crypto";
 import { systemBucket } from "./format/disks.ts";
 import { asUnreadable } from "./format/files.ts";
 import type { StoredObject, Volume } from "./format/types.ts";
+import { isPendingDeletion } from "./format/version.ts";
 
 /** Leaves out temporary credentials, which each sign-in to MinIO's console makes. */
 const identityFile = /^config\/iam\/(?!sts\/|policydb\/sts-users\/|format\.json$)/;
@@ -27,7 +28,10 @@ export class Digest {
   }
 
   add({ bucket, key, versions }: StoredObject): void {
-    const records = versions.map(({ id, isMarker, modifiedAtMs, sizeBytes, headers }) => {
+    // Release 0.5.0 did not read pending deletions, and MinIO completes them by itself.
+    const written = versions.filter((version) => !isPendingDeletion(version));
+    if (written.length === 0) return;
+    const records = written.map(({ id, isMarker, modifiedAtMs, sizeBytes, headers }) => {
       const entries = Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1));
       return [id, isMarker, modifiedAtMs, sizeBytes, entries];
     });

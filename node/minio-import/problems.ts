@@ -1,22 +1,87 @@
 /** What the import cannot take over exactly. Each problem stops the start, unless the operator has named its kind. */
 
-/** The values of `--import-skip`, with what the operator accepts by naming one. */
+/**
+ * The values of `--import-skip`, with what the operator accepts by naming one. A new difference gets a new kind, because
+ * a flag stays in a compose file and would accept it unseen.
+ */
 export const problemKinds = {
   encrypted: "encrypted versions are left out",
   tiered: "versions whose bytes are on another store are left out",
   damaged: "damaged versions are left out",
-  unsupported: "versions and buckets that deposito cannot store are left out",
+  unsupported: "versions that deposito cannot read are left out",
   "missing-disk": "versions with bytes on a missing disk are left out",
   running: "the import starts although MinIO seems to run",
   changes: "deposito serves its own data, and what MinIO has written stays only in MinIO's files",
   uploads: "unfinished multipart uploads are left out",
-  policy: "these policies are left out, and whoever had one gets no access through it",
-  rule: "these lifecycle rules are left out, so their objects do not expire",
-  setting: "these settings are left out",
-  user: "these users and service accounts are left out",
+
+  "object-limit": "versions that deposito cannot store are left out",
+  "storage-class": "these versions get the class STANDARD",
+  header: "these versions are stored without those headers",
+  checksum: "these versions are stored without their S3 checksums",
+
+  bucket: "these buckets are left out, with all their objects",
+  "bucket-file": "these buckets are private, have versioning and Object Lock on, and no other settings",
+  "bucket-setting": "these unknown settings are left out",
+  "bucket-encryption": "new objects in these buckets are stored unencrypted",
+  "bucket-tags": "these buckets have no tags",
+  "bucket-policy": "these buckets are private",
+  principal: "these statements are left out",
+  quota: "these buckets have no quota",
+  notification: "these buckets send no events",
+  replication: "these buckets are no longer copied to their targets",
+  replica: "these buckets get no new objects from their sources",
+  versioning: "these buckets keep the versions of all keys",
+  retention: "new versions in these buckets are not locked by default",
+  lifecycle: "these lifecycle rules are left out, so their objects do not expire",
+  transition: "these lifecycle rules are left out, so their objects neither move nor expire",
+
+  "local-user": "these users are left out",
+  "service-account": "these service accounts are left out, or may do less",
+  "external-user": "these identities cannot sign in",
+  "shut-out-user": "these users are imported without rights",
+  "user-file": "the users and service accounts in these files are left out",
+  "policy-file": "the policies, groups and attachments in these files are left out",
+  "user-policy": "these policies are narrowed or left out, so whoever has one may do less",
+  group: "these groups are left out",
+  "user-rights": "these users may do less than in MinIO",
+
+  "config-file": "whatever was set with mc admin config is left out",
+  "identity-provider": "nobody signs in through these providers",
+  authorization: "policies alone decide what users may do",
+  etcd: "the users and policies in etcd are left out",
+  audit: "these targets get no audit events",
+  "log-target": "these targets get no log lines",
+  lambda: "no objects are transformed",
+  "root-access": "the root key and its service accounts can sign in",
+  cors: "MINIO_API_CORS_ALLOW_ORIGIN alone decides which origins are allowed",
+  "max-versions": "a key can have any number of versions",
+  "upload-expiry": "imported buckets drop an unfinished upload after a day without a part",
+  region: "MINIO_SITE_REGION alone sets the region",
+  hsts: "the console sends no Strict-Transport-Security header",
+  parity: "objects get the default number of replicas",
+  "site-replication": "this store and the other sites no longer exchange objects, users or settings",
+  "batch-job": "these jobs stay unfinished",
 } as const;
 
-export type ProblemKind = keyof typeof problemKinds;
+/** A `warning` needs no consent, because nothing is left out. */
+export type ProblemKind = keyof typeof problemKinds | "warning";
+
+/** The wider kinds of release 0.5.0. They accept what they did then, so never add to these lists. */
+export const releasedKinds: ReadonlyMap<string, readonly ProblemKind[]> = new Map([
+  ["unsupported", ["object-limit", "bucket"]],
+  ["policy", ["bucket-policy", "principal", "policy-file", "user-policy", "group", "user-rights"]],
+  ["rule", ["lifecycle", "transition"]],
+  ["user", ["local-user", "service-account", "external-user", "user-file"]],
+  [
+    "setting",
+    [
+      ...(["storage-class", "header", "checksum", "bucket-file", "bucket-setting", "bucket-encryption"] as const),
+      ...(["bucket-tags", "quota", "notification", "replication", "versioning", "retention", "config-file"] as const),
+      ...(["identity-provider", "authorization", "etcd", "audit", "lambda", "root-access", "cors"] as const),
+      ...(["max-versions", "region", "hsts", "parity"] as const),
+    ],
+  ],
+]);
 
 export interface Problem {
   readonly kind: ProblemKind;

@@ -1,17 +1,21 @@
 /** Lists the problems as they are found, and decides whether they stop the start. Its memory does not grow with them. */
 
 import { refusal } from "../server/refusal.ts";
-import { type Problem, type ProblemKind, problemKinds } from "./problems.ts";
+import { type Problem, type ProblemKind, problemKinds, releasedKinds } from "./problems.ts";
 
 /** A start lists this many of each kind, so that an encrypted volume does not flood the log at each restart. */
 export const listedAtStart = 20;
 
-/** @throws {DepositoError} `config-invalid` */
+/** Returns the given names, and the kinds that those of release 0.5.0 stand for. @throws {DepositoError} `config-invalid` */
 export function parseSkips(text: string | undefined): ReadonlySet<ProblemKind> {
   const names = text?.match(/[^\s,"']+/g) ?? [];
-  const unknown = names.find((name) => !Object.hasOwn(problemKinds, name));
-  if (unknown === undefined) return new Set(names as ProblemKind[]);
+  const unknown = names.find((name) => !Object.hasOwn(problemKinds, name) && !releasedKinds.has(name));
+  if (unknown === undefined) return new Set([...(names as ProblemKind[]), ...impliedBy(names)]);
   throw refusal(`--import-skip has ${unknown}: the kinds are ${Object.keys(problemKinds).join(", ")}`);
+}
+
+function impliedBy(names: Iterable<string>): ReadonlySet<ProblemKind> {
+  return new Set([...names].flatMap((name) => releasedKinds.get(name) ?? []));
 }
 
 export class Report {
@@ -36,18 +40,23 @@ export class Report {
   conclude(): string | undefined {
     for (const [kind, count] of this.#counts) {
       const unlisted = count > this.#maxListed ? `, of which ${this.#maxListed} are listed` : "";
+      if (kind === "warning") {
+        this.#print([`Warnings: ${count}${unlisted}. They do not stop the start.`]);
+        continue;
+      }
       const verb = this.#skips.has(kind) ? "Skipped" : "If skipped";
       this.#print([
         `${kind}: ${count} ${count === 1 ? "problem" : "problems"}${unlisted}. ${verb}, ${problemKinds[kind]}.`,
       ]);
     }
-    const open = [...this.#counts.keys()].filter((kind) => !this.#skips.has(kind));
+    const open = [...this.#counts.keys()].filter((kind) => kind !== "warning" && !this.#skips.has(kind));
     if (open.length === 0) return undefined;
     // People paste the flag, and a running MinIO is no reason to.
-    const kinds = [...this.#skips, ...open.filter((kind) => kind !== "running")];
+    const given = this.#skips.difference(impliedBy(this.#skips));
+    const kinds = [...given, ...open.filter((kind) => kind !== "running")];
     const steps = [
       ...(open.includes("running") ? ["Stop MinIO first"] : []),
-      ...(kinds.length > this.#skips.size
+      ...(kinds.length > given.size
         ? [`To go on without what is listed, add --import-skip ${kinds.join(",")} or set DEPOSITO_IMPORT_SKIP`]
         : []),
     ];

@@ -8,6 +8,7 @@ import type { StoredObject, StoredVersion, Volume } from "./format/types.ts";
 import { openVolume } from "./format/volume.ts";
 import type { Job } from "./job.ts";
 import { checkObject, problemOf } from "./objects/check-object.ts";
+import { replicaProblem } from "./objects/replica.ts";
 import { type ReportProblem, UnreadableError } from "./problems.ts";
 import type { Totals } from "./progress.ts";
 import { readSettings, type Settings } from "./settings/settings.ts";
@@ -32,12 +33,17 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   const digest = await Digest.ofSettings(volume);
   const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id ?? replacementRootUser });
   await reportUploads(volume, report);
-  const withHistory = new Set<string>();
+  const [withHistory, replicas] = [new Set<string>(), new Set<string>()];
   for (const { name } of settings.buckets)
     for await (const object of volume.objects(name, report)) {
       job.stop.throwIfAborted();
       digest.add(object);
       if (object.versions.some(({ id, isMarker }) => isMarker || id !== undefined)) withHistory.add(name);
+      const replica = replicas.has(name) ? undefined : replicaProblem(object);
+      if (replica !== undefined) {
+        replicas.add(name);
+        report(replica);
+      }
       for (const problem of checkObject(object, job.config.limits)) report(problem);
       for (const version of object.versions) {
         const isReadable = version.unreadable === undefined;

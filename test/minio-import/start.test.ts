@@ -153,7 +153,7 @@ test("Import: damage that only the bytes show stops it unfinished, and it resume
 
 test("Import: damage is reported also in a version that has another, accepted problem", async (t) => {
   const { volume, ...minio } = await onMinio(t);
-  damage(volume, "rotten", { "x-amz-storage-class": "REDUCED_REDUNDANCY" });
+  damage(volume, "rotten", { "x-amz-storage-class": "GLACIER" });
 
   await assert.rejects(minio.import({ importSkip: "setting" }), /--import-skip setting,damaged /);
 

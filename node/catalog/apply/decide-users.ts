@@ -82,8 +82,9 @@ function nextEpoch({ sessionEpoch = 0 }: Pick<AccessKey, "sessionEpoch">): Pick<
 /** Creates or replaces a policy. The users who have it get the new rights with this command. */
 export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">): Outcome {
   const { clientId, policy: name, document, rights, at: updatedAt } = command;
-  const refusal = refuseByClient(readClient(draft, clientId), command) ?? refuseBuiltIn(name);
+  const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
+  if (builtInRights.has(name) && !hasFeature(draft.cluster.level, "exactPolicies")) return refuseBuiltIn(draft, name);
   const userCount = readPolicy(draft, clientId, name)?.userCount ?? 0;
   draft.write(
     policyKey(clientId, name),
@@ -95,8 +96,10 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
 /** A policy that is attached stays: otherwise a later one of the same name would give rights that nobody attached. */
 export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-policy">): Outcome {
   const { clientId, policy: name } = command;
-  const refusal = refuseByClient(readClient(draft, clientId), command) ?? refuseBuiltIn(name);
+  const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
+  // Removing a redefinition would give its users the built-in rights.
+  if (builtInRights.has(name)) return refuseBuiltIn(draft, name);
   const policy = readPolicy(draft, clientId, name);
   if (policy === undefined) return { type: "done" };
   const holders = hasFeature(draft.cluster.level, "accounts") ? "users and groups" : "users";
@@ -106,9 +109,11 @@ export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-poli
   return { type: "done" };
 }
 
-function refuseBuiltIn(name: string): Outcome | undefined {
-  if (!builtInRights.has(name)) return undefined;
-  return refuse("forbidden", `the policy ${name} is built in and cannot be changed: choose another name`);
+function refuseBuiltIn({ cluster }: Draft, name: string): Outcome {
+  const limit = hasFeature(cluster.level, "exactPolicies")
+    ? "removed: detach it, or create it again with other statements"
+    : "changed: choose another name";
+  return refuse("forbidden", `the policy ${name} is built in and cannot be ${limit}`);
 }
 
 export function readUser(view: CatalogView, clientId: ClientId, keyId: KeyId): AccessKey | undefined {
@@ -137,7 +142,7 @@ export function countAttachments(
 ): void {
   for (const name of new Set([...before, ...after])) {
     const change = Number(after.includes(name)) - Number(before.includes(name));
-    const policy = change === 0 ? undefined : readPolicy(draft, clientId, name);
+    const policy = change === 0 || builtInRights.has(name) ? undefined : readPolicy(draft, clientId, name);
     if (policy !== undefined)
       draft.write(policyKey(clientId, name), encodePolicy({ ...policy, userCount: policy.userCount + change }));
   }

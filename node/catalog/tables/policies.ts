@@ -20,7 +20,7 @@ export interface StoredPolicy {
   /** The document counts, and `rights` only sums it up. In a policy from before level 6 it is the other way round. */
   readonly isExact?: true | undefined;
   readonly updatedAt: WallMs;
-  /** How many users have the policy. It can be removed only at 0. */
+  /** How many users have the policy. It can be removed only at 0. Not counted for a built-in name, which stays. */
   readonly userCount: number;
 }
 
@@ -33,7 +33,7 @@ export function isPolicyName(text: string): boolean {
   return /^[!-+\--~]{1,128}$/.test(text);
 }
 
-/** The policies that every client has, under the names that MinIO's users know. They have no rows. */
+/** The policies that every client has, under the names that MinIO's users know. Each has a row only once it is redefined. */
 export const builtInRights: ReadonlyMap<string, Rights> = new Map([
   ["consoleAdmin", allRights],
   ["readonly", [{ prefix: "", actions: ["get"] }]],
@@ -58,7 +58,7 @@ const row = rowOf<Omit<StoredPolicy, "isExact">>({
 });
 const decodeCache = new DecodeCache<StoredPolicy>();
 
-/** Undefined for a built-in policy too. */
+/** Undefined for a built-in policy too, unless it is redefined. */
 export function readPolicy(view: CatalogView, clientId: ClientId, name: string): StoredPolicy | undefined {
   const value = view.get(policyKey(clientId, name));
   return value && decodeCache.getOrDecode(value, () => decodePolicy(value));
@@ -66,7 +66,7 @@ export function readPolicy(view: CatalogView, clientId: ClientId, name: string):
 
 /** The rights of a built-in or stored policy. Undefined if there is none with this name. */
 export function readPolicyRights(view: CatalogView, clientId: ClientId, name: string): Rights | undefined {
-  return builtInRights.get(name) ?? readPolicy(view, clientId, name)?.rights;
+  return readPolicy(view, clientId, name)?.rights ?? builtInRights.get(name);
 }
 
 export function encodePolicy(policy: StoredPolicy): Uint8Array {

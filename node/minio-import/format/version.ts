@@ -12,9 +12,10 @@ const compressions = ["klauspost/compress/s2", "golang/snappy/LZ77"];
 
 /** `folders` has the key's folder on each disk of the set. */
 export async function openVersion(
-  version: AgreedVersion,
+  stored: AgreedVersion,
   folders: readonly (string | undefined)[],
 ): Promise<StoredVersion> {
+  const version = isPendingDeletion(stored.record) ? asMarker(stored) : stored;
   const { id, modifiedAtNs, headers, internal, layout } = version.record;
   const isCompressed = "x-minio-internal-compression" in internal;
   const isTransformed = isCompressed || isEncrypted(version.record);
@@ -36,11 +37,21 @@ export async function openVersion(
       if (sources instanceof UnreadableError) throw sources;
       if (layout === undefined) return;
       for (const part of layout.parts) {
-        const stored = readPart(layout, part, sources);
-        yield* isCompressed ? decompress(stored, part.plainBytes) : stored;
+        const bytes = readPart(layout, part, sources);
+        yield* isCompressed ? decompress(bytes, part.plainBytes) : bytes;
       }
     },
   };
+}
+
+/** Whether the version was deleted by its id, and MinIO keeps it until its replicas are deleted too. */
+export function isPendingDeletion({ internal }: Pick<StoredVersion, "internal">): boolean {
+  return Boolean((internal["x-minio-internal-purgestatus"] ?? internal["purgestatus"])?.length);
+}
+
+/** MinIO answers for a pending deletion as for a delete marker. Without one, an older version would become current. */
+function asMarker(version: AgreedVersion): AgreedVersion {
+  return { ...version, record: { ...version.record, headers: {}, layout: undefined } };
 }
 
 function isEncrypted({ internal }: VersionRecord): boolean {

@@ -21,12 +21,12 @@ export interface PlannedVersion {
   /** Undefined for a delete marker. */
   readonly metadata: FileMetadata | undefined;
   /** Names the attributes that `metadata` lacks. */
-  readonly loss?: Problem | undefined;
+  readonly losses: readonly Problem[];
 }
 
-/** At most one problem for each version, oldest first. */
+/** The problems of each version, oldest first. */
 export function checkObject(object: StoredObject, limits: ObjectLimits): readonly Problem[] {
-  return planObject(object, limits).flatMap((plan) => ("kind" in plan ? plan : (plan.loss ?? [])));
+  return planObject(object, limits).flatMap((plan) => ("kind" in plan ? plan : plan.losses));
 }
 
 /** One item for each version, oldest first. */
@@ -37,27 +37,29 @@ export function planObject(object: StoredObject, limits: ObjectLimits): readonly
     ids.add(version.id);
     if (version.unreadable !== undefined) return problemOf(object, version, version.unreadable);
     try {
-      if (isRepeated) throw new UnreadableError("unsupported", "an older version has the same id");
+      if (isRepeated) throw new UnreadableError("object-limit", "an older version has the same id");
       return planVersion(object, version, limits);
     } catch (error) {
       if (!(error instanceof UnreadableError || error instanceof S3Error || hasCode(error, "invalid-name")))
         throw error;
-      return problemOf(object, version, { kind: "unsupported", reason: error.message });
+      return problemOf(object, version, { kind: "object-limit", reason: error.message });
     }
   });
 }
 
 function planVersion(object: StoredObject, version: StoredVersion, { maxFileBytes }: ObjectLimits): PlannedVersion {
   const id = version.id === undefined ? "null" : parseBlobId(version.id);
-  if (id === undefined) throw new UnreadableError("unsupported", "its id is not a UUID of version 4");
-  if (version.modifiedAtMs < 0) throw new UnreadableError("unsupported", "it is dated before 1970");
+  if (id === undefined) throw new UnreadableError("object-limit", "its id is not a UUID of version 4");
+  if (version.modifiedAtMs < 0) throw new UnreadableError("object-limit", "it is dated before 1970");
   if (version.sizeBytes > maxFileBytes)
-    throw new UnreadableError("unsupported", `it has more than the ${maxFileBytes} bytes that maxFileBytes allows`);
-  const omitted: string[] = [];
-  const metadata = version.isMarker ? undefined : metadataOf(version, (attribute) => omitted.push(attribute));
-  const reason = `it can only be stored without ${omitted.join(", ")}`;
-  const loss = omitted.length === 0 ? undefined : problemOf(object, version, { kind: "setting", reason });
-  return { name: fileNameOf(object), imported: { id, at: version.modifiedAtMs }, metadata, loss };
+    throw new UnreadableError("object-limit", `it has more than the ${maxFileBytes} bytes that maxFileBytes allows`);
+  const losses: Problem[] = [];
+  const metadata = version.isMarker
+    ? undefined
+    : metadataOf(version, (kind, attribute) =>
+        losses.push(problemOf(object, version, { kind, reason: `it can only be stored without ${attribute}` })),
+      );
+  return { name: fileNameOf(object), imported: { id, at: version.modifiedAtMs }, metadata, losses };
 }
 
 export function problemOf(

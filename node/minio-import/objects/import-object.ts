@@ -50,7 +50,7 @@ export async function importObject(context: ImportContext, object: StoredObject)
   let [hasAny, hasNewest] = [false, false];
   for (const [at, version] of versions.entries()) {
     const plan = plans[at] as PlannedVersion | Problem;
-    if (!("kind" in plan) && plan.loss !== undefined && !goesOnAfter(plan.loss)) return;
+    if (!("kind" in plan) && plan.losses.map(goesOnAfter).includes(false)) return;
     let cause: Cause | undefined;
     if ("kind" in plan) cause = plan;
     else if (stored[at] === true) context.onBytes(version.sizeBytes);
@@ -70,7 +70,7 @@ export async function importObject(context: ImportContext, object: StoredObject)
  */
 function standInFor(name: FileName, { modifiedAtMs }: StoredVersion): PlannedVersion {
   const id = uuidFrom(hash("sha256", name, "buffer")) as BlobId;
-  return { name, imported: { id, at: Math.max(modifiedAtMs, 0) }, metadata: undefined };
+  return { name, imported: { id, at: Math.max(modifiedAtMs, 0) }, metadata: undefined, losses: [] };
 }
 
 async function isStored(context: ImportContext, plan: PlannedVersion | Problem | undefined): Promise<boolean> {

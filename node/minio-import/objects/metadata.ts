@@ -7,7 +7,7 @@ import { withAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength, maxFileParts } from "../../catalog/model/limits.ts";
 import type { StoredVersion } from "../format/types.ts";
-import { UnreadableError } from "../problems.ts";
+import { type ProblemKind, UnreadableError } from "../problems.ts";
 import { checksumAttributes } from "./checksum.ts";
 
 const contentHeaders = Object.entries(storedHeaders).map(([name, field]) => [name, field.toLowerCase()] as const);
@@ -23,24 +23,28 @@ const translated: ReadonlySet<string> = new Set([
   "x-amz-storage-class",
   "x-amz-tagging",
 ]);
-/** MinIO's notes about its own work, and the entries that it hides from clients. */
+/** MinIO's notes about its own work, and the entries that it hides from clients. Replication is reported by bucket. */
 const bookkeeping =
   /^(?:x-minio-(?:internal|replication|multipart)-|x-amz-meta-x-amz-unencrypted-content-(?:length|md5)$|x-amz-restore|(?:x-amz-replication-status|purgestatus|last-modified)$)/;
 
 /** A version is never stored without such a header, even if the operator accepts lost settings. */
 const protection = /^x-amz-(?:object-lock|server-side-encryption)/;
 
+type OmitAttribute = (kind: ProblemKind, attribute: string) => void;
+
 /**
  * Calls `omit` for each attribute that deposito cannot keep, but that the version is still of use without.
- * @throws {UnreadableError} `unsupported`; {S3Error} for what deposito would refuse in an upload
+ * @throws {UnreadableError} `object-limit`; {S3Error} for what deposito would refuse in an upload
  */
-export function metadataOf(version: StoredVersion, omit: (attribute: string) => void): FileMetadata {
+export function metadataOf(version: StoredVersion, omit: OmitAttribute): FileMetadata {
   const headers = headersOf(version, omit);
   const { "x-amz-storage-class": storageClass = "STANDARD", etag = headers["md5sum"] } = headers;
-  if (storageClass !== "STANDARD") omit(`the storage class ${storageClass}`);
+  // Both get the default number of replicas, as they do in an upload.
+  if (!["STANDARD", "REDUCED_REDUNDANCY"].includes(storageClass))
+    omit("storage-class", `the storage class ${storageClass}`);
   const crc = version.internal["x-minio-internal-crc"];
   const checksum = crc === undefined || crc.length === 0 ? {} : checksumAttributes(crc);
-  if (checksum === undefined) omit("a checksum of an unknown format");
+  if (checksum === undefined) omit("checksum", "a checksum of an unknown format");
   const tagging = version.headers["x-amz-tagging"];
   const attributes = withAttributes(undefined, {
     ...Object.fromEntries(contentHeaders.map(([name, field]) => [name, headers[field]])),
@@ -56,7 +60,7 @@ export function metadataOf(version: StoredVersion, omit: (attribute: string) => 
 }
 
 /** The headers as Node would deliver them in an upload. */
-function headersOf(version: StoredVersion, omit: (attribute: string) => void): Readonly<Record<string, string>> {
+function headersOf(version: StoredVersion, omit: OmitAttribute): Readonly<Record<string, string>> {
   const headers: Record<string, string> = {};
   for (const [name, text] of Object.entries(version.headers)) {
     const isUserMetadata = name.startsWith("x-amz-meta-");
@@ -64,7 +68,7 @@ function headersOf(version: StoredVersion, omit: (attribute: string) => void): R
     if (bookkeeping.test(name) || (text === "" && !isUserMetadata)) continue;
     const isUnknown = !isUserMetadata && !translated.has(name);
     if (isUnknown && protection.test(name)) throw unsupported(`it has the header ${name}`);
-    if (isUnknown) omit(`the header ${name}`);
+    if (isUnknown) omit("header", `the header ${name}`);
     if (isUnknown || name === "x-amz-tagging") continue;
     const value = toHeaderValue(name, text);
     const maxBytes = name === "content-type" ? maxContentTypeLength : maxAttributeLength;
@@ -87,5 +91,5 @@ function partSizesOf({ parts }: StoredVersion, etag = ""): readonly number[] | u
 }
 
 function unsupported(reason: string): UnreadableError {
-  return new UnreadableError("unsupported", reason);
+  return new UnreadableError("object-limit", reason);
 }

@@ -8,6 +8,7 @@ import { refusal } from "../../server/refusal.ts";
 import type { RootKey } from "../../server/settings/root-key.ts";
 import { forEachObject } from "../for-each-object.ts";
 import type { StoredObject, StoredVersion } from "../format/types.ts";
+import { isPendingDeletion } from "../format/version.ts";
 import type { Job } from "../job.ts";
 import { problemOf } from "../objects/check-object.ts";
 import { type ProblemKind, type ReportProblem, UnreadableError } from "../problems.ts";
@@ -16,6 +17,8 @@ import { scanMinio } from "../scan.ts";
 import { uncomparedFiles } from "./minio-files.ts";
 
 const foundByReading: readonly ProblemKind[] = ["encrypted", "tiered", "damaged"];
+/** These name nothing that only MinIO's files have. */
+const withoutLoss: readonly ProblemKind[] = ["warning", "replica", "shut-out-user"];
 
 export interface RunningServer {
   readonly s3Url: string;
@@ -43,7 +46,7 @@ export async function compareMinio(
   const report: ReportProblem = ({ subject, reason }) => list(`${subject}: ${reason}`);
   // The scan covers what no download shows, such as users, rules and uploads.
   const { digest, totals, volume } = await scanMinio(job, (problem) => {
-    if (!foundByReading.includes(problem.kind)) report(problem);
+    if (![...foundByReading, ...withoutLoss].includes(problem.kind)) report(problem);
   });
   if (job.stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest))
     list("objects or settings that MinIO has changed since the import");
@@ -68,7 +71,7 @@ async function compareObject(
 ): Promise<void> {
   const name = `${object.bucket}/${object.key}`;
   let hasBytes = false;
-  for (const version of object.versions) {
+  for (const version of object.versions.filter((each) => !isPendingDeletion(each))) {
     const reason =
       version.unreadable?.reason ?? (await compareVersion(server, name, version, (count) => (done.bytes += count)));
     if (reason !== undefined) report(problemOf(object, version, { kind: "changes", reason }));

@@ -36,8 +36,9 @@ function forAnonymous(text: string, bucket: string, report: ReportProblem): stri
   const written = [document.Statement].flat();
   const Statement = readBucketPolicy(document, bucket).statements.flatMap(({ label, principals }, at) => {
     if (principals.includes("*")) return written.slice(at, at + 1).map(withoutUsers);
-    const reason = "it names users, on whom MinIO's bucket policies have no effect: put the policy again to apply it";
-    report({ kind: "policy", subject: `${label} of the policy of bucket ${bucket}`, reason });
+    const reason =
+      "it names users, on whom MinIO's bucket policies have no effect. It applies once you or a job put the policy again";
+    report({ kind: "principal", subject: `${label} of the policy of bucket ${bucket}`, reason });
     return [];
   });
   return Statement.length === 0 ? undefined : JSON.stringify({ ...document, Statement });

@@ -19,7 +19,7 @@ import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
 import { translateBucketPolicy } from "./read-bucket-policy.ts";
-import { attempt, Refusal } from "./system-files.ts";
+import { attempt } from "./system-files.ts";
 
 export interface Bucket {
   readonly name: string;
@@ -40,10 +40,12 @@ const storedLifecycle = documentShape(lifecycleDocument.root, {
 const unknownMetadata: BucketMetadata = { createdAt: undefined, hasLocks: true, documents: {} };
 /** The documents that are read, and the targets of replication, which do nothing by themselves. */
 const knownDocuments = /^(?:Policy|Lifecycle|ObjectLock|Versioning|Tagging|BucketTargets)Config/;
-/** What the documents have that MinIO keeps for a feature that is switched off. */
-const switchedOn: Readonly<Record<string, RegExp>> = {
-  QuotaConfigJSON: /[1-9]/,
-  NotificationConfigXML: /<Event>/,
+/** The features that are not taken over. MinIO keeps some documents when their feature is switched off. */
+const lostDocuments: Readonly<Record<string, { readonly kind: ProblemKind; readonly ifMatches?: RegExp }>> = {
+  EncryptionConfigXML: { kind: "bucket-encryption" },
+  NotificationConfigXML: { kind: "notification", ifMatches: /<Event>/ },
+  QuotaConfigJSON: { kind: "quota", ifMatches: /[1-9]/ },
+  ReplicationConfigXML: { kind: "replication" },
 };
 
 /** The buckets to import, by name. */
@@ -53,25 +55,20 @@ export async function readBuckets(volume: Volume, report: ReportProblem): Promis
     if (isBucketName(name)) buckets.push(await readBucket(volume, report, name));
     else {
       const reason = `deposito cannot use this name: a bucket needs ${bucketNameRule}, and all-files is reserved`;
-      report({ kind: "unsupported", subject: `bucket ${name}`, reason });
+      report({ kind: "bucket", subject: `bucket ${name}`, reason });
     }
   return withinLimits(buckets, report);
 }
 
 async function readBucket(volume: Volume, report: ReportProblem, name: string): Promise<Bucket> {
-  const reportUnknown: ReportProblem = ({ reason, ...problem }) =>
-    report({ ...problem, reason: `${reason}. The bucket would be private, with versioning and Object Lock on` });
   const { createdAt, hasLocks, documents } =
-    (await attempt(reportUnknown, "setting", `settings of bucket ${name}`, () => readBucketMetadata(volume, name))) ??
+    (await attempt(report, "bucket-file", `settings of bucket ${name}`, () => readBucketMetadata(volume, name))) ??
     unknownMetadata;
   for (const [field, document] of Object.entries(documents)) {
-    if (knownDocuments.test(field) || switchedOn[field]?.test(document) === false) continue;
+    const { kind = "bucket-setting", ifMatches } = lostDocuments[field] ?? {};
+    if (knownDocuments.test(field) || ifMatches?.test(document) === false) continue;
     const what = field.replace(/Config\w*$/, "").toLowerCase();
-    report({
-      kind: "setting",
-      subject: `${what} of bucket ${name}`,
-      reason: "deposito's buckets have no such setting",
-    });
+    report({ kind, subject: `${what} of bucket ${name}`, reason: "deposito's buckets have no such setting" });
   }
   const read = async <Value>(field: string, kind: ProblemKind, what: string, parse: (document: string) => Value) => {
     const document = documents[field];
@@ -79,7 +76,7 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
       ? undefined
       : attempt(report, kind, `${what} of bucket ${name}`, () => parse(document));
   };
-  const status = await read("VersioningConfigXML", "setting", "versioning exceptions", (xml) =>
+  const status = await read("VersioningConfigXML", "versioning", "versioning exceptions", (xml) =>
     parseVersioning(parseXml(xml, versioningDocument)),
   );
   return {
@@ -88,17 +85,17 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
     // MinIO allows excluded prefixes only while versioning is enabled. Without them, more is kept.
     s3Versions: hasLocks || (status === undefined && "VersioningConfigXML" in documents) ? "enabled" : status,
     hasLocks,
-    retention: await read("ObjectLockConfigXML", "setting", "default retention", (xml) =>
+    retention: await read("ObjectLockConfigXML", "retention", "default retention", (xml) =>
       parseDefaultRetention(parseXml(xml, lockDocument)),
     ),
-    tags: await read("TaggingConfigXML", "setting", "tags", (xml) => {
+    tags: await read("TaggingConfigXML", "bucket-tags", "tags", (xml) => {
       const { TagSet } = parseXml(xml, taggingDocument);
       return TagSet?.Tag && parseTagSet(TagSet, "bucket");
     }),
-    publication: await read("PolicyConfigJSON", "policy", "policy", (policy) =>
+    publication: await read("PolicyConfigJSON", "bucket-policy", "policy", (policy) =>
       translateBucketPolicy(policy, name, report),
     ),
-    lifecycle: await read("LifecycleConfigXML", "rule", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
+    lifecycle: await read("LifecycleConfigXML", "lifecycle", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
   };
 }
 
@@ -107,13 +104,20 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   const parse = (Rule: readonly RuleElement[]) =>
     parseLifecycleRules({ Rule }, prefixOf(bucket), { domains: [], storageClasses: {} });
   const accepted: RuleElement[] = [];
-  for (const [index, rule] of (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter).entries())
-    await attempt(report, "rule", `lifecycle rule ${rule.ID || index + 1} of bucket ${bucket}`, () => {
-      if (rule.Status === "Enabled" && rule.Transition !== undefined)
-        throw new Refusal("its Transition names a tier of MinIO, and tiers are not imported");
-      parse([rule]);
-      accepted.push(rule);
-    });
+  for (const [index, rule] of (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter).entries()) {
+    const subject = `lifecycle rule ${rule.ID || index + 1} of bucket ${bucket}`;
+    if (rule.Status === "Enabled" && rule.Transition !== undefined)
+      report({
+        kind: "transition",
+        subject,
+        reason: "its Transition names a tier of MinIO, and tiers are not imported",
+      });
+    else
+      await attempt(report, "lifecycle", subject, () => {
+        parse([rule]);
+        accepted.push(rule);
+      });
+  }
   if (accepted.length === 0) return undefined;
   const lifecycle = { rules: parse(accepted) };
   checkRulesSize(withConfiguration([], prefixOf(bucket), lifecycle), [], "the bucket");
@@ -140,15 +144,15 @@ function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readon
     return hasRoom;
   };
   return buckets
-    .filter(({ name, s3Versions }) => s3Versions === undefined || fits("rules", 1, "unsupported", `bucket ${name}`))
+    .filter(({ name, s3Versions }) => s3Versions === undefined || fits("rules", 1, "bucket", `bucket ${name}`))
     .map((bucket) => {
       const { name, s3Versions, lifecycle, publication } = bucket;
       const rows = lifecycle ? withConfiguration([], prefixOf(name), lifecycle).length - (s3Versions ? 1 : 0) : 0;
-      const hasRules = fits("rules", rows, "rule", `lifecycle of bucket ${name}`);
+      const hasRules = fits("rules", rows, "lifecycle", `lifecycle of bucket ${name}`);
       const subject = `policy of bucket ${name}`;
       const hasPolicy =
-        fits("publication", publication?.reads ? 1 : 0, "policy", subject) &&
-        fits("policy", publication?.bucketPolicy ? 1 : 0, "policy", subject);
+        fits("publication", publication?.reads ? 1 : 0, "bucket-policy", subject) &&
+        fits("policy", publication?.bucketPolicy ? 1 : 0, "bucket-policy", subject);
       return {
         ...bucket,
         lifecycle: hasRules ? lifecycle : undefined,

@@ -1,15 +1,13 @@
 /** Compiles MinIO's canned policies, reads its groups, and works out which of both each user has. */
 
 import { z } from "zod";
-import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
-import { currentLevel } from "../../catalog/model/level.ts";
 import { maxGroupsOfUser } from "../../catalog/tables/groups.ts";
 import { builtInRights, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { checkGroupName, maxGroups } from "../../service/access/groups.ts";
 import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
-import { isBuiltInAs, storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
+import { importedPolicy, onlyAllows } from "./narrow-policy.ts";
 import { attempt, Refusal, readSystemFolder } from "./system-files.ts";
 
 export type NamedPolicy = Pick<Policy, "name" | "document">;
@@ -29,13 +27,20 @@ export interface Attachments {
 export interface Policies {
   readonly policies: readonly NamedPolicy[];
   readonly groups: readonly Group[];
+  /** The names that have policies, and are neither users nor groups of MinIO itself. */
+  readonly externalNames: readonly string[];
   /** Reports what the user loses beyond the refused policies and groups. */
-  readonly attachmentsOf: (user: string) => Attachments;
+  readonly attachmentsOf: (user: string, isShutOut: boolean) => Attachments;
 }
+
+/**
+ * The disabled groups for users who would otherwise be able to do more than in MinIO. Detaching their policies or
+ * disabling them would last only until a job's next `policy attach` or `user add`.
+ */
+export const holdingGroups = { shutOut: "shut-out-in-minio", restricted: "restricted-in-minio" } as const;
 
 /** Early releases stored the document without a wrapper. */
 const policySchema = z.looseObject({}).transform((file) => file["Policy"] ?? file);
-const onlyAllows = z.object({ Statement: z.array(z.object({ Effect: z.literal("Allow") })).nullish() });
 const groupSchema = z.object({ status: z.enum(["enabled", "disabled"]), members: z.array(z.string()).nullable() });
 const mappingSchema = z
   .object({ policy: z.string() })
@@ -48,57 +53,56 @@ export async function readPolicies(
   isLocalUser: (name: string) => boolean,
 ): Promise<Policies> {
   const read = <Value>(pattern: string, schema: z.ZodType<Value>) =>
-    readSystemFolder(volume, report, { pattern: `config/iam/${pattern}`, schema, kind: "policy" });
+    readSystemFolder(volume, report, { pattern: `config/iam/${pattern}`, schema, kind: "policy-file" });
   const documents = await read("policies/*/policy.json", policySchema);
   const groups = await read("groups/*/members.json", groupSchema);
   const ofUsers = await read("policydb/users/*.json", mappingSchema);
   const ofGroups = await read("policydb/groups/*.json", mappingSchema);
   const ofSessions = await read("policydb/sts-users/*.json", mappingSchema);
-  const external = [
+  const externalNames = [
     ...[...ofSessions.files].filter(([name]) => !isLocalUser(name)),
     ...[...ofGroups.files].filter(([name]) => !groups.files.has(name)),
-  ];
-  for (const [name, attached = []] of external)
-    if (attached.length > 0)
-      report({
-        kind: "user",
-        subject: `LDAP or OpenID identity ${name}`,
-        reason: "deposito has no identity providers",
-      });
+  ].flatMap(([name, attached = []]) => (attached.length > 0 ? name : []));
 
-  const { policies, newNames } = await compileAll(documents.files, report);
-  const denying = new Set(
-    [...documents.files].flatMap(([name, json]) => (onlyAllows.safeParse(json).success ? [] : name)),
-  );
+  const policies = await compileAll(documents.files, report);
+  const known = new Set([...builtInRights.keys(), ...policies.map(({ name }) => name)]);
+  const denying = new Set([...documents.files].flatMap(([name, json]) => (onlyAllows(json) ? [] : name)));
   const memberships = Map.groupBy(
     [...groups.files].flatMap(([name, group]) => group?.members?.map((user) => ({ user, name, ...group })) ?? []),
     ({ user }) => user,
   );
-  const renamed = (names: readonly string[]) => [...new Set(names)].sort().flatMap((name) => newNames.get(name) ?? []);
-  const keptGroups = await checkGroups(groups.files, (name) => renamed(ofGroups.files.get(name) ?? []), report);
-  const attachmentsOf = (user: string): Attachments => {
-    const lose = (reason: string): Attachments => {
-      report({ kind: "policy", subject: `policies of user ${user}`, reason });
-      return { policies: [], groups: [] };
-    };
+  const existing = (names: readonly string[]) => [...new Set(names)].sort().filter((name) => known.has(name));
+  const keptGroups = await checkGroups(groups.files, (name) => existing(ofGroups.files.get(name) ?? []), report);
+
+  /** Why the user would be able to do more with only these attachments. */
+  const lostRestriction = (user: string, names: readonly string[], kept: Attachments): string | undefined => {
     if (![documents, groups, ofUsers, ofGroups].every(({ isComplete }) => isComplete))
-      return lose("a file that cannot be read may restrict this user, who therefore gets no policy");
-    const ownGroups = memberships.get(user) ?? [];
+      return "a file that cannot be read may restrict this user";
+    const disabled = memberships
+      .get(user)
+      ?.find(({ name, status }) => status === "disabled" && !kept.groups.includes(name));
+    if (disabled !== undefined) return `its disabled group ${disabled.name} is left out`;
+    const inForce = [...kept.policies, ...kept.groups.flatMap((name) => keptGroups.get(name)?.policies ?? [])];
+    const restriction = names.find((name) => denying.has(name) && !inForce.includes(name));
+    return restriction && `${restriction} has a Deny and is left out`;
+  };
+  const attachmentsOf = (user: string, isShutOut: boolean): Attachments => {
+    const lose = (reason: string) => report({ kind: "user-rights", subject: `policies of user ${user}`, reason });
+    const ownGroups = [...new Set(memberships.get(user)?.map(({ name }) => name))];
     const direct = ofUsers.files.get(user) ?? [];
-    const names = [...direct, ...ownGroups.flatMap(({ name }) => ofGroups.files.get(name) ?? [])];
+    const names = [...direct, ...ownGroups.flatMap((name) => ofGroups.files.get(name) ?? [])];
     const kept = {
-      policies: renamed(direct),
-      groups: [...new Set(ownGroups.map(({ name }) => name))].filter((name) => keptGroups.has(name)),
+      policies: existing(direct),
+      groups: [...(isShutOut ? [holdingGroups.shutOut] : []), ...ownGroups.filter((name) => keptGroups.has(name))],
     };
     const surplus = [...kept.policies.splice(maxAttachedPolicies), ...kept.groups.splice(maxGroupsOfUser)];
-    // What is left out must not have restricted the user.
-    const disabled = ownGroups.find(({ name, status }) => status === "disabled" && !kept.groups.includes(name));
-    if (disabled !== undefined)
-      return lose(`the user gets no policy, because the disabled group ${disabled.name} is left out`);
-    const inForce = [...kept.policies, ...kept.groups.flatMap((name) => keptGroups.get(name)?.policies ?? [])];
-    const restriction = names.find((name) => denying.has(name) && !inForce.includes(newNames.get(name) ?? ""));
-    if (restriction !== undefined)
-      return lose(`${restriction} has a Deny and is left out, so the user gets none of its other policies`);
+    const restriction = lostRestriction(user, names, kept);
+    if (restriction !== undefined) {
+      const { restricted } = holdingGroups;
+      lose(`${restriction}, so the user has no rights until you take it out of the disabled group ${restricted}`);
+      kept.groups.unshift(restricted);
+      surplus.push(...kept.groups.splice(maxGroupsOfUser));
+    }
     if (names.includes("diagnostics") && !documents.files.has("diagnostics"))
       lose("diagnostics is left out: only the root key may run mc admin");
     if (surplus.length > 0)
@@ -107,7 +111,7 @@ export async function readPolicies(
       );
     return kept;
   };
-  return { policies, groups: [...keptGroups.values()], attachmentsOf };
+  return { policies, groups: [...keptGroups.values()], externalNames, attachmentsOf };
 }
 
 /** The groups that can be kept, by name. */
@@ -117,41 +121,37 @@ async function checkGroups(
   report: ReportProblem,
 ): Promise<ReadonlyMap<string, Group>> {
   const groups = new Map<string, Group>();
+  const reserved: readonly string[] = Object.values(holdingGroups);
+  const room = maxGroups - reserved.length;
   for (const [name, file] of files) {
     if (file === undefined) continue;
-    await attempt(report, "policy", `group ${name}`, () => {
+    await attempt(report, "group", `group ${name}`, () => {
       const policies = policiesOf(name);
       if (policies.length > maxAttachedPolicies)
         throw new Refusal(`a group can have at most ${maxAttachedPolicies} policies`);
-      if (groups.size >= maxGroups) throw new Refusal(`deposito can have at most ${maxGroups} groups`);
+      if (reserved.includes(name)) throw new Refusal("the import needs this name for a group of its own");
+      if (groups.size >= room) throw new Refusal(`the import can keep at most ${room} groups`);
       groups.set(name, { name: checkGroupName(name), policies, isDisabled: file.status === "disabled" });
     });
   }
   return groups;
 }
 
-/** `newNames` maps MinIO's name of each policy that can be attached to its name in deposito. */
 async function compileAll(
   documents: ReadonlyMap<string, unknown>,
   report: ReportProblem,
-): Promise<{ readonly policies: readonly NamedPolicy[]; readonly newNames: ReadonlyMap<string, string> }> {
+): Promise<readonly NamedPolicy[]> {
   const policies: NamedPolicy[] = [];
-  const newNames = new Map(
-    [...builtInRights.keys()].filter((name) => !documents.has(name)).map((name) => [name, name]),
-  );
   for (const [name, json] of documents) {
-    if (json === undefined) continue;
-    const newName = await attempt(report, "policy", `policy ${name}`, () => {
-      const { document } = storedPolicy(readEmbeddedPolicy(json), currentLevel);
-      if (isBuiltInAs(name, document)) return name;
-      // MinIO lets a built-in policy be redefined, and deposito does not.
-      const free = builtInRights.has(name) ? `${name}-minio` : checkPolicyName(name);
-      if (free !== name && documents.has(free)) throw new Refusal(`the name is built in, and ${free} is taken`);
-      if (policies.length >= maxPolicies) throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
-      policies.push({ name: free, document });
-      return free;
+    const [kind, subject] = ["user-policy", `policy ${name}`] as const;
+    await attempt(report, kind, subject, async () => {
+      checkPolicyName(name);
+      if (policies.length >= maxPolicies && !builtInRights.has(name))
+        throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
+      // A file that could not be read has been reported.
+      const document = await importedPolicy(json, { kind, subject }, json === undefined ? () => undefined : report);
+      policies.push({ name, document });
     });
-    if (newName !== undefined) newNames.set(name, newName);
   }
-  return { policies, newNames };
+  return policies;
 }

@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import type { z } from "zod";
 import { AdminError } from "../../api/s3/admin/errors.ts";
 import { S3Error } from "../../api/s3/errors.ts";
-import { DepositoError } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import { systemBucket } from "../format/disks.ts";
 import type { StoredObject, Volume } from "../format/types.ts";
 import { type ProblemKind, type ReportProblem, UnreadableError } from "../problems.ts";
@@ -26,6 +26,8 @@ export async function attempt<Value>(
   try {
     return await read();
   } catch (error) {
+    // A file that this user may not read is whole, so skipping it would lose a setting for no reason.
+    if (hasCode(error, "config-invalid")) throw error;
     if (![Refusal, UnreadableError, S3Error, AdminError, DepositoError].some((type) => error instanceof type))
       throw error;
     report({ kind, subject, reason: (error as Error).message });

@@ -31,7 +31,7 @@ export interface PolicyOperations {
   /** The built-in policies, and then the client's own by name. */
   list(grant: Grant): Promise<readonly Policy[]>;
   get(grant: Grant, name: string): Promise<Policy | undefined>;
-  /** Creates or replaces a policy. @throws {DepositoError} `invalid-body`, `limit-reached` */
+  /** Creates or replaces a policy, also a built-in one. @throws {DepositoError} `invalid-body`, `limit-reached` */
   set(grant: Grant, policy: Pick<Policy, "name" | "document">): Promise<void>;
   /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
   remove(grant: Grant, name: string): Promise<void>;
@@ -54,7 +54,7 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
   return {
     async list(grant) {
       requireFullAccess(grant, "manage policies");
-      const names = [...builtInRights.keys(), ...(await storedNames(grant.clientId))];
+      const names = new Set([...builtInRights.keys(), ...(await storedNames(grant.clientId))]);
       const policies: Policy[] = [];
       for (const name of names) {
         await ticks.acquire();
@@ -77,7 +77,7 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
         ...storedPolicy(document, readLevel(catalog)),
         at: clock.wallMs(),
       };
-      if (readPolicy(catalog, clientId, name) === undefined && (await storedNames(clientId)).length >= maxPolicies)
+      if (findPolicy(catalog, clientId, name) === undefined && (await storedNames(clientId)).length >= maxPolicies)
         throw new DepositoError(
           "limit-reached",
           `the client has ${maxPolicies} policies, the limit: remove some first`,
@@ -95,13 +95,13 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
 }
 
 function findPolicy(view: CatalogView, clientId: ClientId, name: string): Policy | undefined {
+  const stored = isPolicyName(name) ? readPolicy(view, clientId, name) : undefined;
   const rights = builtInRights.get(name);
-  if (rights !== undefined) {
+  if (stored === undefined && rights !== undefined) {
     const statement = { Effect: "Allow", Action: builtInActions[name], Resource: ["arn:aws:s3:::*"] };
     const document = JSON.stringify({ Version: "2012-10-17", Statement: [statement] });
     return { name, document, rights, isTranslated: false, isBuiltIn: true };
   }
-  const stored = isPolicyName(name) ? readPolicy(view, clientId, name) : undefined;
   if (stored === undefined) return undefined;
   const { document, updatedAt, isExact } = stored;
   return { name, document, rights: stored.rights, updatedAt, isTranslated: isExact !== true, isBuiltIn: false };

@@ -58,7 +58,7 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
   const isOrphan = key !== undefined && holder === undefined && key.parent !== key.clientId;
   if (attached === undefined || isOrphan || key?.hasPublishedPassword) return { holder, sets: undefined };
   const own = attached.flatMap(({ name, group }): Source | readonly [] => {
-    const written = builtIn.get(name) ?? (holder && readPolicy(view, holder.clientId, name));
+    const written = (holder && readPolicy(view, holder.clientId, name)) ?? builtIn.get(name);
     return written === undefined
       ? []
       : { origin: group === undefined ? name : `${name} of the group ${group}`, written };

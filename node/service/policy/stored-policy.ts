@@ -1,11 +1,9 @@
 /** Checks a user's or a service account's policy, and makes the fields that store it. */
 
-import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
-import { currentLevel, hasFeature } from "../../catalog/model/level.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
-import { builtInRights } from "../../catalog/tables/policies.ts";
 import { factsOf } from "./actions.ts";
 import { bindStatement } from "./bind-statement.ts";
 import { existingTagKey } from "./conditions.ts";
@@ -74,13 +72,6 @@ function namesMoreThan({ named }: PolicyStatement, rights: Rights): boolean {
     const isHarmless = answersFor.length === 0 || /^s3:List.*Multipart/.test(action);
     return !isHarmless && !answersFor.some((right) => given.has(right));
   });
-}
-
-/** Whether a document says what the built-in policy of this name does. */
-export function isBuiltInAs(name: string, document: string): boolean {
-  const statements = parsePolicy(JSON.parse(document), "user");
-  const isPlain = statements.every((statement) => isOnFolders(statement) && statement.conditions.length === 0);
-  return isPlain && isDeepStrictEqual(storedPolicy(document, currentLevel).rights, builtInRights.get(name));
 }
 
 /** Each name of a request is matched against them. */

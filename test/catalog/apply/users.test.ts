@@ -9,7 +9,7 @@ import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readRights } from "../../../node/catalog/tables/key-rights.ts";
 import { maxAttachedPolicies, readPolicy } from "../../../node/catalog/tables/policies.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { ann, id, sha, TestCatalog } from "../support/fixture.ts";
+import { ann, founding, id, nodes, sha, TestCatalog } from "../support/fixture.ts";
 
 const [user, account] = [id<ClientId>(0x101), id<ClientId>(0x102)];
 const docs: Rights = [{ prefix: "docs/", actions: ["get", "configure"] }];
@@ -77,12 +77,22 @@ test("Users: a refused edit leaves the user and the count of its policy as they 
     ),
     ["precondition-failed", "file-not-found", "precondition-failed", "precondition-failed"],
   );
-  assert.deepEqual(results(setPolicy("docs"), removePolicy("docs"), setPolicy("readonly")), [
+  assert.deepEqual(results(setPolicy("docs"), removePolicy("docs"), removePolicy("readonly")), [
     "done",
     "precondition-failed",
     "forbidden",
   ]);
   assert.deepEqual([readAccessKey(catalog, user), readPolicy(catalog, ann, "docs")?.userCount], [before, 1]);
+});
+
+test("Policies: from level 6 a built-in one can be redefined, for those who have it too, and is never removed", () => {
+  const { catalog, results } = withUser();
+  const steps = [edit({ policies: ["readwrite"] }), setPolicy("readwrite"), removePolicy("readwrite")];
+  assert.deepEqual(results(...steps), ["done", "done", "forbidden"]);
+  assert.deepEqual(readRights(catalog, readAccessKey(catalog, user) ?? assert.fail()), docs);
+  assert.deepEqual(results(edit({ policies: [] }), removePolicy("readwrite")), ["done", "forbidden"]);
+  assert.equal(readPolicy(catalog, ann, "readwrite")?.userCount, 0);
+  assert.equal(new TestCatalog({ ...founding(nodes(3)), level: 5 }).apply(setPolicy("readwrite")).type, "refused");
 });
 
 test("Users: a command that was proposed before a policy was detached or a password changed is refused", () => {

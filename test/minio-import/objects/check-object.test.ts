@@ -4,13 +4,14 @@ import type { StoredVersion } from "../../../node/minio-import/format/types.ts";
 import { checkObject } from "../../../node/minio-import/objects/check-object.ts";
 import { checksumAttributes } from "../../../node/minio-import/objects/checksum.ts";
 import { metadataOf } from "../../../node/minio-import/objects/metadata.ts";
+import { replicaProblem } from "../../../node/minio-import/objects/replica.ts";
 import { etag, marker, object, uuid, version } from "./stored-objects.ts";
 
 const limits = { maxFileBytes: 100 };
 const withHeaders = (headers: Record<string, string>) => version(1, "one", { headers });
 const withChecksum = (hex: string) => ({ internal: { "x-minio-internal-crc": Buffer.from(hex, "hex") } });
 
-test("Object check: whatever deposito would refuse is unsupported, with the reason", () => {
+test("Object check: whatever deposito would refuse is beyond its limits, with the reason", () => {
   const manyTags = Array.from({ length: 11 }, (_, at) => `t${at}=v`).join("&");
   const cases: readonly (readonly [Partial<StoredVersion>, RegExp])[] = [
     [{ sizeBytes: 101 }, /maxFileBytes/],
@@ -28,20 +29,35 @@ test("Object check: whatever deposito would refuse is unsupported, with the reas
   ];
   for (const [fields, reason] of cases) {
     const [problem, ...others] = checkObject(object("b/a", version(1, "one", fields)), limits);
-    assert.deepEqual([problem?.kind, others], ["unsupported", []], String(reason));
+    assert.deepEqual([problem?.kind, others], ["object-limit", []], String(reason));
     assert.match(String(problem?.reason), reason);
   }
   for (const key of ["a/../b", "a\0", "x".repeat(1025)])
-    assert.equal(checkObject(object(`b/${key}`, marker(1)), limits)[0]?.kind, "unsupported");
+    assert.equal(checkObject(object(`b/${key}`, marker(1)), limits)[0]?.kind, "object-limit");
 });
 
-test("Object check: a storage class, an unknown header and an unreadable checksum are settings that would be lost", () => {
-  const headers = { "x-minio-meta-a": "b", "x-amz-storage-class": "REDUCED_REDUNDANCY" };
-  const lost = "the header x-minio-meta-a, the storage class REDUCED_REDUNDANCY, a checksum of an unknown format";
+test("Object check: a storage class, an unknown header and an unreadable checksum each need their own consent", () => {
+  const headers = { "x-minio-meta-a": "b", "x-amz-storage-class": "GLACIER" };
+  const lost = {
+    header: "the header x-minio-meta-a",
+    "storage-class": "the storage class GLACIER",
+    checksum: "a checksum of an unknown format",
+  };
+  const subject = `b/a (version ${uuid(1)})`;
   for (const hex of ["20aabbccdd", "08aabbcc", "08aabbccdd00"])
-    assert.deepEqual(checkObject(object("b/a", version(1, "one", { headers, ...withChecksum(hex) })), limits), [
-      { kind: "setting", subject: `b/a (version ${uuid(1)})`, reason: `it can only be stored without ${lost}` },
-    ]);
+    assert.deepEqual(
+      checkObject(object("b/a", version(1, "one", { headers, ...withChecksum(hex) })), limits),
+      Object.entries(lost).map(([kind, what]) => ({ kind, subject, reason: `it can only be stored without ${what}` })),
+    );
+});
+
+test("Object check: a version or a delete marker that came by replication shows that its bucket is a replica", () => {
+  const status = (value: string) => withHeaders({ "x-amz-replication-status": value });
+  const replicated = marker(2, { internal: { "x-minio-internal-replica-status": Buffer.from("REPLICA") } });
+  assert.deepEqual(
+    [status("REPLICA"), replicated, status("COMPLETED")].map((each) => replicaProblem(object("b/a", each))?.subject),
+    ["bucket b", "bucket b", undefined],
+  );
 });
 
 test("Object check: a problem names its version, and the reader's finding comes first", () => {
@@ -50,7 +66,7 @@ test("Object check: a problem names its version, and the reader's finding comes 
   const nulls = [2, 3].map((number) => version(number, "two", { id: undefined }));
   assert.deepEqual(checkObject(object("b/a", sealed, ...nulls), limits), [
     { ...unreadable, subject: `b/a (version ${uuid(1)})` },
-    { kind: "unsupported", subject: "b/a", reason: "an older version has the same id" },
+    { kind: "object-limit", subject: "b/a", reason: "an older version has the same id" },
   ]);
 });
 
@@ -60,7 +76,7 @@ test("Object check: MinIO's bookkeeping, a removed lock and an Expires that it n
     "x-minio-internal-objectlock-retention-timestamp": "2020-01-01T00:00:00Z",
     "x-minio-multipart-checksum": "CRC32",
     "x-amz-meta-x-amz-unencrypted-content-md5": "hidden",
-    "x-amz-storage-class": "STANDARD",
+    "x-amz-storage-class": "REDUCED_REDUNDANCY",
     "x-amz-object-lock-mode": "",
     "x-amz-object-lock-retain-until-date": "",
     "x-amz-object-lock-legal-hold": "OFF",

@@ -132,10 +132,13 @@ test("Object import: damage stops a key until its kind is skipped, and every lat
   }
 });
 
-test("Object import: a version is stored without its storage class only if settings are skipped", async () => {
-  const stored = object("kept/class", version(1, "one", { headers: { "x-amz-storage-class": "REDUCED_REDUNDANCY" } }));
+test("Object import: a version is stored without its storage class only if that is skipped", async () => {
+  const stored = object("kept/class", version(1, "one", { headers: { "x-amz-storage-class": "GLACIER" } }));
   assert.deepEqual([(await run(stored)).length, await idsOf(stored)], [1, []]);
-  assert.deepEqual([(await run(stored, { skips: new Set(["setting"]) })).length, await idsOf(stored)], [1, [uuid(1)]]);
+  assert.deepEqual(
+    [(await run(stored, { skips: new Set(["storage-class"]) })).length, await idsOf(stored)],
+    [1, [uuid(1)]],
+  );
 });
 
 test("Object import: if the newest version is left out, one marker keeps the older ones from being current", async () => {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { PublicName } from "../../../node/catalog/model/names.ts";
 import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
 import { root } from "../support/s3-port.ts";
-import { bucket, createdAt, documentOf, importSettings, read, volumeOf } from "./system-volume.ts";
+import { account, bucket, createdAt, documentOf, importSettings, read, volumeOf } from "./system-volume.ts";
 
 const versioning = (status: string, more = "") => ({
   VersioningConfigXML: `<VersioningConfiguration><Status>${status}</Status>${more}</VersioningConfiguration>`,
@@ -40,7 +40,10 @@ test("Import: a refused lifecycle rule is left out alone, and a rule with an odd
     expiry(9),
   );
   const { settings, reported } = await read(volumeOf(bucket("logs", rules)));
-  assert.deepEqual(reported, ["rule: lifecycle rule r0 of bucket logs", "rule: lifecycle rule r2 of bucket logs"]);
+  assert.deepEqual(reported, [
+    "lifecycle: lifecycle rule r0 of bucket logs",
+    "transition: lifecycle rule r2 of bucket logs",
+  ]);
   assert.deepEqual(
     settings.buckets[0]?.lifecycle?.rules.map(({ asks }) => asks),
     [
@@ -63,7 +66,7 @@ test("Import: a bucket policy gives anonymous callers and keys the rights that t
   const { service, reported } = await importSettings(t, volumeOf(bucket("web", { PolicyConfigJSON })));
   const everyone = await service.publications.anonymousGrant("web" as PublicName);
   const owner = await service.authenticate(root);
-  assert.deepEqual(reported, ["policy: statement 3 of the policy of bucket web"]);
+  assert.deepEqual(reported, ["principal: statement 3 of the policy of bucket web"]);
   assert.deepEqual(
     [everyone?.may("add", "web/a"), everyone?.may("get", "web/private/a"), owner.may("get", "web/private/a")],
     [true, false, true],
@@ -78,7 +81,10 @@ test("Import: a bucket stays private if its policy is refused in part, or would 
     published("web/*", { Sid: "x".repeat(30_000) }),
   ]) {
     const { settings, reported } = await read(volumeOf(bucket("web", document)));
-    assert.deepEqual([reported, settings.buckets[0]?.publication], [["policy: policy of bucket web"], undefined]);
+    assert.deepEqual(
+      [reported, settings.buckets[0]?.publication],
+      [["bucket-policy: policy of bucket web"], undefined],
+    );
   }
 });
 
@@ -87,7 +93,7 @@ test("Import: a bucket whose settings are damaged can still take versions and lo
   for (let length = 0; length < (whole?.length ?? 0); length += 1) {
     const { settings, reported } = await read(volumeOf({ [String(path)]: whole?.subarray(0, length) ?? null }));
     const { s3Versions, hasLocks, publication } = settings.buckets[0] ?? {};
-    assert.deepEqual(reported, ["setting: settings of bucket vault"]);
+    assert.deepEqual(reported, ["bucket-file: settings of bucket vault"]);
     assert.deepEqual([s3Versions, hasLocks, publication], ["enabled", true, undefined]);
   }
 });
@@ -105,10 +111,12 @@ test("Import: names and bucket settings that deposito does not have are reported
       }),
     ),
   );
-  const lost = ["encryption", "notification", "replication", "versioning exceptions"];
   assert.deepEqual(reported, [
-    "unsupported: bucket all-files",
-    ...lost.map((what) => `setting: ${what} of bucket used`),
+    "bucket: bucket all-files",
+    "bucket-encryption: encryption of bucket used",
+    "notification: notification of bucket used",
+    "replication: replication of bucket used",
+    "versioning: versioning exceptions of bucket used",
   ]);
   assert.deepEqual(
     settings.buckets.map(({ s3Versions }) => s3Versions),
@@ -129,9 +137,9 @@ test("Import: what exceeds the limits on folders is reported beforehand, and the
     ),
   );
   assert.deepEqual(reported, [
-    "rule: lifecycle of bucket long",
-    "rule: lifecycle of bucket logs-4",
-    "policy: policy of bucket web-200",
+    "lifecycle: lifecycle of bucket long",
+    "lifecycle: lifecycle of bucket logs-4",
+    "bucket-policy: policy of bucket web-200",
   ]);
 });
 
@@ -144,8 +152,18 @@ test("Import: a server setting that asks for protection is reported without its 
   };
   const { reported, problems } = await read(volumeOf({ "config/config.json": config }));
   assert.deepEqual(reported, [
-    "setting: server setting api root_access",
-    "setting: server setting audit_webhook:log endpoint",
+    "root-access: server setting api root_access",
+    "audit: server setting audit_webhook:log endpoint",
   ]);
   assert.doesNotMatch(JSON.stringify(problems), /hidden/);
+});
+
+test("Import: site replication and an unfinished batch job are reported, unless they have ended", async () => {
+  const sites = (peers: object | null) => ({ "config/site-replication/state.json": { srState: { peers } } });
+  assert.deepEqual((await read(volumeOf(sites(null), { "batch-jobs/reports/a/batch-expire.bin": {} }))).reported, []);
+  const { reported, settings } = await read(
+    volumeOf(sites({ id: {} }), account("site-replicator-0", root.clientId), { "batch-jobs/b": {} }),
+  );
+  assert.deepEqual(reported, ["site-replication: site replication", "batch-job: .minio.sys/batch-jobs/b"]);
+  assert.deepEqual(settings.serviceAccounts, []);
 });

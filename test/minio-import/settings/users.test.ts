@@ -1,12 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { allRights } from "../../../node/catalog/model/rights.ts";
 import { root } from "../support/s3-port.ts";
-import { account, documentOf, group, importSettings, policy, read, secret, user, volumeOf } from "./system-volume.ts";
+import {
+  account,
+  documentOf,
+  type Files,
+  group,
+  importSettings,
+  policy,
+  read,
+  secret,
+  user,
+  volumeOf,
+} from "./system-volume.ts";
 
 const gets = (...prefixes: readonly string[]) => prefixes.map((prefix) => ({ prefix, actions: ["get"] }));
 const unknownCondition = { Condition: { StringEquals: { "ldap:user": "someone" } } };
-const policiesByUser = ({ settings }: Awaited<ReturnType<typeof read>>) =>
-  Object.fromEntries(settings.users.map(({ name, policies }) => [name, policies]));
 
 test("Import: a service account has no more than its user, and one that is disabled or expired cannot sign in", async (t) => {
   const { rightsOf, reported } = await importSettings(
@@ -29,25 +39,104 @@ test("Import: a service account has no more than its user, and one that is disab
   for (const id of ["bob", "of-bob", "off", "expired"]) await assert.rejects(rightsOf(id), { code: "unauthenticated" });
 });
 
-test("Import: a user keeps its other policies beside a refused one, unless that one denies something", async () => {
-  const result = await read(
+test("Import: a refused policy keeps what deposito knows of it, and its refused Deny denies everything", async (t) => {
+  const allow = (...Action: readonly string[]) => ({ Effect: "Allow", Action, Resource: ["arn:aws:s3:::docs/*"] });
+  const Statement = [
+    allow("admin:*", "s3:GetObject"),
+    { ...allow("s3:PutObject"), ...unknownCondition },
+    { Effect: "Deny", Action: ["admin:CreateUser"] },
+  ];
+  const { rightsOf, reported } = await importSettings(
+    t,
     volumeOf(
       policy("deny", "secret/*", { Effect: "Deny", ...unknownCondition }),
+      { "config/iam/policies/mixed/policy.json": { Policy: { Version: "2012-10-17", Statement } } },
       policy("single", "docs/a.txt", unknownCondition),
       group("guests", "deny", ["carl"]),
-      group("paused,long", "", ["dora"], "disabled"),
-      user("anna", "readwrite,single,removed"),
-      ...["bob", "carl", "dora"].map((name) => user(name, name === "bob" ? "readwrite,deny" : "readwrite")),
+      user("anna", "mixed,single,removed"),
+      user("bob", "readwrite,deny"),
+      user("carl", "readwrite"),
       user("emil", "diagnostics,readonly"),
+      account("narrow", "emil", { own: documentOf("*", unknownCondition) }),
     ),
   );
-  assert.deepEqual(policiesByUser(result), { anna: ["readwrite"], bob: [], carl: [], dora: [], emil: ["readonly"] });
-  assert.deepEqual(result.reported, [
-    "policy: policy deny",
-    "policy: policy single",
-    "policy: group paused,long",
-    ...["bob", "carl", "dora", "emil"].map((name) => `policy: policies of user ${name}`),
+  assert.deepEqual([await rightsOf("anna"), await rightsOf("emil")], [gets("docs/"), gets("")]);
+  for (const id of ["bob", "carl", "narrow"]) assert.deepEqual(await rightsOf(id), [], id);
+  assert.deepEqual(reported, [
+    ...["deny", "mixed", "single"].map((name) => `user-policy: policy ${name}`),
+    "user-rights: policies of user emil",
+    "service-account: policy of service account narrow",
   ]);
+});
+
+test("Import: a job that adds the users and attaches their policies again gives none of them more", async (t) => {
+  const { service, grant, rightsOf, reported } = await importSettings(
+    t,
+    volumeOf(
+      policy("readonly", "docs/*"),
+      policy("writeonly", "docs/a.txt", unknownCondition),
+      policy("deny", "secret/*", { Effect: "Deny", ...unknownCondition }),
+      policy("não", "secret/*", { Effect: "Deny" }),
+      group("paused,long", "", ["dora"], "disabled"),
+      user("anna", "readonly,writeonly"),
+      user("bob", "readwrite,deny"),
+      user("carl", "readwrite,não"),
+      user("dora", "readwrite"),
+    ),
+  );
+  const job = { anna: ["readonly", "writeonly"], bob: ["readwrite", "deny"], carl: ["readwrite"], dora: ["readwrite"] };
+  await service.policies.set(grant, { name: "readonly", document: JSON.stringify(documentOf("docs/*")) });
+  for (const [name, policies] of Object.entries(job)) {
+    await service.users.set(grant, name, { password: secret, isDisabled: false, policies });
+    assert.deepEqual(await rightsOf(name), name === "anna" ? gets("docs/") : [], name);
+  }
+  assert.deepEqual(reported.slice(-3), [
+    "group: group paused,long",
+    ...["carl", "dora"].map((name) => `user-rights: policies of user ${name}`),
+  ]);
+  await service.groups.set(grant, "restricted-in-minio", { removeMembers: ["dora"] });
+  assert.deepEqual(await rightsOf("dora"), allRights);
+});
+
+test("Import: users whom LDAP had shut out have no rights, also if only its identities show that it was on", async (t) => {
+  const name = "uid=x,dc=example";
+  const local = [user("anna", "readwrite"), account("of-anna", "anna"), account("of-root", root.clientId)];
+  const mapping = (path: string) => ({ [`config/iam/policydb/${path}.json`]: { policy: "readonly" } });
+  const isShutOut = async (files: Files) =>
+    (await read(volumeOf(...local, files))).reported.includes("shut-out-user: user anna");
+  for (const trace of [mapping(`groups/${name}`), account("of-ldap", name)]) assert.equal(await isShutOut(trace), true);
+  assert.equal(await isShutOut(mapping("sts-users/hash-of-an-openid-subject")), false);
+
+  const { service, grant, rightsOf } = await importSettings(t, volumeOf(...local, mapping(`sts-users/${name}`)));
+
+  assert.deepEqual(await Promise.all(["anna", "of-anna", "of-root"].map(rightsOf)), [[], [], allRights]);
+  await service.groups.set(grant, "shut-out-in-minio", { isDisabled: false });
+  assert.deepEqual(await rightsOf("of-anna"), allRights);
+});
+
+test("Import: the Helm chart's user and its service accounts are warned of, and have rights once it has a password", async (t) => {
+  const published = { secretKey: "console123" };
+  const { service, grant, rightsOf, reported } = await importSettings(
+    t,
+    volumeOf(
+      user("console", "consoleAdmin", published),
+      user("anna"),
+      group("staff", "readonly", ["anna", "console"]),
+      account("app", "console"),
+      account("console-svcacct", "anna", published),
+    ),
+  );
+  const publishedRights = async (clientId: string) =>
+    (await service.authenticate({ clientId, secret: published.secretKey })).rights;
+  const subjects = ["user console", "service account app", "service account console-svcacct"];
+  assert.deepEqual(
+    reported,
+    subjects.map((subject) => `warning: ${subject}`),
+  );
+  for (const id of ["console", "console-svcacct"]) assert.deepEqual(await publishedRights(id), []);
+  assert.deepEqual([await rightsOf("app"), await rightsOf("anna")], [[], gets("")]);
+  await service.users.set(grant, "console", { password: secret });
+  assert.deepEqual(await rightsOf("app"), allRights);
 });
 
 test("Import: groups keep their members, policies and status", async (t) => {
@@ -65,25 +154,14 @@ test("Import: groups keep their members, policies and status", async (t) => {
   assert.deepEqual([reported, await rightsOf("anna"), await rightsOf("bob")], [[], gets("docs/"), []]);
 });
 
-test("Import: a redefined built-in policy never gives the built-in rights", async () => {
-  const result = await read(
-    volumeOf(
-      policy("readwrite", "docs/*"),
-      policy("writeonly", "docs/a.txt", unknownCondition),
-      policy("readonly", "*"),
-      user("anna", "readonly,readwrite,writeonly"),
-    ),
-  );
-  assert.deepEqual(policiesByUser(result), { anna: ["readonly", "readwrite-minio"] });
-  assert.deepEqual(result.reported, ["policy: policy writeonly"]);
-});
-
-test("Import: nobody gets a policy if a file that may hold a Deny is damaged or encrypted", async () => {
+test("Import: nobody has rights if a file that may hold a Deny is damaged or encrypted", async () => {
   for (const path of ["policies/p/policy.json", "groups/g/members.json", "policydb/groups/g.json"])
     for (const content of [null, Buffer.from("{"), Buffer.from([0xff, 0xfe])]) {
       const result = await read(volumeOf(user("anna", "readwrite"), { [`config/iam/${path}`]: content }));
-      assert.deepEqual(policiesByUser(result), { anna: [] });
-      assert.deepEqual(result.reported.slice(1), ["policy: policies of user anna"]);
+      assert.deepEqual(result.settings.groups, [
+        { name: "restricted-in-minio", policies: [], isDisabled: true, members: ["anna"] },
+      ]);
+      assert.deepEqual(result.reported.slice(1), ["user-rights: policies of user anna"]);
     }
 });
 
@@ -91,13 +169,11 @@ test("Import: users and service accounts that cannot be kept are reported, witho
   const { settings, reported, problems } = await read(
     volumeOf(
       user("a/b"),
-      user("console", "", { secretKey: "console123" }),
       user("padded", "", { secretKey: ` ${secret}` }),
       user(root.clientId),
       user("anna"),
       { "config/iam/users/cut/identity.json": Buffer.from(`{"credentials":{"secretKey":${secret}`) },
-      { "config/iam/policydb/sts-users/uid=x.json": { policy: "readwrite" } },
-      account("denying", "anna", { own: documentOf("*", { Effect: "Deny", ...unknownCondition }) }),
+      { "config/iam/policydb/sts-users/x.json": { policy: "readwrite" } },
       account("of-namesake", root.clientId),
       account("of-old-root", "minioadmin"),
       account("swapped", "other", { parentUser: "anna" }),
@@ -105,12 +181,12 @@ test("Import: users and service accounts that cannot be kept are reported, witho
   );
   assert.deepEqual([settings.users.map(({ name }) => name), settings.serviceAccounts], [["anna"], []]);
   assert.deepEqual(reported, [
-    "user: .minio.sys/config/iam/users/cut/identity.json",
-    "user: LDAP or OpenID identity uid=x",
-    ...["a/b", "console", "padded", root.clientId].map((name) => `user: user ${name}`),
-    ...["denying", "of-namesake", "of-old-root", "swapped"].map((id) => `user: service account ${id}`),
+    "user-file: .minio.sys/config/iam/users/cut/identity.json",
+    "external-user: LDAP or OpenID identity x",
+    ...["a/b", "padded", root.clientId].map((name) => `local-user: user ${name}`),
+    ...["of-namesake", "of-old-root", "swapped"].map((id) => `service-account: service account ${id}`),
   ]);
-  assert.doesNotMatch(JSON.stringify(problems), /a-secret|console123/);
+  assert.doesNotMatch(JSON.stringify(problems), /a-secret/);
 });
 
 test("Import: what exceeds the limits on keys and policies is reported, whatever the order of the files", async () => {
@@ -121,6 +197,10 @@ test("Import: what exceeds the limits on keys and policies is reported, whatever
     user("1001", numbers.slice(0, 11).join()),
   ];
   const { settings, reported } = await read(volumeOf(...files));
-  assert.deepEqual(reported, ["policy: policy 2000", "policy: policies of user 1001", "user: user 2000"]);
+  assert.deepEqual(reported, [
+    "user-policy: policy 2000",
+    "user-rights: policies of user 1001",
+    "local-user: user 2000",
+  ]);
   assert.equal(JSON.stringify((await read(volumeOf(...files.toReversed()))).settings), JSON.stringify(settings));
 });

@@ -240,7 +240,6 @@ test("Policies: one that is attached or built in stays", async () => {
   await users.set(cluster.grant, "two", { detach: ["shared"] });
   await policies.remove(cluster.grant, "shared");
   assert.equal(await policies.get(cluster.grant, "shared"), undefined);
-  await assert.rejects(setPolicy("readonly", [...allRights]), { code: "forbidden" });
   await assert.rejects(policies.remove(cluster.grant, "readonly"), { code: "forbidden" });
 });
 

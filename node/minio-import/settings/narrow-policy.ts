@@ -1,0 +1,64 @@
+/**
+ * Turns a policy that deposito refuses into one that allows no more. Were it left out, a job that attaches a user's
+ * policies again would attach all but this one, or get the built-in policy of its name.
+ */
+
+import { z } from "zod";
+import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
+import { currentLevel } from "../../catalog/model/level.ts";
+import { storedPolicy } from "../../service/policy/stored-policy.ts";
+import type { Problem, ReportProblem } from "../problems.ts";
+import { attempt } from "./system-files.ts";
+
+const statementSchema = z.looseObject({ Effect: z.unknown(), Action: z.array(z.string()).optional() });
+const documentSchema = z.looseObject({ Statement: z.array(statementSchema).nullish() });
+const standIn = { Sid: "NotImported", Resource: ["*"] };
+const denyAll = { ...standIn, Effect: "Deny", Action: ["s3:*"] };
+const allowNothing = { ...standIn, Effect: "Allow", NotAction: ["s3:*"] };
+
+/** Whether leaving the policy out gives nobody more. */
+export function onlyAllows(json: unknown): boolean {
+  const { success, data } = documentSchema.safeParse(json);
+  return success && (data.Statement ?? []).every(({ Effect }) => Effect === "Allow");
+}
+
+/** Returns the document to store. If that is not all of `json`, reports why. */
+export async function importedPolicy(
+  json: unknown,
+  { kind, subject }: Omit<Problem, "reason">,
+  report: ReportProblem,
+): Promise<string> {
+  const effect = onlyAllows(json)
+    ? "It is imported without what deposito refuses"
+    : "It is imported without the refused Allow statements, and a refused Deny denies everything";
+  const reportNarrowed: ReportProblem = ({ reason, ...problem }) =>
+    report({ ...problem, reason: `${reason}. ${effect}` });
+  const whole = await attempt(reportNarrowed, kind, subject, () => compile(json));
+  if (whole !== undefined) return whole;
+  const { data: document } = documentSchema.safeParse(json);
+  const Statement: object[] = [];
+  for (const written of document?.Statement ?? []) {
+    // Only the root key administers, so these neither allow nor deny anything.
+    const Action = written.Action?.filter((action) => !/^(?:admin|kms|sts):/.test(action));
+    if (Action?.length === 0 && written["NotAction"] === undefined) continue;
+    const statement = { ...written, Action };
+    if ((await tryCompile({ ...document, Statement: [statement] })) !== undefined) Statement.push(statement);
+    else if (written.Effect !== "Allow") Statement.push(denyAll);
+  }
+  const mayDeny = document === undefined || !onlyAllows({ Statement });
+  const fallback = { Version: "2012-10-17", Statement: [mayDeny ? denyAll : allowNothing] };
+  return (await tryCompile({ ...document, Statement })) ?? compile(fallback);
+}
+
+function compile(json: unknown): string {
+  return storedPolicy(readEmbeddedPolicy(json), currentLevel).document;
+}
+
+function tryCompile(json: unknown): Promise<string | undefined> {
+  return attempt(
+    () => undefined,
+    "user-policy",
+    "",
+    () => compile(json),
+  );
+}
