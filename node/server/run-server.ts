@@ -20,6 +20,7 @@ import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { movedBucketFolders } from "./directory/bucket-folders.ts";
+import { MinioWatch } from "./directory/minio-watch.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
 import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
@@ -48,9 +49,13 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
     options.logger.warn(warning);
   const start = new ServerStart(server, { ...options, print, onReady });
   const checks = nodeChecks(server, options.environment.clock.wallMs());
+  const { minioImport } = directory.manifest;
+  const watched = { root: directory.layout.root, clock: options.environment.clock, logger: options.logger };
+  await using watch = minioImport?.isFinished ? new MinioWatch({ ...watched, stamp: minioImport.stamp }) : undefined;
   try {
     await runUntilStopped({
       ...options,
+      trouble: () => watch?.alert,
       config,
       nodeId: self.id,
       ...checks,

@@ -43,6 +43,8 @@ export interface NodeOptions {
   readonly onServing?: (() => void) | undefined;
   /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
   readonly onOwnRecord?: ((record: MemberInfo) => void) | undefined;
+  /** A problem of this machine that only its operator can fix. Every node's status shows it, and the node stays ready. */
+  readonly trouble?: (() => string | undefined) | undefined;
   /** The role, zone and machine that the operator gave, if `config` has values that nobody asked for. */
   readonly requestedSettings?: RequestedSettings | undefined;
   /** Called before the node takes part in its cluster. The node exits with the error that it throws. */
