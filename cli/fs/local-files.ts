@@ -114,12 +114,16 @@ function requireUniqueNames(files: LocalFile[]): LocalFile[] {
   return files;
 }
 
+export function isGlob(path: string): boolean {
+  return /[*?[{]/.test(path);
+}
+
 /** Returns the matches of a glob pattern that the shell left unexpanded, or else the path itself. */
 async function expand(path: string): Promise<readonly string[]> {
   const exists = existsSync(path);
   // Node replaces invalid UTF-8 in arguments with U+FFFD.
   if (!exists && path.includes("\ufffd")) throw notUtf8Error(path);
-  if (exists || !/[*?[{]/.test(path)) return [path];
+  if (exists || !isGlob(path)) return [path];
   const matches = (await Array.fromAsync(glob(path))).sort();
   if (matches.length === 0) throw new CommandError("notFound", `no local file matches ${path}`);
   return matches;

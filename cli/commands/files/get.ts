@@ -23,6 +23,7 @@ import {
   versionOption,
   withCommonOptions,
 } from "../../options/common-options.ts";
+import { getDestination } from "../../options/last-argument.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
@@ -51,6 +52,7 @@ export function addGet(program: Command): void {
       .description(
         "Downloads files into the current folder. A name that ends with / selects everything under it.\n" +
           "A single / or . selects all files, so `get .` is the reverse of `put .`.\n" +
+          "After other names, a last one that is a folder only on this machine, such as ., is where the files go.\n" +
           "A file appears under its name only once it is complete and verified. Identical local files are not downloaded again.",
       )
       .option("-o, --output <path>", "write to this file or folder, or - for standard output")
@@ -73,7 +75,14 @@ export function addGet(program: Command): void {
       "--file-version": { only: oneFile },
       "--parallel": "always",
     },
-  ).action((names: string[], options: GetOptions) => inSession(options, (session) => get(session, names, options)));
+  ).action((names: string[], options: GetOptions) =>
+    inSession(options, async (session) => {
+      const output = options.output === undefined ? await getDestination(session, names) : undefined;
+      await (output === undefined
+        ? get(session, names, options)
+        : get(session, names.slice(0, -1), { ...options, output }));
+    }),
+  );
 }
 
 async function get(session: Session, names: readonly string[], options: GetOptions): Promise<void> {

@@ -27,6 +27,7 @@ import {
   withCommonOptions,
   withWait,
 } from "../../options/common-options.ts";
+import { putDestination } from "../../options/last-argument.ts";
 import type { TransferProgress } from "../../output/progress.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
@@ -60,6 +61,7 @@ export function addPut(program: Command): void {
         .summary("deposit files, folders, or standard input")
         .description(
           "Uploads files, whole folders, files that match a pattern, or standard input (-). Files keep their names.\n" +
+            "After files, a last path that ends with / and does not exist here is the folder to put them in.\n" +
             "Symbolic links in a folder are followed only if they point inside that folder.\n" +
             "Unchanged files are not uploaded again, but their age for rules is reset. An interrupted command can safely be run again.",
         )
@@ -89,7 +91,15 @@ export function addPut(program: Command): void {
       "--limit-rate": "always",
       "--parallel": "always",
     },
-  ).action((paths: string[], options: PutOptions) => inSession(options, (session) => put(session, paths, options)));
+  ).action((paths: string[], options: PutOptions) =>
+    inSession(options, (session) => {
+      const prefix =
+        (options.prefix ?? options.name ?? options.fromCommand) === undefined ? putDestination(paths) : undefined;
+      return prefix === undefined
+        ? put(session, paths, options)
+        : put(session, paths.slice(0, -1), { ...options, prefix });
+    }),
+  );
 }
 
 function parseSingleLine(text: string): string {

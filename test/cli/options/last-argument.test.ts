@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { startCliUser } from "../support/cli-user.ts";
+
+async function setUp(t: TestContext, localFiles: readonly string[]) {
+  const { client, run } = await startCliUser();
+  const folder = mkdtempSync(join(tmpdir(), "deposito-last-argument-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  for (const path of localFiles) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), path);
+  }
+  return {
+    client,
+    run: (line: string) => run(line.split(" "), { folder }),
+    stored: () => Array.fromAsync(client.list(), ({ name }) => name),
+    local: () => readdirSync(folder, { recursive: true, encoding: "utf8" }).toSorted(),
+  };
+}
+
+test("put: a last path that ends with / is the destination, unless it exists here", async (t) => {
+  const { run, stored } = await setUp(t, ["a.md", "b.md", "here/c.md"]);
+  for (const line of ["put a.md b.md docs/", "put a.md s3://bucket/in/", "put b.md here/"])
+    assert.equal((await run(line)).code, 0, line);
+  assert.deepEqual(await stored(), ["b.md", "bucket/in/a.md", "docs/a.md", "docs/b.md", "here/c.md"]);
+});
+
+test("put: if a missing last path may be a source or a destination, nothing is stored", async (t) => {
+  const { run, stored } = await setUp(t, ["a.md", "here/c.md"]);
+  for (const [line, hint] of [
+    ["put a.md docs", "deposito put a.md --prefix docs/"],
+    ["put a.md docs/b.md", "deposito put a.md --name docs/b.md"],
+    ["put here/ docs/", "deposito put here/ --prefix docs/"],
+    ["put a.md ../docs/", "--prefix docs/"],
+  ] as const) {
+    const { code, stderr } = await run(line);
+    assert.deepEqual([code, stderr.trimEnd().endsWith(hint)], [3, true], stderr);
+  }
+  assert.deepEqual(await stored(), []);
+  // Any other missing path is reported, and does not stop the rest.
+  assert.deepEqual([(await run("put gone a.md")).code, await stored()], [3, ["a.md"]]);
+});
+
+test("get: a last name that is a folder only on this machine is the destination", async (t) => {
+  const { client, run, local } = await setUp(t, ["old/keep"]);
+  for (const name of ["docs/a", "docs/b", "other/c"]) await client.put(name, name);
+  for (const line of ["get docs/ gone/", "get docs/a ./copy"]) assert.equal((await run(line)).code, 3, line);
+  assert.deepEqual(local(), ["old", "old/keep"]);
+
+  for (const line of ["get docs/a .", "get docs/a new/", "get docs/a docs/b old"])
+    assert.equal((await run(line)).code, 0, line);
+  assert.deepEqual(local(), ["a", "new", "new/a", "old", "old/a", "old/b", "old/keep"]);
+  await run("get docs/b other/");
+  assert.ok(["b", "other/c"].every((path) => local().includes(path)));
+});
