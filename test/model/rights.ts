@@ -37,7 +37,8 @@ export function authorize(store: Store, step: Step, by: Actor): void {
   // Programs request a public ACL even if a policy already makes the object public. A restricted key then sets no ACL.
   if ("public" in step) {
     const name = "to" in step ? step.to : step.name;
-    refuseIf(!store.isPublished(`${bucketOf(name)}/`, name), "rights");
+    const isDropped = step.operation !== "acl" && store.isBlocked(name, "IgnorePublicAcls");
+    refuseIf(!isDropped && !store.isPublished(`${bucketOf(name)}/`, name), "rights");
   }
   refuseIf(("name" in step && !canAccess(by, step.name)) || ("to" in step && !canAccess(by, step.to)), "rights");
   refuseIf(by === "adder" && !adderOperations.includes(step.operation), "rights");

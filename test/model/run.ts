@@ -47,7 +47,10 @@ export async function run(
       const request: Request | undefined =
         isSkipped || step.operation === "wait"
           ? undefined
-          : { by: step.by ?? "owner", ...requestFor(step, model, server.clientId, read?.text) };
+          : {
+              by: step.by ?? "owner",
+              ...withLeadingSlashes(requestFor(step, model, server.clientId, read?.text), model),
+            };
       const checkSideEffects = await sideEffects?.before(step, request);
       const response = request && (await server.send(request));
       await server.maintain();
@@ -70,6 +73,18 @@ export async function run(
   } finally {
     await server.close();
   }
+}
+
+/** In a bucket with MinIO's keys, the slashes must make no difference. */
+function withLeadingSlashes(request: Request, model: Model): Request {
+  if (request.api !== "s3") return request;
+  const respell = (path: string, slashes: string) =>
+    path.replace(/^\/(\w+)\//, (start, bucket: string) =>
+      model.bucket(bucket).hasMinioKeys ? start + slashes : start,
+    );
+  const source = request.headers?.["x-amz-copy-source"];
+  const headers = { ...request.headers, ...(source && { "x-amz-copy-source": respell(source, "//") }) };
+  return { ...request, path: respell(request.path, "/"), headers };
 }
 
 /** Applies a step to the model, and returns the outcome on which it agrees with the server's response. */

@@ -37,6 +37,7 @@ import { toHeaders } from "./object/attributes.ts";
 import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { resolveKey } from "./request/resolve-key.ts";
 import { isUnsigned } from "./request/unsigned.ts";
 import { sendEmpty } from "./response/send.ts";
 import { formatS3ParserError, sendError } from "./response/send-error.ts";
@@ -175,6 +176,8 @@ class S3Protocol implements Protocol {
     this.#admit(grant, response);
     Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
     requireOwner(request, grant);
+    const resolved = resolveKey(this.#options, { grant, bucket, key });
+    if (resolved !== key) response.locals.files = () => [{ name: prefixOf(bucket) + resolved }];
     if (key === "" && request.method === "GET") {
       await this.#admission.largeRequests.acquire(grant.share, response, largeResponseBytes);
       await this.#admission.transfers.next();
@@ -184,7 +187,7 @@ class S3Protocol implements Protocol {
       grant,
       query,
       bucket,
-      key,
+      key: resolved,
       signing,
       payload,
       largeRequests: this.#admission.largeRequests,

@@ -83,7 +83,7 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
   if (record === undefined) await changeBucketAcl(options, exchange, acl);
   else {
     const headers = { "x-amz-acl": acl };
-    await prepareObjectAcl(options, exchange, headers);
+    await applyAclHeaders(options, exchange, headers);
     const isPublic = acl === "public-read";
     // A key that may not publish has asked for what is public anyway. An ACL that the owner has set stays.
     if (isPublic && headers["x-amz-acl"] !== acl) return sendEmpty(exchange, 200);
@@ -102,22 +102,40 @@ async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Ac
   await changePublicationIdempotently(options, exchange, { isListedByAcl: acl === "public-read" ? true : null });
 }
 
+type AclTarget = Pick<S3Exchange, "grant" | "bucket" | "key" | "response">;
+
 /**
- * Handles the ACL headers before an object is written. If they make the object public, publishes the bucket so that
- * anonymous readers can address it. Rewrites `headers` in place: the only ACL header left is `x-amz-acl: public-read`,
- * or none.
- * @throws {S3Error} `AccessDenied`, `NotImplemented`; {DepositoError} `forbidden`, `name-taken`
+ * Handles the ACL headers before an object is written. Where public ACLs are ignored, one is dropped and not stored:
+ * programs send it out of habit, and their objects must not become public when the block is removed.
+ * @throws as `applyAclHeaders`
  */
 export async function prepareObjectAcl(
   options: S3Options,
-  target: Pick<S3Exchange, "grant" | "bucket" | "key" | "response">,
+  target: AclTarget,
   headers: IncomingHttpHeaders,
 ): Promise<void> {
+  if (bucketSettingsOf(options, target).blocks?.includes("IgnorePublicAcls") !== true)
+    return await applyAclHeaders(options, target, headers);
+  if (hasPublicCannedAcl(headers) || parseAclHeaders(headers, target.grant) === "public-read")
+    requirePublicAcls(options, target);
+  removeAclHeaders(headers);
+}
+
+function removeAclHeaders(headers: IncomingHttpHeaders): void {
+  for (const field of Object.keys(headers)) if (field.startsWith("x-amz-grant-")) delete headers[field];
+  delete headers["x-amz-acl"];
+}
+
+/**
+ * If the headers make the object public, publishes the bucket so that anonymous readers can address it. Rewrites
+ * `headers` in place: the only ACL header left is `x-amz-acl: public-read`, or none.
+ * @throws {S3Error} `AccessDenied`, `NotImplemented`; {DepositoError} `forbidden`, `name-taken`
+ */
+async function applyAclHeaders(options: S3Options, target: AclTarget, headers: IncomingHttpHeaders): Promise<void> {
   const { grant, key } = target;
   refuseBlocked(options, target, headers);
   const acl = parseAclHeaders(headers, grant);
-  for (const field of Object.keys(headers)) if (field.startsWith("x-amz-grant-")) delete headers[field];
-  delete headers["x-amz-acl"];
+  removeAclHeaders(headers);
   if (acl !== "public-read") return;
   // Validate first: publishing would create a missing bucket, and would persist if the object key is then rejected.
   await requireBucket(options, target);
@@ -150,9 +168,13 @@ export async function prepareObjectAcl(
 function refuseBlocked(
   options: S3Options,
   target: Parameters<typeof requireUnblocked>[1],
-  { "x-amz-acl": canned }: IncomingHttpHeaders,
+  headers: IncomingHttpHeaders,
 ): void {
-  if (/^(?:public|authenticated)-/.test(String(canned))) requirePublicAcls(options, target);
+  if (hasPublicCannedAcl(headers)) requirePublicAcls(options, target);
+}
+
+function hasPublicCannedAcl({ "x-amz-acl": canned }: IncomingHttpHeaders): boolean {
+  return /^(?:public|authenticated)-/.test(String(canned));
 }
 
 /** @throws {S3Error} `AccessControlListNotSupported`, `AccessDenied` */

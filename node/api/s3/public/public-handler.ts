@@ -39,6 +39,7 @@ import {
 } from "../operations/object/get-object.ts";
 import { listObjects, listObjectsV2, listPage } from "../operations/object/list-objects.ts";
 import { type Address, parseAddress } from "../request/address.ts";
+import { resolveKey } from "../request/resolve-key.ts";
 import { isUnsigned } from "../request/unsigned.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { isSubresource, routeRequest } from "../router.ts";
@@ -151,7 +152,9 @@ export class PublicHandler {
   ): S3Exchange {
     const bucket = access.folder.slice(0, -1);
     const { largeRequests } = this.#admission;
-    return { ...exchange, ...rest, bucket, signing: undefined, payload: unsignedPayload, largeRequests };
+    const key = resolveKey(this.#options, { ...rest, bucket });
+    if (key !== rest.key) exchange.response.locals.files = () => [{ name: `${access.name}/${key}` }];
+    return { ...exchange, ...rest, bucket, key, signing: undefined, payload: unsignedPayload, largeRequests };
   }
 
   async #admit(name: string, { response }: Exchange): Promise<Grant> {

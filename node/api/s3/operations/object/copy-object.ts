@@ -28,6 +28,7 @@ import {
 } from "../../object/versions.ts";
 import { checkReadConditions, editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
 import { idempotentContext } from "../../request/idempotency.ts";
+import { resolveKey } from "../../request/resolve-key.ts";
 import { sendXmlWithKeepAlive } from "../../response/send.ts";
 import type { XmlFields } from "../../xml/writer.ts";
 import { lastModified } from "./list-objects.ts";
@@ -261,10 +262,14 @@ interface CopySource {
  */
 async function resolveCopySource(options: S3Options, exchange: S3Exchange): Promise<CopySource> {
   const [path = "", versionId] = String(exchange.request.headers["x-amz-copy-source"]).split(versionIdSeparator);
-  const withPlus = parseSource(path, versionId);
+  const sourceAt = (text: string): CopySource => {
+    const source = parseSource(text, versionId);
+    return { ...source, key: resolveKey(options, { ...source, grant: exchange.grant }) };
+  };
+  const withPlus = sourceAt(path);
   // A client that encodes spaces in another way means a literal plus by `+`.
   if (!path.includes("+") || / |%20/.test(path)) return withPlus;
-  const withSpace = parseSource(path.replaceAll("+", " "), versionId);
+  const withSpace = sourceAt(path.replaceAll("+", " "));
   if (/%2b/i.test(path)) return withSpace;
   if (!(await exists(options, exchange, withSpace))) return withPlus;
   if (!(await exists(options, exchange, withPlus))) return withSpace;

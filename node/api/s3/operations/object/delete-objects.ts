@@ -36,6 +36,7 @@ import {
 import { editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
 import { headerValue } from "../../request/header-value.ts";
 import { idempotentBatchContext, idempotentContext, isSdkRetry } from "../../request/idempotency.ts";
+import { resolveKey } from "../../request/resolve-key.ts";
 import { sendEmpty, sendXmlWithKeepAlive } from "../../response/send.ts";
 import { readDocument } from "../../xml/read-document.ts";
 import { documentShape, flag, group, list, type Parsed, text } from "../../xml/shape.ts";
@@ -217,26 +218,24 @@ async function deleteEach(
   objects: readonly ObjectElement[],
   isQuiet: boolean,
 ): Promise<XmlFields> {
-  const deletions: Deletion[] = [];
-  for (const object of objects)
-    deletions.push(await prepareDeletion(options, { ...exchange, key: object.Key ?? "" }, object));
+  const prepared: PreparedDeletion[] = [];
+  for (const object of objects) prepared.push(await prepareDeletion(options, exchange, object));
+  const deletions = prepared.map(({ deletion }) => deletion);
   const fingerprint = objects.map((object) => [object.Key, object.ETag, conditionsOf(object)]);
   const results = await executeDeletions(options, exchange, deletions, fingerprint);
   const errors: XmlFields[] = [];
   const deleted: XmlFields[] = [];
   let anyExisted = false;
-  for (const [index, object] of objects.entries()) {
-    const Key = object.Key ?? "";
-    const VersionId = object.VersionId || undefined;
+  for (const [index, { key: Key, deletion }] of prepared.entries()) {
+    const VersionId = objects[index]?.VersionId || undefined;
     const name = prefixOf(exchange.bucket) + Key;
     const result = results[index];
     const error = result instanceof Error ? result : undefined;
     anyExisted ||= error === undefined;
     if (error === undefined || hasCode(error, "file-not-found")) {
-      const deletion = deletions[index];
       const removed = result instanceof Error ? undefined : result;
       const marker =
-        deletion?.type === "version"
+        deletion.type === "version"
           ? deletion.isMarker && VersionId
           : await resultingMarkerId(options, { ...exchange, key: Key }, removed);
       deleted.push({ Key, VersionId, ...(marker && { DeleteMarker: true, DeleteMarkerVersionId: marker }) });
@@ -257,21 +256,37 @@ type Deletion =
   | { readonly type: "version"; readonly name: FileName; readonly id: VersionId; readonly isMarker: boolean }
   | { readonly type: "refused"; readonly refusal: Error };
 
-async function prepareDeletion(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Deletion> {
-  const query = new Map(object.VersionId ? [["versionId", object.VersionId]] : []);
-  const conditions = { "if-match": object.ETag };
+interface PreparedDeletion {
+  /** The key of the object that the request's key names. */
+  readonly key: string;
+  readonly deletion: Deletion;
+}
+
+async function prepareDeletion(
+  options: S3Options,
+  exchange: S3Exchange,
+  object: ObjectElement,
+): Promise<PreparedDeletion> {
+  let key = object.Key ?? "";
   try {
-    requireOwnFolder(exchange);
-    const versionId = requestedVersionId(options, { ...exchange, query });
-    if (versionId === undefined) return await prepareRemoval(options, exchange, conditions, conditionsOf(object));
-    const id = parseVersionId(versionId);
-    if (id === undefined) throw noSuchVersion();
-    const target = await resolveVersion(options, exchange, id, conditions, conditionsOf(object));
-    return { type: "version", name: lookupNameOf(exchange), ...target };
+    key = resolveKey(options, { ...exchange, key });
+    return { key, deletion: await planDeletion(options, { ...exchange, key }, object) };
   } catch (error) {
     if (!(error instanceof Error) || toS3Error(error) === undefined) throw error;
-    return { type: "refused", refusal: error };
+    return { key, deletion: { type: "refused", refusal: error } };
   }
+}
+
+async function planDeletion(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Deletion> {
+  const query = new Map(object.VersionId ? [["versionId", object.VersionId]] : []);
+  const conditions = { "if-match": object.ETag };
+  requireOwnFolder(exchange);
+  const versionId = requestedVersionId(options, { ...exchange, query });
+  if (versionId === undefined) return await prepareRemoval(options, exchange, conditions, conditionsOf(object));
+  const id = parseVersionId(versionId);
+  if (id === undefined) throw noSuchVersion();
+  const target = await resolveVersion(options, exchange, id, conditions, conditionsOf(object));
+  return { type: "version", name: lookupNameOf(exchange), ...target };
 }
 
 /** Returns the result or the refusal of each deletion, in the order of `deletions`. */
