@@ -20,7 +20,7 @@ import { addRemote } from "./commands/cluster/remote.ts";
 import { addSettings } from "./commands/cluster/settings.ts";
 import { addStatus } from "./commands/cluster/status.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
-import { addMb, addRb } from "./commands/files/buckets.ts";
+import { addBucket, addMb, addRb } from "./commands/files/buckets.ts";
 import { addCat } from "./commands/files/cat.ts";
 import { addCheck } from "./commands/files/check.ts";
 import { addCp } from "./commands/files/cp.ts";
@@ -60,6 +60,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addRm,
     addMb,
     addRb,
+    addBucket,
     addHistory,
     addRevert,
     addPurge,

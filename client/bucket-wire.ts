@@ -5,6 +5,16 @@ import { bucketNameRule } from "./base/bucket-names.ts";
 import { maxDays } from "./rules-wire.ts";
 import { pageLimit, time } from "./wire.ts";
 
+const count = z.number().int().nonnegative();
+const fileCount = z.object({ files: count, bytes: count });
+
+const bucketUsage = fileCount.extend({
+  replicaBytes: count.meta({ description: "The size of the files with all their replicas" }),
+  folderMarkers: count.meta({ description: "How many of the files are empty and have a folder's name" }),
+  s3Versions: fileCount.meta({ description: "The noncurrent S3 versions. With `bytes` they count towards the quota" }),
+  trash: fileCount,
+});
+
 export const bucket = z
   .object({
     name: z.string().meta({ description: bucketNameRule, example: "photos" }),
@@ -12,6 +22,10 @@ export const bucket = z
     trashDays: z.number().meta({
       description:
         "How many days a replaced or deleted file can still be restored; 0 if there is no trash. A subfolder's own rule may differ",
+    }),
+    usage: bucketUsage.optional().meta({
+      description:
+        "The stored totals; `files` and `bytes` are the current files. Omitted if the key may not list all of the bucket, or until an upgraded cluster has counted its files",
     }),
   })
   .meta({ id: "Bucket" });
@@ -39,3 +53,26 @@ export const newBucket = z
   })
   .meta({ id: "NewBucket" });
 export type NewBucket = z.infer<typeof newBucket>;
+
+const bucketSettings = z.strictObject({
+  minioKeys: z.boolean().meta({
+    description:
+      "Whether S3 drops the leading slashes of keys, as MinIO does. It cannot be turned on while a key begins with one",
+  }),
+  idleUploadsDays: z.number().min(0).max(maxDays).meta({
+    description:
+      "An S3 multipart upload that gets no part for this many days is aborted, and its parts are deleted; 0 means never. A shorter period also ends uploads that are idle already. Until it is set, the store's period applies",
+  }),
+  quotaBytes: z.number().int().positive().nullable().meta({
+    description:
+      "The most bytes that the bucket may hold; null for no quota. Only a key with full access may change it",
+  }),
+});
+
+/** The response to `GET` and `PATCH /v1/buckets/{name}`. */
+export const bucketDetails = bucket.extend(bucketSettings.shape).meta({ id: "BucketDetails" });
+export type BucketDetails = z.infer<typeof bucketDetails>;
+
+/** The body of `PATCH /v1/buckets/{name}`. An omitted setting stays as it is. */
+export const bucketEdit = bucketSettings.partial().meta({ id: "BucketEdit" });
+export type BucketEdit = z.infer<typeof bucketEdit>;

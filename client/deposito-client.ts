@@ -22,7 +22,7 @@ import { BatchPuts, type PutManyOptions, type PutResult } from "./batch/batch-pu
 import { BatchingClient } from "./batch/batching-client.ts";
 import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
-import type { Bucket, NewBucket } from "./bucket-wire.ts";
+import type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import {
@@ -42,7 +42,7 @@ import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
 import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
-import { createBucket, deleteBucket, listBuckets } from "./operations/buckets.ts";
+import { createBucket, deleteBucket, editBucket, listBuckets, readBucket } from "./operations/buckets.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { addGroup, listGroups, removeGroup, setGroup } from "./operations/groups.ts";
 import { withHealth } from "./operations/legacy-records.ts";
@@ -253,6 +253,19 @@ export class DepositoClient extends ClusterView {
    */
   createBucket(name: string, options: NewBucket & Abortable = {}): Promise<Bucket> {
     return createBucket(this.connection, name, options);
+  }
+
+  /** Reads a bucket's settings. @throws {DepositoProblem} `bucket-not-found` */
+  bucket(name: string, options: Abortable = {}): Promise<BucketDetails> {
+    return readBucket(this.connection, name, options);
+  }
+
+  /**
+   * Changes the settings that are given. A shorter `idleUploadsDays` also aborts uploads that are idle already.
+   * @throws {DepositoProblem} `bucket-not-found`; `precondition-failed` if `minioKeys` would hide an object
+   */
+  editBucket(name: string, options: BucketEdit & Abortable): Promise<BucketDetails> {
+    return editBucket(this.connection, name, options);
   }
 
   /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */

@@ -25,7 +25,7 @@ export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
-export type { Bucket, NewBucket } from "./bucket-wire.ts";
+export type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
 export type { UnsafeFilesOptions } from "./cluster-view.ts";
 export type { Abortable, ConnectionOptions } from "./connection/connection.ts";
 export type { Retry, RetryOptions } from "./connection/retry-policy.ts";

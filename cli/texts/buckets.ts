@@ -10,6 +10,15 @@ export const englishBuckets = {
   invalidName: (name: string) =>
     `${name} cannot be a bucket's name, which has 3 to 63 lower-case letters, digits, dots and hyphens`,
   notEmptyHint: (folder: string) => `deposito rm --recursive --forever ${folder} deletes its files with their versions`,
+  labels: { trash: "trash", keys: "keys", idleUploads: "idle uploads", quota: "quota" },
+  minioKeys: "minio: leading slashes are dropped",
+  s3Keys: "s3: leading slashes are kept",
+  abortedAfter: (time: string) => `aborted after ${time} without a part`,
+  neverAborted: "never aborted",
+  idleUploadsEnd: (time: string) =>
+    `Unfinished uploads that have already been idle for ${time} are aborted too, and their parts are deleted.`,
+  noQuota: "none",
+  fileCount: (files: number) => (files === 1 ? "1 file" : `${files.toLocaleString("en")} files`),
   notInS3: "(not in S3)",
   rename: (folder: string, command: string) =>
     `${folder} is no valid bucket name, so S3 omits it. Rename it: ${command}`,
@@ -24,6 +33,15 @@ export const portugueseBuckets: typeof englishBuckets = {
   invalidName: (name) =>
     `${name} não pode ser o nome de um bucket, que tem de 3 a 63 letras minúsculas, dígitos, pontos e hifens`,
   notEmptyHint: (folder) => `deposito rm --recursive --forever ${folder} apaga seus arquivos com as versões`,
+  labels: { trash: "lixeira", keys: "chaves", idleUploads: "envios parados", quota: "cota" },
+  minioKeys: "minio: as barras iniciais são descartadas",
+  s3Keys: "s3: as barras iniciais são mantidas",
+  abortedAfter: (time) => `cancelados após ${time} sem uma parte`,
+  neverAborted: "nunca são cancelados",
+  idleUploadsEnd: (time) =>
+    `Envios inacabados que já estão parados há ${time} também são cancelados, e suas partes são apagadas.`,
+  noQuota: "nenhuma",
+  fileCount: (files) => (files === 1 ? "1 arquivo" : `${files.toLocaleString("pt-BR")} arquivos`),
   notInS3: "(fora do S3)",
   rename: (folder, command) => `${folder} não é um nome de bucket válido, então o S3 a omite. Renomeie-a: ${command}`,
 };

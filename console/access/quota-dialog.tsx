@@ -3,7 +3,14 @@
 import { useState } from "preact/hooks";
 import type { ClientEntry } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
-import { parseQuota, type QuotaUnit, quotaFields, quotaUnits, usedQuota } from "../state/access/quota.ts";
+import {
+  parseQuota,
+  type QuotaFields,
+  type QuotaUnit,
+  quotaFields,
+  quotaUnits,
+  usedQuota,
+} from "../state/access/quota.ts";
 import { text } from "../text/text.ts";
 
 interface QuotaDialogProps {
@@ -28,34 +35,48 @@ export function QuotaDialog({ client, name, onClose, onSave }: QuotaDialogProps)
       onClose={onClose}
       onConfirm={async () => quotaBytes !== undefined && (await onSave(quotaBytes))}
     >
-      <div class="quota-fields">
-        <label>
-          <span>{strings.title}</span>
-          <input
-            inputMode="decimal"
-            placeholder={strings.none}
-            value={fields.amount}
-            aria-invalid={quotaBytes === undefined}
-            aria-describedby="quota-effect"
-            onInput={({ currentTarget }) => setFields({ ...fields, amount: currentTarget.value })}
-          />
-        </label>
-        <label>
-          <span>{strings.unit}</span>
-          <select
-            value={fields.unit}
-            onChange={({ currentTarget }) => setFields({ ...fields, unit: currentTarget.value as QuotaUnit })}
-          >
-            {Object.keys(quotaUnits).map((unit) => (
-              <option key={unit}>{unit}</option>
-            ))}
-          </select>
-        </label>
-      </div>
+      <QuotaInputs fields={fields} describedBy="quota-effect" onChange={setFields} />
       <p id="quota-effect" role="status">
         <Effect quotaBytes={quotaBytes} used={used} />
       </p>
     </Confirm>
+  );
+}
+
+interface InputsProps {
+  readonly fields: QuotaFields;
+  readonly describedBy?: string;
+  readonly onChange: (fields: QuotaFields) => void;
+}
+
+/** The amount and the unit of a quota. */
+export function QuotaInputs({ fields, describedBy, onChange }: InputsProps) {
+  const { quota: strings } = text.value.access;
+  return (
+    <div class="quota-fields">
+      <label>
+        <span>{strings.title}</span>
+        <input
+          inputMode="decimal"
+          placeholder={strings.none}
+          value={fields.amount}
+          aria-invalid={parseQuota(fields) === undefined}
+          aria-describedby={describedBy}
+          onInput={({ currentTarget }) => onChange({ ...fields, amount: currentTarget.value })}
+        />
+      </label>
+      <label>
+        <span>{strings.unit}</span>
+        <select
+          value={fields.unit}
+          onChange={({ currentTarget }) => onChange({ ...fields, unit: currentTarget.value as QuotaUnit })}
+        >
+          {Object.keys(quotaUnits).map((unit) => (
+            <option key={unit}>{unit}</option>
+          ))}
+        </select>
+      </label>
+    </div>
   );
 }
 

@@ -123,7 +123,12 @@ function RemoteField({ draft, remotes, onChange }: FieldProps & { readonly remot
   );
 }
 
-function PeriodFields({ draft, units: offered, onChange }: FieldProps & { readonly units: readonly Unit[] }) {
+interface PeriodProps extends Pick<FieldProps, "onChange"> {
+  readonly draft: Pick<Draft, "amount" | "unit">;
+  readonly units: readonly Unit[];
+}
+
+export function PeriodFields({ draft, units: offered, onChange }: PeriodProps) {
   const { fields } = text.value.rules;
   return (
     <>

@@ -1,7 +1,7 @@
 /** The panel with all settings of one folder. Each row shows what applies and where it comes from, and opens a form. */
 
-import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { isBucketName } from "../../client/base/bucket-names.ts";
 import { removalOf, ruleFor } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
@@ -24,9 +24,11 @@ import {
 } from "../state/rules/settings.ts";
 import { client, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { BucketSettings } from "./bucket-settings.tsx";
 import { ChangeForm } from "./change-form.tsx";
 import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
 import { SettingEditor } from "./setting-editor.tsx";
+import { Row } from "./setting-row.tsx";
 
 const maxExceptionsShown = 3;
 
@@ -131,6 +133,9 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
       >
         {(close) => <PublishForm folder={folder} onClose={close} />}
       </Row>
+      {folder.endsWith("/") && isBucketName(folder.slice(0, -1)) && (
+        <BucketSettings name={folder.slice(0, -1)} disclosure={disclosure} />
+      )}
       {canChange !== false && own.length > 0 && (
         <Row
           title={strings.ownRules}
@@ -161,45 +166,4 @@ function publicNotes(folder: string): readonly (string | undefined)[] {
   const published = (publicFolders.value ?? []).filter((each) => publicPartOf(each, folder) !== undefined);
   const inner = published.map((each) => each.folder).filter((name) => !folder.startsWith(name));
   return [describeSource(folder, publicSourceOf(folder)), describeExceptions(inner, folder)];
-}
-
-interface RowProps {
-  readonly title: string;
-  readonly value: string;
-  readonly notes: readonly (string | undefined)[];
-  /** The label of the button that opens the form. Undefined if the setting cannot be changed. */
-  readonly action: string | undefined;
-  readonly isOpen: boolean;
-  readonly onToggle: (isOpen: boolean) => void;
-  readonly children: (close: () => void) => ComponentChildren;
-}
-
-function Row({ title, value, notes, action, isOpen, onToggle, children }: RowProps) {
-  const button = useRef<HTMLButtonElement>(null);
-  const close = () => {
-    onToggle(false);
-    button.current?.focus();
-  };
-  return (
-    <section class="setting" aria-label={title}>
-      <h3>{title}</h3>
-      <p aria-live="polite">
-        {value}
-        <small>{notes.filter((note) => note !== undefined).join(" · ")}</small>
-      </p>
-      {action !== undefined && (
-        <button
-          ref={button}
-          type="button"
-          class="button quiet"
-          aria-label={`${action}: ${title}`}
-          aria-expanded={isOpen}
-          onClick={() => onToggle(!isOpen)}
-        >
-          {action}
-        </button>
-      )}
-      {isOpen && <div class="setting-form">{children(close)}</div>}
-    </section>
-  );
 }

@@ -35,6 +35,29 @@ export const rulesEn = {
     versioning: "Default with S3 versioning",
   },
 
+  bucket: {
+    keys: {
+      title: "S3 keys",
+      help: "Programs that were written for MinIO may name the object a.png as /a.png. With MinIO's keys both names reach the same object, and the same policies apply to them.",
+      s3: "Keep leading slashes, as Amazon S3 does",
+      minio: "Drop leading slashes, as MinIO does",
+    },
+    idleUploads: {
+      title: "Idle uploads",
+      help: "An S3 program that is interrupted can leave an unfinished upload, whose parts take space.",
+      never: "Never aborted",
+      set: "Abort an upload that gets no part for",
+      after: (period: string) => `Aborted after ${period} without a part`,
+      warning: (period: string) =>
+        `Unfinished uploads that have already been idle for ${period} are aborted too. Their parts cannot be restored.`,
+    },
+    quota: {
+      title: "Quota",
+      help: "The most that this bucket may hold. A lower quota deletes nothing, but refuses uploads that need more space.",
+      none: "None",
+    },
+  },
+
   kinds: {
     keepVersionsDays: {
       title: "History",

@@ -36,6 +36,29 @@ export const rulesPt: RulesText = {
     versioning: "Padrão com o versionamento do S3",
   },
 
+  bucket: {
+    keys: {
+      title: "Chaves do S3",
+      help: "Programas feitos para o MinIO podem chamar o objeto a.png de /a.png. Com as chaves do MinIO, os dois nomes levam ao mesmo objeto, e as mesmas políticas valem para eles.",
+      s3: "Manter as barras iniciais, como o Amazon S3",
+      minio: "Descartar as barras iniciais, como o MinIO",
+    },
+    idleUploads: {
+      title: "Envios parados",
+      help: "Um programa S3 que é interrompido pode deixar um envio inacabado, cujas partes ocupam espaço.",
+      never: "Nunca são cancelados",
+      set: "Cancelar um envio que fica sem receber partes por",
+      after: (period) => `Cancelados após ${period} sem uma parte`,
+      warning: (period) =>
+        `Envios inacabados que já estão parados há ${period} também são cancelados. Suas partes não podem ser restauradas.`,
+    },
+    quota: {
+      title: "Cota",
+      help: "O máximo que este bucket pode guardar. Uma cota menor não apaga nada, mas recusa envios que precisam de mais espaço.",
+      none: "Nenhuma",
+    },
+  },
+
   kinds: {
     keepVersionsDays: {
       title: "Histórico",

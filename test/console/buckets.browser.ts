@@ -38,6 +38,33 @@ test("Console: buckets and their trash", async (t) => {
     await dialog.getByLabel("Bucket name").fill(name);
   };
 
+  await t.test("a bucket's settings show and change its keys, its idle uploads and its quota", async () => {
+    await client.createBucket("tuned");
+    await client.editBucket("tuned", { idleUploadsDays: 7 });
+    await open("files/tuned/");
+    await page.getByRole("button", { name: "Folder", exact: true }).click();
+    await page.getByRole("menuitem", { name: "Settings" }).click();
+    const change = async (title: string, fill: () => Promise<void>, shown: string) => {
+      await dialog.getByRole("button", { name: `Change: ${title}` }).click();
+      await fill();
+      await user.assertAccessible();
+      await dialog.getByRole("button", { name: "Apply" }).click();
+      await dialog.locator("form").waitFor({ state: "detached" });
+      await dialog.getByRole("region", { name: title }).getByText(shown).waitFor();
+    };
+    await change("S3 keys", () => dialog.getByLabel("as MinIO does").check(), "Drop leading slashes");
+    const shorten = async () => {
+      await dialog.getByLabel("Period").fill("2");
+      await dialog.getByText("already been idle for 2 days are aborted too").waitFor();
+    };
+    await change("Idle uploads", shorten, "Aborted after 2 days");
+    await change("Quota", () => dialog.getByRole("textbox").fill("3"), "3.0 GiB");
+    const { minioKeys, idleUploadsDays, quotaBytes } = await client.bucket("tuned");
+    assert.deepEqual([minioKeys, idleUploadsDays, quotaBytes], [true, 2, 3 * 2 ** 30]);
+    await client.deleteBucket("tuned");
+    await open("files/");
+  });
+
   await t.test("a new bucket is shown while it is empty, and has a trash unless its box is unticked", async () => {
     await startBucket("My Docs");
     await user.assertAccessible();

@@ -125,7 +125,8 @@ export class Model extends Store {
     const bucket = this.bucket(name);
     const lacksLock = ("retain" in step || "hold" in step) && !bucket.lock;
     const isOff = bucket.ownership === "BucketOwnerEnforced" || this.isBlocked(name, "BlockPublicAcls");
-    if (this.exists(bucketOf(name)) && !lacksLock && !isOff) bucket.hasAcls = true;
+    if (this.exists(bucketOf(name)) && !lacksLock && !isOff && !this.isBlocked(name, "IgnorePublicAcls"))
+      bucket.hasAcls = true;
   }
 
   /** An add-only key may not change a file. A request that would change nothing may be accepted. */
@@ -214,6 +215,9 @@ export class Model extends Store {
         return;
       case "ownership":
         this.#existing(step.bucket, by).ownership = step.enforced ? "BucketOwnerEnforced" : "ObjectWriter";
+        return;
+      case "keyStyle":
+        Object.assign(this.#existing(step.bucket), { created: true, hasMinioKeys: step.minio });
         return;
       case "policy": {
         const { bucket, pattern } = step;
@@ -344,7 +348,15 @@ export class Model extends Store {
     const { lock } = this.#existing(name, by);
     refuseIf((retain ?? hold) !== undefined && !lock, "no object lock");
     const retention = retain && { mode: retain.mode, until: this.now + retain.days * dayMs };
-    return { html, color, tag, requestedReplicas, retention, hold, isPublic: step.public && this.#consent(name, by) };
+    return {
+      html,
+      color,
+      tag,
+      requestedReplicas,
+      retention,
+      hold,
+      isPublic: step.public && this.#uploadConsent(name, by),
+    };
   }
 
   /** A restricted key sees only its own uploads. */
@@ -375,7 +387,7 @@ export class Model extends Store {
     const { size, tag, etag, checksum = step.checksum } = source;
     this.#existing(to, by);
     const isOntoItself = to === step.name && step.version === undefined;
-    const consent = step.public && this.#consent(to, by);
+    const consent = step.public && this.#uploadConsent(to, by);
     const change = step.color ?? requestedReplicas ?? step.checksum ?? consent;
     refuseIf(isOntoItself && change === undefined, "copy onto itself");
     const metadata = { html: step.color === undefined && source.html, color: step.color ?? source.color };
@@ -443,13 +455,18 @@ export class Model extends Store {
   }
 
   /** Whether a request for a public ACL sets one. The first makes ACLs active in its bucket. */
-  #consent(name: Name, by: Actor): true | undefined {
+  #consent(name: Name, by: Actor, isDropped = false): true | undefined {
     const bucket = this.bucket(name);
     refuseIf(bucket.ownership === "BucketOwnerEnforced", "ACLs are off");
     refuseIf(this.isBlocked(name, "BlockPublicAcls"), "blocked");
-    if (by !== "owner") return undefined;
+    if (by !== "owner" || isDropped) return undefined;
     bucket.hasAcls = true;
     return true;
+  }
+
+  /** An upload's public ACL is dropped where such ACLs are ignored. */
+  #uploadConsent(name: Name, by: Actor): true | undefined {
+    return this.#consent(name, by, this.isBlocked(name, "IgnorePublicAcls"));
   }
 
   #edit(file: Version, { requestedReplicas, ...fields }: Partial<Content>): void {

@@ -138,6 +138,8 @@ export function requestFor(
       );
       return s3("PUT", `${step.bucket}?ownershipControls`, {}, body);
     }
+    case "keyStyle":
+      return http("PATCH", `buckets/${step.bucket}`, { minioKeys: step.minio === true });
     case "policy": {
       if (step.pattern === undefined) return s3("DELETE", `${step.bucket}?policy`);
       const Resource = `arn:aws:s3:::${step.bucket}/${step.pattern}`;

@@ -102,6 +102,8 @@ interface Operations {
   versioning: { bucket: BucketName; status: "Enabled" | "Suspended" };
   lockBucket: { bucket: BucketName; retain?: Period };
   ownership: { bucket: BucketName; enforced?: true };
+  /** While a bucket has MinIO's keys, the steps send its keys with leading slashes. */
+  keyStyle: { bucket: BucketName; minio?: true };
   /** `pattern` follows the bucket's name and `/` in the resource. Without it the policy is deleted. */
   policy: { bucket: BucketName; pattern?: (typeof patterns)[number] };
   /** Without `blocks` or `rules`, the setting is deleted. */
@@ -226,6 +228,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     versioning: [4, "versions", { bucket, status: one("Enabled", "Suspended") }],
     lockBucket: [2, "locks", { bucket, retain: fc.option(period, { nil: undefined }) }],
     ownership: [1, "public", { bucket, enforced: flag(2) }],
+    keyStyle: [2, "buckets", { bucket, minio: one(true, true, undefined) }],
     policy: [2, "public", { bucket, pattern: one(undefined, ...patterns) }],
     block: [
       3,

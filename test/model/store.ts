@@ -79,6 +79,7 @@ export interface Bucket {
   lock?: boolean;
   retain?: Period | undefined;
   ownership?: "BucketOwnerEnforced" | "ObjectWriter";
+  hasMinioKeys?: true | undefined;
   /** Set from the first public ACL until the bucket is unpublished. */
   hasAcls?: true | undefined;
   blocks?: readonly Block[] | undefined;

@@ -1,11 +1,13 @@
-/** `deposito mb` and `deposito rb`: create and delete buckets, the top-level folders that S3 lists. */
+/** `deposito mb`, `rb` and `bucket`: create, delete and configure buckets, the top-level folders that S3 lists. */
 
 import { type Command, Option } from "commander";
 import { ageText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { isBucketName, suggestBucketName } from "../../../client/index.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
+import { type BucketDetails, isBucketName, suggestBucketName } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { integerParser, withCommonOptions } from "../../options/common-options.ts";
+import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { durationParser } from "../../options/duration.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
 interface MbOptions extends CommonOptions {
@@ -13,8 +15,15 @@ interface MbOptions extends CommonOptions {
   readonly trashDays?: number;
 }
 
+interface SetOptions extends CommonOptions {
+  readonly keys?: "minio" | "s3";
+  /** In seconds; 0 means never. */
+  readonly idleUploads?: number;
+  readonly quota?: number | "none";
+}
+
 const defaultTrashDays = 30;
-const maxTrashDays = 36_500;
+const maxDays = 36_500;
 
 export function addMb(program: Command): void {
   withCommonOptions(
@@ -27,7 +36,7 @@ export function addMb(program: Command): void {
       )
       .option("--trash", `keep deleted and replaced files for ${defaultTrashDays} days`)
       .addOption(
-        new Option("--trash-days <days>", "like --trash, for this many days").argParser(integerParser(1, maxTrashDays)),
+        new Option("--trash-days <days>", "like --trash, for this many days").argParser(integerParser(1, maxDays)),
       ),
     { "--trash": "always", "--trash-days": "always" },
   ).action((bucket: string, options: MbOptions) =>
@@ -42,6 +51,76 @@ export function addRb(program: Command): void {
       .summary("remove an empty bucket")
       .description("Removes an empty bucket with its rules and settings. Files in its trash keep their period."),
   ).action((bucket: string, options: CommonOptions) => inSession(options, (session) => rb(session, nameOf(bucket))));
+}
+
+export function addBucket(program: Command): void {
+  const bucket = program
+    .command("bucket")
+    .summary("show or change a bucket's settings")
+    .description("Shows and changes how a bucket treats keys, when it aborts idle uploads, and its quota.");
+  withCommonOptions(
+    bucket.command("show <bucket>").summary("show a bucket's settings").description("Shows a bucket's settings."),
+  ).action((name: string, options: CommonOptions) =>
+    inSession(options, async (session) =>
+      printBucket(session, await session.client().bucket(nameOf(name), { signal: session.signal })),
+    ),
+  );
+  withCommonOptions(
+    bucket
+      .command("set <bucket>")
+      .summary("change a bucket's settings")
+      .description(
+        "Changes the settings that are given. That needs the right to configure the bucket, and for the quota full access.\n" +
+          "A shorter --idle-uploads also aborts the uploads that are idle already, and deletes their parts.",
+      )
+      .addOption(
+        new Option("--keys <style>", "minio drops the leading slashes of S3 keys, and s3 keeps them").choices([
+          "minio",
+          "s3",
+        ]),
+      )
+      .option(
+        "--idle-uploads <time>",
+        "abort an S3 multipart upload that gets no part for this long, such as 7d; 0 means never",
+        (text) => (text === "0" ? 0 : durationParser(maxDays)(text)),
+      )
+      .option("--quota <size>", "the most that the bucket may hold, such as 50GiB, or none", (text) =>
+        text === "none" ? text : parseByteSize(text),
+      ),
+    { "--keys": "always", "--idle-uploads": "always", "--quota": "always" },
+  ).action((name: string, options: SetOptions) => inSession(options, (session) => set(session, nameOf(name), options)));
+}
+
+async function set(session: Session, name: string, { keys, idleUploads, quota }: SetOptions): Promise<void> {
+  const { output, signal } = session;
+  const edit = {
+    ...(keys !== undefined && { minioKeys: keys === "minio" }),
+    ...(idleUploads !== undefined && { idleUploadsDays: idleUploads / 86_400 }),
+    ...(quota !== undefined && { quotaBytes: quota === "none" ? null : quota }),
+  };
+  if (Object.keys(edit).length === 0)
+    throw new CommandError("usage", "no setting to change was given", "add --keys, --idle-uploads or --quota");
+  printBucket(session, await session.client().editBucket(name, { ...edit, signal }));
+  if (idleUploads !== undefined && idleUploads > 0)
+    output.note(output.texts.buckets.idleUploadsEnd(ageText(idleUploads)));
+}
+
+function printBucket({ output }: Session, bucket: BucketDetails): void {
+  const { buckets: texts, locale } = output.texts;
+  const { minioKeys, idleUploadsDays, quotaBytes, trashDays } = bucket;
+  const { labels } = texts;
+  const rows = [
+    [labels.trash, trashDays > 0 ? texts.withTrash(ageText(trashDays * 86_400)) : texts.noTrash],
+    [labels.keys, minioKeys ? texts.minioKeys : texts.s3Keys],
+    [
+      labels.idleUploads,
+      idleUploadsDays > 0 ? texts.abortedAfter(ageText(idleUploadsDays * 86_400)) : texts.neverAborted,
+    ],
+    [labels.quota, quotaBytes === null ? texts.noQuota : sizeText(quotaBytes, locale)],
+  ] as const;
+  const width = Math.max(...rows.map(([label]) => label.length));
+  const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);
+  output.result(bucket, [output.styled("bold", `${bucket.name}/`), ...lines]);
 }
 
 /** Also accepts `photos/`, and `s3://photos` as `aws s3 mb` does. */

@@ -67,14 +67,18 @@ export function editOf(folder: string, kind: SettingKind, draft: Draft): RulesEd
   return value === undefined ? undefined : { folder, [kind]: value };
 }
 
+/** Returns undefined if the amount is invalid. */
+export function daysOf({ amount: typed, unit }: Pick<Draft, "amount" | "unit">): number | undefined {
+  // `Number` would read the thousand in "1.000" as 1.
+  const amount = /^\s*\d+\s*$/.test(typed) ? Number(typed) : 0;
+  return amount >= 1 && amount <= maxAmount(unit) ? (amount * unitSeconds[unit]) / daySeconds : undefined;
+}
+
 function ruleOf(kind: SettingKind, draft: Draft): RulesEdit[SettingKind] {
-  const { choice, unit, remote, mode } = draft;
+  const { choice, remote, mode } = draft;
   if (choice === "inherit") return null;
   if (choice === "off") return kind === "lock" ? {} : kind === "remote" ? noRemote : 0;
-  // `Number` would read the thousand in "1.000" as 1.
-  const amount = /^\s*\d+\s*$/.test(draft.amount) ? Number(draft.amount) : 0;
-  const isValid = amount >= 1 && amount <= maxAmount(unit);
-  const days = isValid ? (amount * unitSeconds[unit]) / daySeconds : undefined;
+  const days = daysOf(draft);
   const replicas = Number(draft.replicas);
   if (kind === "replicas") return replicas;
   if (kind === "remote") return remote;

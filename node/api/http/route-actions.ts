@@ -34,6 +34,7 @@ const routeActions: Readonly<Record<string, readonly S3Action[]>> = {
   purges: [...history, purge],
   "get buckets": [list],
   "put buckets": ["s3:CreateBucket", "s3:PutLifecycleConfiguration"],
+  "patch buckets": ["s3:PutBucketPolicy", "s3:PutLifecycleConfiguration"],
   "delete buckets": ["s3:DeleteBucket"],
   "get rules": ["s3:GetLifecycleConfiguration"],
   "patch rules": ["s3:PutLifecycleConfiguration"],

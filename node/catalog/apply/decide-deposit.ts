@@ -40,6 +40,7 @@ import {
   withRenewedAge,
 } from "./deposit-copies.ts";
 import { refuseWeakening } from "./destruction-guards.ts";
+import { refuseLeadingSlash } from "./leading-slashes.ts";
 import {
   initialReplicaCount,
   makeCurrent,
@@ -69,6 +70,7 @@ function decideFile(draft: Draft, context: FileContext, deposit: Deposit): Outco
     refuseByClient(client, deposit) ??
     refuseByUpload(draft, deposit) ??
     refuseImport(draft, target) ??
+    refuseLeadingSlash(draft, target) ??
     refuseByCount(deposit.replicas, cluster.members, remoteByRule(draft, target.rules)) ??
     refuseByFile(deposit.preconditions, current, cluster.level) ??
     (deposit.isAddOnly && current && refuseReplacing());

@@ -25,6 +25,7 @@ import { staysInHistory } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { blobInfoOf, type DepositWithBytes, deleteUnusedCopies, hasSameBytes, placeCopies } from "./deposit-copies.ts";
 import { refuseDestruction, refuseWeakening } from "./destruction-guards.ts";
+import { refuseLeadingSlash } from "./leading-slashes.ts";
 import {
   initialReplicaCount,
   keepsCountOnMove,
@@ -162,7 +163,11 @@ export function refuseMove(
   if (target.current !== undefined && !hasReplica(source))
     return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
   const incoming = { sizeBytes: source.blob.sizeBytes, source: isCopied ? undefined : source };
-  return refuseDestruction(source, target.time) ?? refuseOverQuota(view, target, incoming, pending);
+  return (
+    refuseLeadingSlash(view, target) ??
+    refuseDestruction(source, target.time) ??
+    refuseOverQuota(view, target, incoming, pending)
+  );
 }
 
 function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): Outcome {

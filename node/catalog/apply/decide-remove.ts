@@ -22,6 +22,7 @@ import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion }
 import { refuseByClient } from "./decide-client.ts";
 import { refuseUnexpiredUpload } from "./decide-uploads.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
+import { refuseLeadingSlash } from "./leading-slashes.ts";
 import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "./make-current.ts";
 import { isMigrated, migrateVersion } from "./migrate.ts";
 import { refuseEvictionOfReplaced } from "./quota.ts";
@@ -40,7 +41,8 @@ export function decideRemove(draft: Draft, context: FileContext, remove: Remove)
   if (earlyRefusal !== undefined) return earlyRefusal;
   if (file === undefined) {
     const leavesMarker = remove.allowsMissing === true && remove.preconditions.ifMatch === undefined;
-    return leavesMarker && rules.s3Versions !== undefined ? markDeleted(draft, change) : refuseMissingFile();
+    if (!leavesMarker || rules.s3Versions === undefined) return refuseMissingFile();
+    return refuseLeadingSlash(draft, change) ?? markDeleted(draft, change);
   }
   const refusal =
     refuseByFile(remove.preconditions, file, draft.cluster.level) ??

@@ -37,6 +37,7 @@ export function refusalError(refusal: Refusal): DepositoError {
       return new BucketQuotaError(detail);
     case "precondition-failed":
     case "file-not-found":
+    case "invalid-name":
     case "replicas-out-of-range":
     case "unauthenticated":
     case "forbidden":

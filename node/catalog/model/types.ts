@@ -349,7 +349,7 @@ export type DepositOutcome = "created" | "replaced" | "replicas-changed" | "unch
 
 export type RefusalCode =
   | Extract<ErrorCode, "precondition-failed" | "file-not-found" | "replicas-out-of-range" | "unauthenticated">
-  | Extract<ErrorCode, "forbidden" | "no-quorum">
+  | Extract<ErrorCode, "forbidden" | "no-quorum" | "invalid-name">
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
   | "file-exists" // an add-only deposit found its name in use

@@ -3,18 +3,22 @@
  * versioning. A bucket is a client's top-level folder.
  */
 
-import { hasCode } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import { lockNeedsVersioning } from "../../catalog/apply/decide-folders.ts";
 import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
+import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { PublicationSettings } from "../../catalog/tables/publications.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
-import { refusalOf, requireConfigure, requireDeposit } from "../request/permissions.ts";
+import { refusalOf, requireConfigure, requireDeposit, requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { deleteBucket } from "./delete-bucket.ts";
 import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
+import { guardMinioKeys } from "./minio-keys.ts";
 import type {
   CreateBucketContext,
   DeleteBucketContext,
@@ -31,6 +35,8 @@ export interface BucketOperations {
   row(grant: Grant, bucket: string): Folder | undefined;
   /** Returns the bucket's settings, empty if it has none. The caller decides how much of them the key may see. */
   settings(grant: Grant, bucket: string): BucketSettings;
+  /** The period in force: the bucket's, or else the store's. 0 means never. */
+  idleUploadsMs(grant: Grant, bucket: string): number;
   /** Returns the publications of the bucket and of its subfolders. */
   publications(grant: Grant, bucket: string): readonly PublicationSettings[];
   /** Whether the key covers the bucket, and the bucket exists even without files. */
@@ -42,7 +48,7 @@ export interface BucketOperations {
    * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
    */
   create(grant: Grant, bucket: string, wanted: NewBucket, context?: CreateBucketContext): Promise<void>;
-  /** @throws {DepositoError} `forbidden` */
+  /** @throws {DepositoError} `forbidden`; `precondition-failed` if MinIO's keys would hide an object */
   set(grant: Grant, bucket: string, change: BucketChange, context?: SettingContext): Promise<void>;
   /**
    * Returns false if the change is refused because object lock requires versioning to be enabled.
@@ -58,6 +64,7 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
   return {
     row: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket),
     settings: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket)?.settings ?? {},
+    idleUploadsMs: ({ clientId }, bucket) => idleUploadsMsOf(catalog, clientId, bucket),
     publications: ({ clientId }, bucket) =>
       foldersIn(catalog, clientId, bucket).flatMap(({ publication }) => publication ?? []),
     isConfigured: (grant, bucket) => grant.covers(bucket) && isConfigured(catalog, grant.clientId, bucket),
@@ -108,6 +115,28 @@ async function createBucket(
   }
 }
 
+/** Checks the rights for the settings that S3 has no operation for. @throws {DepositoError} `forbidden` */
+export function requireBucketOptions(grant: Grant, bucket: string, change: BucketChange): void {
+  // It decides which names the uploads of other keys get, and so which policies apply to them and what is public.
+  if (change.hasMinioKeys !== undefined)
+    requireConfigure(grant, bucket, "change how a bucket treats keys", "s3:PutBucketPolicy");
+  if (change.idleUploadsMs !== undefined)
+    requireConfigure(grant, bucket, "change when idle uploads are aborted", "s3:PutLifecycleConfiguration");
+  // Whoever may configure a bucket is usually the one whom its quota limits.
+  if (change.quotaBytes !== undefined) requireFullAccess(grant, "change a bucket's quota");
+}
+
+function requireS3Settings({ replication }: FolderOptions, grant: Grant, bucket: string, change: BucketChange): void {
+  // To suspend versioning that was never enabled is a setting, but whoever may enable it may do that too.
+  const isVersioning = Object.keys(change).every((setting) => setting === "isSuspended");
+  if (!isVersioning || !grant.may("configure", bucket)) requireBucketWrite(grant, bucket);
+  const isPublished = foldersIn(replication.catalog, grant.clientId, bucket).some(({ publication }) => publication);
+  // A block also guards against later publishing. Until then, one preset has an exception.
+  const isGuarded = isPublished || !grant.may("change-unused-blocks", bucket);
+  if (isGuarded && (change.blocks !== undefined || change.ownership !== undefined))
+    requireConfigure(grant, bucket, "change what is public");
+}
+
 async function setBucket(
   options: FolderOptions,
   grant: Grant,
@@ -116,18 +145,19 @@ async function setBucket(
   context: SettingContext,
 ): Promise<void> {
   const { replication, clock } = options;
-  const { clientId } = grant;
-  // To suspend versioning that was never enabled is a setting, but whoever may enable it may do that too.
-  const isVersioning = Object.keys(change).every((setting) => setting === "isSuspended");
-  if (!isVersioning || !grant.may("configure", bucket)) requireBucketWrite(grant, bucket);
-  const isPublished = foldersIn(replication.catalog, clientId, bucket).some(({ publication }) => publication);
-  // A block also guards against later publishing. Until then, one preset has an exception.
-  const isGuarded = isPublished || !grant.may("change-unused-blocks", bucket);
-  if (isGuarded && (change.blocks !== undefined || change.ownership !== undefined))
-    requireConfigure(grant, bucket, "change what is public");
+  const { hasMinioKeys, idleUploadsMs, quotaBytes, ...s3Settings } = change;
+  requireBucketOptions(grant, bucket, change);
+  if (Object.keys(s3Settings).length > 0) requireS3Settings(options, grant, bucket, s3Settings);
+  const hasOptions = [hasMinioKeys, idleUploadsMs, quotaBytes].some((value) => value !== undefined);
+  if (hasOptions && !hasFeature(readLevel(replication.catalog), "bucketOptions"))
+    throw new DepositoError(
+      "forbidden",
+      "buckets do not have this setting until all nodes of the cluster are upgraded: see `deposito status`",
+    );
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
-  const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;
-  await proposeSetting(replication, command, context, grant);
+  const command = { type: "set-bucket", clientId: grant.clientId, folder: bucket, change, at: clock.wallMs() } as const;
+  const propose = () => proposeSetting(replication, command, context, grant);
+  await (hasMinioKeys === true ? guardMinioKeys(options, grant, bucket, propose) : propose());
 }
 
 async function setVersioning(

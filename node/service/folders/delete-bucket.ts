@@ -62,6 +62,8 @@ function requireRights({ replication }: FolderOptions, grant: Grant, bucket: str
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication, policy }) => (rules ?? publication ?? policy) !== undefined))
     requireConfigure(grant, bucket, "delete a bucket that has rules or a policy, or is published");
+  if (folders.some(({ settings }) => settings?.quotaBytes !== undefined))
+    requireFullAccess(grant, "delete a bucket that has a quota");
 }
 
 /** A restricted key can abort only its own uploads, and the completion of another would bring the bucket back. */

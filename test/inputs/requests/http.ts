@@ -245,6 +245,12 @@ const remotes = [
 const settings = [
   route("GET /v1/buckets", () => ({ query: { after: optional("aaa") } })),
   route("PUT /v1/buckets/{name}", ({ bucket }) => withJson({ trashDays: 30 }, { params: { name: `new-${bucket}` } })),
+  route("GET /v1/buckets/{name}", ({ bucket }) => ({ params: { name: bucket } })),
+  route("PATCH /v1/buckets/{name}", async (account) => {
+    const params = { name: `set-${account.bucket}` };
+    await account.setUpJson("PUT /v1/buckets/{name}", {}, params);
+    return withJson({ minioKeys: true, idleUploadsDays: 7, quotaBytes: 1_000_000 }, { params });
+  }),
   route("DELETE /v1/buckets/{name}", async (account) => {
     const params = { name: `empty-${account.bucket}` };
     await account.setUpJson("PUT /v1/buckets/{name}", {}, params);

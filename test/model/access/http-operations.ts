@@ -236,6 +236,15 @@ const settings = {
     request: ({ bucket }) => http("PUT", `buckets/${bucket}`, { trashDays: 60 }),
     rule: enough(onBucket("bucket", "configure")),
   },
+  showBucket: get(({ bucket }) => `buckets/${bucket}`, enough(onBucket("list"))),
+  editBucket: {
+    request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { minioKeys: true, idleUploadsDays: 30 }),
+    rule: onBucket("configure"),
+  },
+  limitBucket: {
+    request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { quotaBytes: 1e9 }),
+    rule: ownerOnly,
+  },
   removeBucket: {
     request: ({ bucket }) => http("DELETE", `buckets/${bucket}`),
     rule: deletesBucket,

@@ -23,6 +23,7 @@ import { versionIdHeaders } from "../object/versions.ts";
 import { prepareObjectAcl } from "../operations/acl.ts";
 import { parseTagSet, taggingDocument } from "../operations/tagging.ts";
 import { refuseUnsupportedHeaders } from "../operations/unsupported.ts";
+import { resolveKey } from "../request/resolve-key.ts";
 import { dropEmptyHeaders } from "../request/unread-inputs.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { uploadActions } from "../route-actions.ts";
@@ -65,7 +66,8 @@ export async function postObject(
   const fields = new Map([...form.fields].map(([name, value]) => [name, expandFilename(value)]));
   fields.set("bucket", bucket);
   const policy = encoded === undefined ? undefined : parsePostPolicy(encoded, options.clock.wallMs());
-  const key = fields.get("key") ?? "";
+  // The form's policy is checked against the field, as its author wrote it.
+  const key = resolveKey(options, { grant, bucket, key: fields.get("key") ?? "" });
   response.locals.files = () => [{ name: prefixOf(bucket) + key }];
   if (key === "") throw new S3Error("InvalidArgument", "Bucket POST must contain a field named 'key'.");
   if (policy !== undefined) checkFields(policy, fields);

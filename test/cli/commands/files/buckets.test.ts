@@ -52,3 +52,40 @@ test("ls: a terminal shows the folders that S3 omits, with a rename that merges 
     ["docs", "photos"],
   );
 });
+
+test("bucket: set changes what it is given, says what a period destroys, and show prints all settings", async () => {
+  const { client, run } = await startCliUser();
+  await client.createBucket("app");
+  assert.equal((await run(["bucket", "set", "app"])).code, 2);
+  const { stderr } = await run(["bucket", "set", "app", "--keys", "minio", "--idle-uploads", "36h", "--quota", "2GiB"]);
+  assert.match(stderr, /already been idle for 36 h are aborted/);
+  assert.match((await run(["bucket", "show", "s3://app"])).stdout, /keys +minio.*\n.*after 36 h.*\n +quota +2.0 GiB$/m);
+  await run(["bucket", "set", "app/", "--idle-uploads", "0", "--quota", "none"]);
+  const { minioKeys, idleUploadsDays, quotaBytes } = JSON.parse(
+    (await run(["bucket", "show", "app", "--json"])).stdout,
+  );
+  assert.deepEqual([minioKeys, idleUploadsDays, quotaBytes], [true, 0, null]);
+});
+
+test("bucket: MinIO's keys are refused while they would hide something, with the commands that remove the cause", async () => {
+  const { api, client, run } = await startCliUser();
+  await client.createBucket("app");
+  await api.service.buckets.setVersioning(await api.service.authenticate(api.client), "app/", {
+    s3Versions: "enabled",
+  });
+  for (const name of ["app/a", "app//a", "app//b/c", "app///d"]) await client.put(name, name);
+
+  const commands: string[] = [];
+  for (;;) {
+    const { code, stderr } = await run(["bucket", "set", "app", "--keys", "minio"]);
+    if (code === 0) break;
+    const command = /`deposito (.*?)`/s.exec(stderr)?.[1] ?? assert.fail(stderr);
+    assert.ok(!commands.includes(command) && !(await client.bucket("app")).minioKeys, stderr);
+    commands.push(command);
+    const fixed = await run([...command.split(" "), ...(command.startsWith("rm") ? ["--force"] : [])]);
+    assert.equal(fixed.code, 0, fixed.stderr);
+  }
+  assert.deepEqual(commands, ["mv app/// app/", "mv app// app/", "rm --recursive --forever app//"]);
+  const names = await Array.fromAsync(client.list({ prefix: "app/" }), ({ name }) => name);
+  assert.deepEqual(names, ["app/a", "app/b/c", "app/d"]);
+});

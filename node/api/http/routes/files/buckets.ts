@@ -1,5 +1,5 @@
 /**
- * HTTP routes to list, create and delete buckets. A bucket's trash is no setting of its own: it is the period of its
+ * HTTP routes to list, create, configure and delete buckets. A bucket's trash is no setting of its own: it is the period of its
  * folder's rules, so a bucket cannot report a trash that it lacks.
  */
 
@@ -7,17 +7,23 @@ import { z } from "zod";
 import { bucketNameRule, isBucketName, suggestBucketName } from "../../../../../client/base/bucket-names.ts";
 import {
   type Bucket,
+  type BucketDetails,
+  type BucketEdit,
   type BucketPage,
   bucket,
+  bucketDetails,
+  bucketEdit,
   bucketPage,
   bucketsQuery,
   newBucket,
 } from "../../../../../client/bucket-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
+import type { BucketChange } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { requireBucketOptions } from "../../../../service/folders/buckets.ts";
 import { trashMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import { requireConfigure } from "../../../../service/request/permissions.ts";
+import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import { creationTimeOf, type ListedBucket, listBucketPage } from "../../../bucket-listing.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -34,9 +40,9 @@ import { readQuery } from "../../validation.ts";
 const path = "/v1/buckets";
 const dayMs = 86_400_000;
 
-/** `GET /v1/buckets`; `PUT` and `DELETE /v1/buckets/{name}`. */
+/** `GET /v1/buckets`; `GET`, `PUT`, `PATCH` and `DELETE /v1/buckets/{name}`. */
 export function bucketRoutes(options: ApiOptions): readonly Route[] {
-  return [listRoute(options), createRoute(options), deleteRoute(options)];
+  return [listRoute(options), showRoute(options), createRoute(options), editRoute(options), deleteRoute(options)];
 }
 
 function listRoute({ service }: ApiOptions): Route {
@@ -58,6 +64,75 @@ function listRoute({ service }: ApiOptions): Route {
   };
 }
 
+function showRoute({ service }: ApiOptions): Route {
+  return {
+    method: "get",
+    path: `${path}/{name}`,
+    auth: "client",
+    doc: {
+      summary: "Read a bucket's settings",
+      request: { params: z.object({ name: bucket.shape.name }) },
+      responses: { 200: jsonResponse("The bucket", bucketDetails) },
+      problems: ["invalid-name", "bucket-not-found"],
+    },
+    async handle(exchange, grant) {
+      sendJson(exchange, 200, detailsJson(service, grant, await findBucket(service, grant, bucketNameOf(exchange))));
+    },
+  };
+}
+
+function editRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "patch",
+    path: `${path}/{name}`,
+    auth: "client",
+    doc: {
+      summary: "Change a bucket's settings. That needs the right to configure it, and for the quota full access",
+      request: {
+        params: z.object({ name: bucket.shape.name }),
+        headers: idempotencyHeader,
+        body: jsonBody(bucketEdit),
+      },
+      responses: { 200: jsonResponse("The bucket", bucketDetails) },
+      problems: ["invalid-name", "invalid-header", "precondition-failed", "bucket-not-found"],
+    },
+    async handle(exchange, grant) {
+      const name = bucketNameOf(exchange);
+      const folder = parseFileName(`${name}/`);
+      const change = changeOf(await readJson(exchange, bucketEdit, config.limits));
+      // Checked first, so that the refusal does not depend on whether the bucket exists.
+      requireBucketOptions(grant, folder, change);
+      const found = await findBucket(service, grant, name);
+      const request = { name: folder, operation: "set", fingerprint: JSON.stringify(change) } as const;
+      await service.buckets.set(grant, folder, change, requestContextOf(exchange, grant, request));
+      sendJson(exchange, 200, detailsJson(service, grant, found));
+    },
+  };
+}
+
+/** The period cannot be removed, because the store's own may be shorter, and would then abort uploads. */
+function changeOf({ minioKeys, idleUploadsDays, quotaBytes }: BucketEdit): BucketChange {
+  const change = {
+    ...(minioKeys !== undefined && { hasMinioKeys: minioKeys || null }),
+    // A period of less than a millisecond must not turn into 0, which means never.
+    ...(idleUploadsDays !== undefined && {
+      idleUploadsMs: idleUploadsDays === 0 ? 0 : Math.max(1, Math.round(idleUploadsDays * dayMs)),
+    }),
+    ...(quotaBytes !== undefined && { quotaBytes }),
+  };
+  if (Object.keys(change).length > 0) return change;
+  throw new DepositoError("invalid-body", "name a setting to change: minioKeys, idleUploadsDays or quotaBytes");
+}
+
+/** @throws {DepositoError} `forbidden`, `bucket-not-found` */
+async function findBucket(service: Service, grant: Grant, name: string): Promise<ListedBucket> {
+  const folder = `${name}/`;
+  if (grant.access.reach("any", folder) === "none") throw refusalOf(grant, "list", folder, "not see this bucket");
+  const createdAt = await creationTimeOf(service, grant, folder);
+  if (createdAt === undefined) throw new DepositoError("bucket-not-found", `there is no bucket named ${name}`);
+  return { name, createdAt };
+}
+
 function createRoute({ service, config }: ApiOptions): Route {
   return {
     method: "put",
@@ -74,12 +149,7 @@ function createRoute({ service, config }: ApiOptions): Route {
       problems: ["invalid-name", "invalid-header", "precondition-failed", "limit-reached", "bucket-not-found"],
     },
     async handle(exchange, grant) {
-      const name = nameOf(exchange);
-      if (!isBucketName(name))
-        throw new DepositoError(
-          "invalid-name",
-          `that cannot be a bucket's name: use ${bucketNameRule}, such as ${suggestBucketName(name)}`,
-        );
+      const name = bucketNameOf(exchange);
       const folder = parseFileName(`${name}/`);
       const { trashDays = 0 } = await readJson(exchange, newBucket, { ...config.limits, isOptional: true });
       const trashMs = Math.round(trashDays * dayMs);
@@ -156,7 +226,37 @@ function nameOf({ target }: Exchange): string {
   return percentDecode(target.path.slice(`${path}/`.length), "invalid-name");
 }
 
-function bucketJson(service: Service, { clientId }: Grant, { name, createdAt }: ListedBucket): Bucket {
-  const rules = service.rules.of({ clientId, name: parseFileName(`${name}/`) });
-  return { name, createdAt: isoTime(createdAt), trashDays: trashMsOf(rules) / dayMs };
+/** @throws {DepositoError} `invalid-name` */
+function bucketNameOf(exchange: Exchange): string {
+  const name = nameOf(exchange);
+  if (isBucketName(name)) return name;
+  throw new DepositoError(
+    "invalid-name",
+    `that cannot be a bucket's name: use ${bucketNameRule}, such as ${suggestBucketName(name)}`,
+  );
+}
+
+function detailsJson(service: Service, grant: Grant, listed: ListedBucket): BucketDetails {
+  const folder = `${listed.name}/`;
+  const { hasMinioKeys, quotaBytes = null } = service.buckets.settings(grant, folder);
+  return {
+    ...bucketJson(service, grant, listed),
+    minioKeys: hasMinioKeys === true,
+    idleUploadsDays: service.buckets.idleUploadsMs(grant, folder) / dayMs,
+    quotaBytes,
+  };
+}
+
+function bucketJson(service: Service, grant: Grant, { name, createdAt }: ListedBucket): Bucket {
+  const folder = parseFileName(`${name}/`);
+  const rules = service.rules.of({ clientId: grant.clientId, name: folder });
+  const totals = service.bucketTotals(grant, folder);
+  const usage = totals && {
+    ...totals.current,
+    replicaBytes: totals.replicaBytes,
+    folderMarkers: totals.folderMarkers,
+    s3Versions: totals.versions,
+    trash: totals.trash,
+  };
+  return { name, createdAt: isoTime(createdAt), trashDays: trashMsOf(rules) / dayMs, ...(usage && { usage }) };
 }

@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { bucketPage } from "../../../../../client/bucket-wire.ts";
+import { type Action, presetActions } from "../../../../../client/base/rights.ts";
+import { type BucketDetails, bucketPage } from "../../../../../client/bucket-wire.ts";
 import { DepositoClient } from "../../../../../client/index.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
+import { documents } from "../../../s3/support/buckets.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
+import { elements, uploadIdOf } from "../../../s3/support/responses.ts";
 import { S3Client } from "../../../s3/support/s3-client.ts";
 import { basicOf } from "../../../support/running-api.ts";
 
@@ -152,4 +155,84 @@ test("Buckets: one with an unfinished S3 upload is not empty", async () => {
   await s3.request("POST", "/busy/large?uploads");
   await client.deleteBucket("idle");
   await assert.rejects(client.deleteBucket("busy"), { slug: "bucket-not-empty", detail: /unfinished/ });
+});
+
+const settingsOf = ({ minioKeys, idleUploadsDays, quotaBytes }: BucketDetails) => [
+  minioKeys,
+  idleUploadsDays,
+  quotaBytes,
+];
+
+test("Buckets: each setting is changed alone, and survives the bucket's other changes", async () => {
+  const { client, s3 } = await setUp();
+  await assert.rejects(client.editBucket("app", { minioKeys: true }), { slug: "bucket-not-found" });
+  await assert.rejects(client.bucket("app"), { slug: "bucket-not-found" });
+  await client.createBucket("app");
+  assert.deepEqual(settingsOf(await client.bucket("app")), [false, 7, null]);
+  await assert.rejects(client.editBucket("app", {}), { slug: "invalid-body" });
+  for (const edit of [{ minioKeys: true }, { idleUploadsDays: 0.5 }, { quotaBytes: 5000 }])
+    await client.editBucket("app", edit);
+
+  await client.createBucket("app", { trashDays: 3 });
+  await s3.request("PUT", "/app?versioning", versioning("Enabled"));
+  for (const [name, body] of Object.entries(documents)) {
+    assert.ok((await s3.request("PUT", `/app?${name}`, { body })).status < 300, name);
+    await s3.request("DELETE", `/app?${name}`);
+  }
+  assert.deepEqual(settingsOf(await client.bucket("app")), [true, 0.5, 5000]);
+  const cleared = await client.editBucket("app", { minioKeys: false, idleUploadsDays: 0, quotaBytes: null });
+  assert.deepEqual(settingsOf(cleared), [false, 0, null]);
+});
+
+test("Buckets: a setting needs the right to configure the whole bucket, and the quota needs full access", async () => {
+  const { client, clientOf } = await setUp();
+  await client.createBucket("app");
+  const userWith = async (name: string, prefix: string, actions: readonly Action[]) => {
+    await client.addUser({ name, password: "a long password", rights: [{ prefix, actions: [...actions] }] });
+    return clientOf(name, "a long password");
+  };
+  const manager = await userWith("manager", "app/", presetActions.full);
+  const others = [
+    await userWith("writer", "app/", presetActions.write),
+    await userWith("sub", "app/a/", presetActions.full),
+  ];
+
+  for (const edit of [{ minioKeys: true }, { idleUploadsDays: 1 }]) {
+    for (const user of others) await assert.rejects(user.editBucket("app", edit), { slug: "forbidden" });
+    await manager.editBucket("app", edit);
+  }
+  await assert.rejects(manager.editBucket("app", { quotaBytes: null }), { slug: "forbidden" });
+  await assert.rejects(manager.bucket("absent"), { slug: "forbidden" });
+  for (const user of others) assert.deepEqual(settingsOf(await user.bucket("app")), [true, 1, null]);
+
+  await client.editBucket("app", { quotaBytes: 1 });
+  await assert.rejects(manager.deleteBucket("app"), { slug: "forbidden", detail: /quota/ });
+});
+
+for (const level of [3, 5])
+  test(`Buckets: at level ${level}, the settings of level 6 are refused until the upgrade is done`, async () => {
+    const { client } = await setUp({ level });
+    await client.createBucket("app");
+    for (const edit of [{ minioKeys: true }, { idleUploadsDays: 1 }, { quotaBytes: 1 }])
+      await assert.rejects(client.editBucket("app", edit), { slug: "forbidden", detail: /upgraded/ });
+    assert.deepEqual(settingsOf(await client.bucket("app")), [false, 0, null]);
+  });
+
+test("Buckets: MinIO's keys wait for an upload whose key begins with /, and no other API writes such a key afterwards", async () => {
+  const { client, s3 } = await setUp();
+  await client.put("app/a", "");
+  await s3.request("PUT", "/app?versioning", versioning("Enabled"));
+  const upload = `/app//big?uploadId=${uploadIdOf(await s3.request("POST", "/app//big?uploads"))}`;
+  await assert.rejects(client.editBucket("app", { minioKeys: true }), { detail: /unfinished upload/ });
+  await s3.request("DELETE", upload);
+  await client.editBucket("app", { minioKeys: true });
+
+  for (const write of [
+    () => client.put("app//b", ""),
+    () => client.copy("app/a", "app//b"),
+    () => client.move("app/a", "app//b"),
+  ])
+    await assert.rejects(write, { slug: "invalid-name", detail: /MinIO's keys/ });
+  for (const method of ["PUT", "DELETE"]) await s3.request(method, "/all-files/app//b");
+  assert.deepEqual(elements((await s3.request("GET", "/app?versions")).text, "Key"), ["a"]);
 });
