@@ -42,8 +42,8 @@ export async function readSettings(
   report: ReportProblem,
   { rootUser }: { readonly rootUser: string | undefined },
 ): Promise<Settings> {
-  await checkServerConfig(volume, report);
-  return { buckets: await readBuckets(volume, report), ...(await readIdentities(volume, report, rootUser)) };
+  const userStore = await checkServerConfig(volume, report);
+  return { buckets: await readBuckets(volume, report), ...(await readIdentities(volume, report, rootUser, userStore)) };
 }
 
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
