@@ -18,7 +18,7 @@ export interface VersionRecord {
   readonly modifiedAtNs: bigint;
   /** Equal on the disks that agree about all of the version's metadata. */
   readonly signature: string;
-  /** Deleted, and only kept until a tier or a replica has deleted it too. */
+  /** Deleted, and only kept until a tier has deleted it too. */
   readonly isHidden: boolean;
   /** False if a header's bytes are not UTF-8, so that `headers` differs from them. */
   readonly hasExactHeaders: boolean;
@@ -112,12 +112,11 @@ function decodeVersion(header: Buffer, body: Buffer, inline: ReadonlyMap<string,
   const id = formatUuid(version.ID);
   const internal = lowerCaseNames(version.MetaSys ?? {}, (value) => value ?? Buffer.alloc(0));
   const headers = lowerCaseNames(object?.MetaUsr ?? {}, (value) => value);
-  const purgeStatus = internal["x-minio-internal-purgestatus"] ?? internal["purgestatus"];
   return {
     id,
     modifiedAtNs: BigInt(version.MTime),
     signature: bytes.parse(signature).toString("hex"),
-    isHidden: "x-minio-internal-free-version" in internal || Boolean(purgeStatus?.length),
+    isHidden: "x-minio-internal-free-version" in internal,
     hasExactHeaders: Object.values(headers).every((value) => /^[ -~]*$/.test(value) || body.includes(value)),
     headers,
     internal,

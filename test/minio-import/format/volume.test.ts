@@ -41,7 +41,7 @@ test("Volume: a folder too large for one listing gives each key once, also if th
   assert.deepEqual((await scan(fake.disks, "photos")).keys, keys);
 });
 
-test("Volume: versions come oldest first, equal times in MinIO's order, without those that MinIO hides", async (t) => {
+test("Volume: versions come oldest first, equal times in MinIO's order, without tiers' leftovers, and a pending deletion as a marker", async (t) => {
   const { fake } = oneDisk(t);
   const free = { id: randomUUID(), isMarker: true, internal: { "x-minio-internal-free-version": "" } };
   fake.put("photos", "gone", [free]);
@@ -55,10 +55,10 @@ test("Volume: versions come oldest first, equal times in MinIO's order, without 
   const { objects, keys } = await scan(fake.disks, "photos");
   const versions = objects.get("a")?.versions ?? [];
   assert.deepEqual(keys, ["a"]);
-  assert.deepEqual(await contentsOf(objects.get("a")), ["first", "marker", "null"]);
+  assert.deepEqual(await contentsOf(objects.get("a")), ["first", "marker", "null", "marker"]);
   assert.deepEqual(
     versions.map(({ id }) => id),
-    [idB, idA, undefined],
+    [idB, idA, undefined, idC],
   );
   assert.equal(versions[0]?.headers["content-type"], "text/plain");
 });
