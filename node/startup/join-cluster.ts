@@ -230,7 +230,7 @@ export async function joinCluster(
 
 /** Builds the status that this node gossips to its peers. */
 function buildLocalStatus(
-  { nodeConfig, config, environment, late, carryOver }: NodeContext,
+  { nodeConfig, config, environment, late, carryOver, trouble }: NodeContext,
   replicated: ReplicatedCatalog,
   disk: LocalDisk,
   startedAtMs: number,
@@ -268,6 +268,7 @@ function buildLocalStatus(
     door: late.requestStats?.report(),
     ...(remotes.length > 0 && { remotes }),
     ...(trustedPrograms.length > 0 && { trustedPrograms }),
+    ...(trouble?.() !== undefined && { trouble: trouble() }),
     consensus: replicated.consensus(),
   };
 }

@@ -158,6 +158,8 @@ const status = z.object({
   remotes: lenient(z.array(remoteReport).readonly()).optional(),
   /** See `GuessLimit.trustedPrograms`. Omitted if there are none, and by older nodes. */
   trustedPrograms: lenient(z.array(z.string()).readonly()).optional(),
+  /** See `NodeOptions.trouble`. Omitted if there is none, and by older nodes. */
+  trouble: lenient(z.string()).optional(),
   consensus,
 });
 
