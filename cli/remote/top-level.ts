@@ -1,7 +1,7 @@
 /** What `deposito ls` tells a person about top-level folders, beyond the files' names. */
 
 import { shellQuote } from "../../client/display/shell-quote.ts";
-import { DepositoProblem, isBucketName, suggestBucketName } from "../../client/index.ts";
+import { type Bucket, DepositoProblem, isBucketName, suggestBucketName } from "../../client/index.ts";
 import type { Session } from "../session.ts";
 
 const maxRenames = 5;
@@ -9,11 +9,17 @@ const maxRenames = 5;
 /** Whether the prefix is a bucket, which exists even while it is empty. */
 export async function isBucket(session: Session, prefix: string): Promise<boolean> {
   if (!prefix.endsWith("/") || isMissingFromS3(prefix)) return false;
+  return (await bucketsByFolder(session)).has(prefix);
+}
+
+/** Empty if the node is too old to list buckets, or the key may not. */
+export async function bucketsByFolder(session: Session): Promise<ReadonlyMap<string, Bucket>> {
   try {
-    return (await session.client().buckets({ signal: session.signal })).some(({ name }) => `${name}/` === prefix);
+    const buckets = await session.client().buckets({ signal: session.signal });
+    return new Map(buckets.map((bucket) => [`${bucket.name}/`, bucket]));
   } catch (error) {
     if (error instanceof DepositoProblem && (error.slug === "no-such-route" || error.slug === "forbidden"))
-      return false;
+      return new Map();
     throw error;
   }
 }

@@ -3,10 +3,11 @@
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
+import type { Bucket } from "../../../client/index.ts";
 import { toPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { presentReplicas } from "../../remote/replica-status.ts";
-import { isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
+import { bucketsByFolder, isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
 interface LsOptions extends CommonOptions {
@@ -22,7 +23,7 @@ export function addLs(program: Command): void {
       .description(
         "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left) and name.\n" +
           "Each subfolder is shown as a single entry, such as photos/. In a terminal, the top level " +
-          "marks the folders that S3 does not list.",
+          "shows each bucket's file count and size, and marks the folders that S3 does not list.",
       )
       .option("-r, --recursive", "also list the files in subfolders")
       .option("--names", "print only the names, one per line"),
@@ -36,11 +37,12 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   const { output, signal } = session;
   const { locale, fileStates } = output.texts;
   const countWidth = Math.max("2/3".length, fileStates.lost.length);
-  const indent = "2026-03-01 12:00".length + sizeWidth + countWidth + 6;
+  const indent = timeWidth + sizeWidth + countWidth + 6;
   const delimiter = recursive === true ? undefined : "/";
   // Programs get only the stored names, as they always have.
   const isForPerson = names !== true && !output.isJson && process.stdout.isTTY;
   const isOverview = isForPerson && prefix === "" && recursive !== true;
+  const buckets = isOverview ? await bucketsByFolder(session) : undefined;
   const topFolders: string[] = [];
   const folderLine = (folder: string) => `${" ".repeat(indent)}${output.styled("blue", folder)}`;
   let isEmpty = true;
@@ -54,7 +56,9 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
     if (isOverview && "prefix" in entry) {
       topFolders.push(name);
       const sign = isMissingFromS3(name) ? `  ${output.styled("yellow", output.texts.buckets.notInS3)}` : "";
-      output.result(entry, folderLine(name) + sign);
+      const usage = buckets?.get(name)?.usage;
+      const totals = usage ? totalsText(session, usage) : "";
+      output.result(entry, `${totals.padEnd(indent)}${output.styled("blue", name)}${sign}`);
       continue;
     }
     if (names === true || "prefix" in entry || isMarker) {
@@ -78,5 +82,15 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
     throw emptyPrefixError(session, prefix);
 }
 
+/** The count stands where a file has its time. */
+function totalsText(
+  { output: { texts } }: Session,
+  { files, folderMarkers, bytes }: NonNullable<Bucket["usage"]>,
+): string {
+  const count = texts.buckets.fileCount(files - folderMarkers);
+  return `${count.padStart(timeWidth)}  ${sizeText(bytes, texts.locale).padStart(sizeWidth)}  `;
+}
+
+const timeWidth = "2026-03-01 12:00".length;
 /** Fixed at the widest possible size, so that rows can be printed as they arrive. */
 const sizeWidth = "1,023.9 GiB".length;

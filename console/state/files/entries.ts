@@ -41,7 +41,8 @@ export interface FolderUsage {
   readonly files: number;
   readonly bytes: number;
   readonly replicaBytes: number;
-  readonly changedMs: number;
+  /** Only a scan of the files finds it. */
+  readonly changedMs?: number;
 }
 
 /** Keyed by folder name. Folders whose usage has not loaded yet are absent. */

@@ -3,7 +3,7 @@
 import { effect, signal } from "@preact/signals";
 import type { DepositoClient } from "../../../client/index.ts";
 import { owner } from "../session.ts";
-import type { UsageByFolder } from "./entries.ts";
+import type { FolderUsage, UsageByFolder } from "./entries.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
 /** The usage of the listed folders. It loads separately from the listing, and may arrive later. */
@@ -35,15 +35,10 @@ export async function refreshFolderUsage(folder: string, api: DepositoClient): P
   inFlight = request;
   const startMs = performance.now();
   try {
-    const { folders } = await api.usage({ prefix: folder, delimiter: "/", signal: request.controller.signal });
-    if (inFlight !== request) return;
-    folderUsage.value = new Map(
-      // The list shows a folder's marker as a folder, not as a file.
-      folders.map(({ prefix, modifiedAt, files, folderMarkers = 0, ...sum }) => [
-        prefix,
-        { ...sum, files: files - folderMarkers, changedMs: Date.parse(modifiedAt) },
-      ]),
-    );
+    const { signal: aborted } = request.controller;
+    const stored = folder === "" ? await storedUsage(api, aborted) : undefined;
+    const usage = stored ?? (await scannedUsage(api, folder, aborted));
+    if (inFlight === request) folderUsage.value = usage;
   } catch {
     // The list works without usage, and reports node errors itself.
   } finally {
@@ -52,4 +47,30 @@ export async function refreshFolderUsage(folder: string, api: DepositoClient): P
       last = { folder, nextRefreshMs: nextRefreshAt(startMs) };
     }
   }
+}
+
+/** Up to this many files a scan is quick, and worth making because it also finds when each bucket last changed. */
+const maxScannedFiles = 100_000;
+
+/** The stored totals of the buckets. Undefined if they have few files, or if a top-level folder has no such totals. */
+async function storedUsage(api: DepositoClient, aborted: AbortSignal): Promise<UsageByFolder | undefined> {
+  const buckets = (await api.buckets({ signal: aborted }).catch(() => [])).flatMap(({ name, usage }) =>
+    usage ? { name, ...usage } : [],
+  );
+  if (buckets.reduce((sum, { files }) => sum + files, 0) <= maxScannedFiles) return undefined;
+  const stored = new Map(buckets.map((bucket) => [`${bucket.name}/`, shownUsage(bucket)]));
+  // A search for `/` skips the files.
+  for await (const entry of api.list({ delimiter: "/", search: "/", signal: aborted }))
+    if ("prefix" in entry && !stored.has(entry.prefix)) return undefined;
+  return stored;
+}
+
+async function scannedUsage(api: DepositoClient, folder: string, aborted: AbortSignal): Promise<UsageByFolder> {
+  const { folders } = await api.usage({ prefix: folder, delimiter: "/", signal: aborted });
+  return new Map(folders.map((sum) => [sum.prefix, { ...shownUsage(sum), changedMs: Date.parse(sum.modifiedAt) }]));
+}
+
+/** The list shows a folder's marker as a folder, not as a file. */
+function shownUsage(sum: FolderUsage & { readonly folderMarkers?: number | undefined }): FolderUsage {
+  return { files: sum.files - (sum.folderMarkers ?? 0), bytes: sum.bytes, replicaBytes: sum.replicaBytes };
 }

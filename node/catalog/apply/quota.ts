@@ -121,7 +121,7 @@ function refuseOverBucketQuota(
     return fits(bucketGrowthOf(target, incoming))
       ? undefined
       : refuse("bucket-full", `${problem}: delete some of its files or S3 versions, ${raise}`);
-  const otherPartsBytes = Math.max(0, uploads.bytes - upload.blob.sizeBytes - (target.current?.blob.sizeBytes ?? 0));
+  const otherPartsBytes = Math.max(0, uploads.bytes - (target.current?.blob.sizeBytes ?? 0));
   const object = writeTargetOf(view, target, { clientId, ...target.time }, name);
   return fits(bucketGrowthOf(object, { sizeBytes: otherPartsBytes + incoming.sizeBytes }))
     ? undefined

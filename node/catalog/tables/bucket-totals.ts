@@ -5,7 +5,7 @@
  *   38 clientId bucket    the totals
  *   17                    while the files of earlier levels are being counted: since which entry, and up to which file
  *
- * The rows are always the sums over the files for which `isCounted` holds.
+ * The rows are always the sums over the files for which `isCounted` holds, except those that are `isBookkeeping`.
  */
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
@@ -14,7 +14,7 @@ import { decodeFields, encodeFields, idOf, uuidField } from "../codec/fields.ts"
 import { integer, logIndex, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { hasFeature } from "../model/level.ts";
-import { bucketOfUploadFile } from "../model/multipart-names.ts";
+import { allUploadsPrefix, bucketOfUploadFile } from "../model/multipart-names.ts";
 import { isHidden, originalName } from "../model/names.ts";
 import type { CatalogView, FileRecord } from "../model/types.ts";
 import { bucketTotalsKey, fileKey, recountKey } from "./keys.ts";
@@ -33,7 +33,7 @@ interface CountsByKind {
   readonly versions: FileCount;
   /** The other noncurrent versions. */
   readonly trash: FileCount;
-  /** The hidden files of unfinished multipart uploads: one for each upload, and one for each part. */
+  /** The parts of unfinished multipart uploads. Those of uploads from before level 6 are in the bucket "". */
   readonly uploads: FileCount;
 }
 
@@ -62,9 +62,9 @@ export function kindOf({ name, ended, s3Version }: Pick<FileRecord, "name" | "en
   return s3Version === "own" || s3Version === "null" ? "versions" : "trash";
 }
 
-/** Whether the file is the empty one that stood for its bucket up to level 3. It is not a file in that bucket. */
-export function isBucketMarker({ name, blob }: FileRecord): boolean {
-  return blob.sizeBytes === 0 && name === bucketOf(name);
+/** Whether the file only records something: an upload, or as an empty marker up to level 3 its bucket. */
+export function isBookkeeping({ name, blob }: FileRecord): boolean {
+  return name.startsWith(allUploadsPrefix) || (blob.sizeBytes === 0 && name === bucketOf(name));
 }
 
 export function addBucketTotals(totals: BucketTotals, change: BucketTotals): BucketTotals {

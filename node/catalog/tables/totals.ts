@@ -20,7 +20,7 @@ import {
   bucketOfFile,
   type FileCount,
   type FileKind,
-  isBucketMarker,
+  isBookkeeping,
   kindOf,
 } from "./bucket-totals.ts";
 
@@ -68,7 +68,7 @@ export class TotalsDelta {
   }
 
   countInBucket(record: FileRecord, sign: 1 | -1): void {
-    if (isBucketMarker(record)) return;
+    if (isBookkeeping(record)) return;
     const sums = this.bucketSumsOf(record.clientId, bucketOfFile(record));
     const [kind, bytes] = [kindOf(record), record.blob.sizeBytes];
     sums[kind].files += sign;

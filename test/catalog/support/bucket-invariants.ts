@@ -1,6 +1,7 @@
 /** Compares the stored totals of buckets with a recount of the files. */
 import assert from "node:assert/strict";
 import { hasFeature } from "../../../node/catalog/model/level.ts";
+import { allUploadsPrefix } from "../../../node/catalog/model/multipart-names.ts";
 import { isHidden, originalName } from "../../../node/catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../../node/catalog/model/types.ts";
 import {
@@ -20,7 +21,10 @@ export const bucketTotalsRange: KeyRange = prefixRange(Buffer.of(table.bucketTot
 export function checkBucketTotals(view: CatalogView, files: readonly FileRecord[], rows: readonly Row[]): void {
   const counted = hasFeature(readLevel(view), "bucketUsage")
     ? files.filter(
-        (file) => isCounted(file, readRecount(view)) && !(file.blob.sizeBytes === 0 && /^[^/]*\/$/.test(file.name)),
+        (file) =>
+          isCounted(file, readRecount(view)) &&
+          !(file.blob.sizeBytes === 0 && /^[^/]*\/$/.test(file.name)) &&
+          !file.name.startsWith(allUploadsPrefix),
       )
     : [];
   const recount = [...Map.groupBy(counted, (file) => `${file.clientId} ${bucketOf(file)}`)].map(([bucket, own]) => {

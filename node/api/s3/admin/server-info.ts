@@ -50,12 +50,12 @@ async function usageFields(request: AdminRequest): Promise<object> {
   return { buckets: { count: await countBuckets(request) }, objects: { count: files }, usage: { size: bytes } };
 }
 
-/** @throws {S3Error} `ServiceUnavailable` while the totals are unknown */
+/** @throws {S3Error} `InvalidRequest` while the totals are unknown. `mc stat` would retry a 503 for 90 s. */
 async function dataUsage({ options, grant }: AdminRequest): Promise<object> {
   const buckets = await usageOfBuckets(options.service, grant.clientId);
   if (buckets === undefined)
     throw new S3Error(
-      "ServiceUnavailable",
+      "InvalidRequest",
       "the buckets are counted once all nodes are upgraded, and that has not ended yet: use mc du",
     );
   const { size: objectsTotalSize, ...counts } = sumOf(buckets);
