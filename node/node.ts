@@ -385,7 +385,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   resources.defer(() => holder.close());
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
-  return { blobs, holder, freeBytes, scrubFile, setAside, counts, uploadFiles };
+  return { blobs, holder, freeBytes, totalBytes: () => space.totalBytes(), scrubFile, setAside, counts, uploadFiles };
 }
 
 async function openApis(

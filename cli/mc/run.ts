@@ -93,6 +93,7 @@ async function allCommands(): Promise<McCommands> {
     ...(await import("./quota.ts")).quotaCommands,
     ...readyCommands,
     ...(await import("./admin.ts")).adminCommands,
+    ...(await import("./prometheus.ts")).prometheusCommands,
     ...(await import("./groups.ts")).groupCommands,
     ...(await import("./service-accounts.ts")).serviceAccountCommands,
   };

@@ -13,6 +13,8 @@ export interface S3Settings {
   readonly region?: string | undefined;
   /** The origins that the default CORS headers allow, each with at most one `*`. If omitted, all origins. */
   readonly corsOrigins?: readonly string[] | undefined;
+  /** Whether MinIO's scrape paths need no token. */
+  readonly publicMetrics?: boolean | undefined;
 }
 
 /** Raft's timing. */

@@ -118,6 +118,8 @@ export const schema = z.strictObject({
       url: z.url({ protocol: /^https?$/, error: "must be a URL such as https://s3.example.org" }).optional(),
       /** Whether new share links point to the API port, unless `url` is set. By default, they do behind a proxy. */
       linksOnApiPort: z.boolean().optional(),
+      /** Whether everyone may read MinIO's scrape paths, which name the root key's buckets. */
+      publicMetrics: z.boolean().optional(),
       region: z
         .string()
         .regex(/^[\w-]{1,64}$/, "must be a name such as eu-west-1")

@@ -36,6 +36,7 @@ import { clusterJobs, registerJobMetrics } from "./cluster/cluster-jobs.ts";
 import { clusterStatus } from "./cluster/cluster-status.ts";
 import { moveLeadership } from "./cluster/leadership.ts";
 import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./cluster/members.ts";
+import { monitoring } from "./cluster/monitoring.ts";
 import { pruneNode } from "./cluster/prune-node.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { setStoreSettings } from "./cluster/store-settings.ts";
@@ -168,6 +169,7 @@ export function createService(node: ServiceOptions): RunningService {
       await riskCounter.waitUntilExact();
       return status();
     },
+    monitoring: monitoring(options, signers),
     clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
     whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),

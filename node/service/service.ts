@@ -25,6 +25,7 @@ import type { PolicyOperations } from "./access/policies.ts";
 import type { UserOperations } from "./access/users.ts";
 import type { BatchOperations } from "./batch/types.ts";
 import type { NodeJobs } from "./cluster/cluster-jobs.ts";
+import type { Monitoring } from "./cluster/monitoring.ts";
 import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
@@ -150,6 +151,7 @@ export interface Service extends KeyOperations, BatchOperations {
   /** The storage used by the files that `list` would return, per folder. @throws as `list` */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
+  readonly monitoring: Monitoring;
   clusterJobs(): Promise<readonly NodeJobs[]>;
   /** Lists the files that are not safe, for one client or for all. @throws as `list` */
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;

@@ -120,6 +120,7 @@ export interface LocalDisk {
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
+  readonly totalBytes: () => number;
   readonly scrubFile: ScanProgressStore;
   readonly setAside: SetAside;
   readonly counts: SavedCounts;

@@ -148,6 +148,8 @@ test("Server: MinIO's variables set the links' URL, the region, CORS, the metric
     assert.deepEqual(await allowed(origin), [origin, origin]);
   assert.deepEqual(await allowed("https://other.test"), [null, null]);
   assert.equal(await server.statusOf(`${server.apiUrl}/metrics`), 200);
+  assert.equal(await server.statusOf(`${server.s3Url}/minio/v2/metrics/cluster`), 200);
+  assert.equal(await server.statusOf(`${server.s3Url}/files/a`), 403);
   assert.equal(await server.statusOf(`${server.apiUrl}/console`), 404);
   assert.doesNotMatch(server.printed.join("\n"), /console/i);
 });

@@ -56,8 +56,13 @@ export async function handleHealthProbe(
 }
 
 /** The nodes of a server with several disks share an API address, and stop together. */
-function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
+export function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
   return `${machineOf(member)} ${formatAddress(status?.api ?? member.api)}`;
+}
+
+/** The name of a server for MinIO's tools, which also probe it. It is the S3 address, where that is known. */
+export function endpointOf({ member, status }: ClusterStatus["nodes"][number]): string {
+  return formatAddress(status?.s3 ?? status?.api ?? member.api);
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { S3Action } from "../../service/policy/actions.ts";
 import type { Declaration } from "./auth/admit-action.ts";
 
-type Name = S3Action extends `s3:${infer Rest}` ? Rest : never;
+type Name = Extract<S3Action, `s3:${string}`> extends `s3:${infer Rest}` ? Rest : never;
 type Declarations = Readonly<Record<string, Declaration>>;
 
 function needs(first: Name, ...others: readonly Name[]): Declaration {

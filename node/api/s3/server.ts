@@ -42,6 +42,7 @@ import { isUnsigned } from "./request/unsigned.ts";
 import { sendEmpty } from "./response/send.ts";
 import { formatS3ParserError, sendError } from "./response/send-error.ts";
 import { routeRequest } from "./router.ts";
+import { ScrapeApi } from "./scrape/scrape-api.ts";
 import { isStsCall, refuseStsCall } from "./sts.ts";
 
 /**
@@ -70,6 +71,7 @@ class S3Protocol implements Protocol {
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
   readonly #adminApi: AdminApi;
+  readonly #scrapeApi: ScrapeApi;
   /**
    * Rate-limits wrong signatures per address. This limit never refuses a correctly signed request; the one for
    * chosen secrets (`verifySigner`) does.
@@ -83,6 +85,7 @@ class S3Protocol implements Protocol {
     this.#access = new ClientAccess({ ...options, admission });
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
     this.#adminApi = new AdminApi(options);
+    this.#scrapeApi = new ScrapeApi(options, (grant, response) => this.#admit(grant, response));
     const perMinute = options.limits.failedAuthenticationsPerMinute;
     this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });
     this.#failedSignIns = new FailedSignIns("s3", options);
@@ -112,7 +115,7 @@ class S3Protocol implements Protocol {
 
   refuse(error: unknown, exchange: Exchange): void {
     if (exchange.response.locals.route === adminRoute && sendAdminError(exchange, error)) return;
-    sendError(this.#options, exchange, error);
+    sendError(this.#options, exchange, this.#scrapeApi.explain(error, exchange));
   }
 
   /**
@@ -136,6 +139,7 @@ class S3Protocol implements Protocol {
       response.locals.route = "s3 GET /minio/health";
       return handleHealthProbe(this.#options, exchange);
     }
+    if (this.#scrapeApi.isScrape(exchange)) return await this.#scrapeApi.serve(exchange);
     if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
     refuseWatch(exchange);
     const isRead = /^(?:GET|HEAD)$/.test(request.method);

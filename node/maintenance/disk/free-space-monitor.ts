@@ -29,6 +29,7 @@ interface Volume {
   readonly path: string;
   readonly freeBytes: number;
   readonly totalBytes: number;
+  readonly reservedBytes?: number;
 }
 
 const refreshMs = 1000;
@@ -76,6 +77,12 @@ export class FreeSpaceMonitor {
   /** Bytes available to an unprivileged process on the file system with the least free space, as last measured. */
   bytes(): number {
     return Math.min(...this.#volumes.map(({ freeBytes }) => freeBytes));
+  }
+
+  /** The used and the available bytes of that file system together, on which `df` bases its percentage too. */
+  totalBytes(): number {
+    const fullest = this.#volumes.reduce((least, volume) => (volume.freeBytes < least.freeBytes ? volume : least));
+    return Math.max(fullest.freeBytes, fullest.totalBytes - (fullest.reservedBytes ?? 0));
   }
 
   close(): void {

@@ -84,12 +84,16 @@ const remoteReport = z.object({
   lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
 });
 
+const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
+
 /** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
 const status = z.object({
   node,
   /** The node's release, and the highest cluster level that it supports. Older nodes omit it. */
   build: lenient(z.object({ version: z.string().max(64), level: nonNegativeInt })).optional(),
-  api: z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) }),
+  api: address,
+  /** Omitted without an S3 port, and by older nodes. */
+  s3: lenient(address).optional(),
   /** When the API's TLS certificate expires; omitted if the API serves plain HTTP. */
   certificateEndsMs: lenient(nonNegativeInt).optional(),
   /** The sender's wall clock. Older nodes omit it. */
@@ -125,6 +129,8 @@ const status = z.object({
   /** Set while the sender's restore pauses the folder rules. */
   rulesResumeAtMs: lenient(nonNegativeInt).optional(),
   freeBytes: nonNegativeInt,
+  /** `freeBytes` plus what is used on that file system. Older nodes omit it. */
+  totalBytes: lenient(nonNegativeInt).optional(),
   /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */
   takesBytes: z.boolean(),
   /** The catalog digest at a checkpoint, to be compared at equal indexes; hexadecimal. */

@@ -51,8 +51,11 @@ const honoured: Readonly<Record<string, (value: string) => SettingValues | strin
   MINIO_SITE_REGION: region,
   MINIO_REGION: region,
   MINIO_BROWSER: (value) => (isOn(value) || isOff(value) ? { console: isOn(value) } : "must be on or off"),
-  MINIO_PROMETHEUS_AUTH_TYPE: (value) =>
-    /^(?:public|jwt)$/i.test(value) ? { metrics: /^public$/i.test(value) ? "open" : "admin" } : "must be public or jwt",
+  MINIO_PROMETHEUS_AUTH_TYPE: (value) => {
+    if (!/^(?:public|jwt)$/i.test(value)) return "must be public or jwt";
+    const publicMetrics = /^public$/i.test(value);
+    return { metrics: publicMetrics ? "open" : "admin", s3: { publicMetrics } };
+  },
 };
 
 interface Protection {

@@ -5,7 +5,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
@@ -73,8 +73,22 @@ export class Signers {
 
   /** Implements `Service.signer`. */
   async signer(accessKey: string): Promise<Signer | undefined> {
-    const { barrier, replication, sealedSecrets, clock } = this.#options;
-    await barrier.pass();
+    await this.#options.barrier.pass();
+    return await this.#read(accessKey);
+  }
+
+  /** Implements `Monitoring.signer`. */
+  async observer(accessKey: string): Promise<Signer | undefined> {
+    try {
+      await this.#options.barrier.pass();
+    } catch (error) {
+      if (!hasCode(error, "no-quorum")) throw error;
+    }
+    return await this.#read(accessKey);
+  }
+
+  async #read(accessKey: string): Promise<Signer | undefined> {
+    const { replication, sealedSecrets, clock } = this.#options;
     const row = readSecretRow(replication.catalog, accessKey, clock.wallMs());
     if (row === undefined) return undefined;
     const clientId = row.key?.keyId ?? row.client.clientId;

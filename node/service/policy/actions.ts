@@ -45,7 +45,10 @@ const rows = [
   ["object", [], ["RestoreObject", "PutObjectFanOut"]],
 ] as const satisfies readonly (readonly [Subject, readonly Action[], readonly string[]])[];
 
-export type S3Action = `s3:${(typeof rows)[number][2][number]}`;
+/** Lets a key read MinIO's scrape paths. It is the only action that is not about files, and no right includes it. */
+export const metricsAction = "admin:Prometheus";
+
+export type S3Action = `s3:${(typeof rows)[number][2][number]}` | typeof metricsAction;
 
 interface ActionFacts {
   readonly on: Subject;
@@ -59,7 +62,7 @@ const facts: ReadonlyMap<S3Action, ActionFacts> = new Map(
 export const s3Actions: readonly S3Action[] = [...facts.keys()];
 
 export function factsOf(action: S3Action): ActionFacts {
-  return facts.get(action) as ActionFacts;
+  return action === metricsAction ? { on: "object", answersFor: [] } : (facts.get(action) as ActionFacts);
 }
 
 /** What a policy must allow for a right that no declared action answers for: all of these. */

@@ -2,7 +2,7 @@
 
 import type { Coverage } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { factsOf, isListing, type S3Action, type Subject } from "./actions.ts";
+import { factsOf, isListing, metricsAction, type S3Action, type Subject } from "./actions.ts";
 import { type Condition, testOf } from "./conditions.ts";
 import type { Question, Statement } from "./decide.ts";
 import { type PolicyStatement, userVariable } from "./parse-policy.ts";
@@ -34,7 +34,7 @@ export function bindStatement(written: PolicyStatement, { origin, userName, buck
   const conditions = written.conditions.map((condition) => ({ ...condition, values: fill(condition.values) }));
   const tests = conditions.map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
-  const subjects = [...new Set([...actions].map((action) => factsOf(action).on))];
+  const subjects = [...new Set([...actions].flatMap((action) => (action === metricsAction ? [] : factsOf(action).on)))];
   const coverageOn = (subject: Subject, question: Question): Coverage => {
     const coverage = subject === "object" ? objectsIn(patterns, question) : bucketsIn(patterns, question);
     return isNotResource ? opposite(coverage) : coverage;
@@ -45,7 +45,7 @@ export function bindStatement(written: PolicyStatement, { origin, userName, buck
     concerns: (action) =>
       action === undefined
         ? effect === "Allow"
-        : actions.has(action) && (bucket === "" || action !== "s3:ListAllMyBuckets"),
+        : actions.has(action) && (bucket === "" || (action !== "s3:ListAllMyBuckets" && action !== metricsAction)),
     applies(question) {
       const { action, name, isPrefix } = question;
       const isInside = name.startsWith(bucket);
@@ -54,6 +54,8 @@ export function bindStatement(written: PolicyStatement, { origin, userName, buck
       const limit = isInside ? "all" : "some";
       if (action === undefined) return least(limit, subjects.map((on) => coverageOn(on, asked)).reduce(most, "none"));
       let coverage = least(limit, coverageOn(factsOf(action).on, asked));
+      // No resource names the metrics. A wildcard action includes them only together with all files.
+      if (action === metricsAction) coverage = allOrNone(coverage === "all" || written.named.includes(action));
       for (const test of tests) if (coverage !== "none") coverage = least(coverage, test(asked));
       return coverage;
     },

@@ -5,7 +5,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
-import { isListing, type S3Action, s3Actions, versionActionOf } from "./actions.ts";
+import { isListing, metricsAction, type S3Action, s3Actions, versionActionOf } from "./actions.ts";
 import { type Condition, conditionKeyOf, listingKeys, problemOf } from "./conditions.ts";
 
 export interface PolicyStatement {
@@ -90,18 +90,20 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
           ? 'Principal is missing. Write "*" for everyone'
           : "Principal is not supported. Remove it, and attach the policy to a user",
       );
-    const statement = statementOf(written, label);
+    const statement = statementOf(written, label, kind === "user" ? [...s3Actions, metricsAction] : s3Actions);
     requireKnownVariables(statement, Version !== "2008-10-17");
     return statement;
   });
 }
 
-function statementOf(written: Written, label: string): PolicyStatement {
+function statementOf(written: Written, label: string, known: readonly S3Action[]): PolicyStatement {
   const [actionPatterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
-  const matched = new Set([...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, label)));
-  const [arns, isNotResource] = oneOf("Resource", written.Resource, written.NotResource, label);
+  const matched = new Set([...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, label, known)));
+  const needsNoResource = !isNotAction && matched.size === 1 && matched.has(metricsAction) && !written.NotResource;
+  const resource = written.Resource ?? (needsNoResource ? [] : undefined);
+  const [arns, isNotResource] = oneOf("Resource", resource, written.NotResource, label);
   const spelled = new Set(actionPatterns.map((pattern) => pattern.toLowerCase()));
-  const named = isNotAction ? [] : s3Actions.filter((action) => spelled.has(action.toLowerCase()));
+  const named = isNotAction ? [] : known.filter((action) => spelled.has(action.toLowerCase()));
   const conditions = conditionsOf(written, label);
   const unfit = named.find((action) => !isListing(action) && action !== "s3:ListBucketMultipartUploads");
   const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
@@ -112,7 +114,7 @@ function statementOf(written: Written, label: string): PolicyStatement {
   return {
     label,
     effect: written.Effect,
-    actions: isNotAction ? new Set(s3Actions.filter((action) => !matched.has(action))) : matched,
+    actions: isNotAction ? new Set(known.filter((action) => !matched.has(action))) : matched,
     named,
     resources: [...new Set(arns)].flatMap((arn) => (otherService.test(arn) ? [] : patternOf(arn, label))),
     isNotResource,
@@ -136,15 +138,15 @@ function oneOf(
 }
 
 /** As at Amazon, the case of an action does not matter. */
-function actionsMatching(pattern: string, label: string): readonly S3Action[] {
+function actionsMatching(pattern: string, label: string, known: readonly S3Action[]): readonly S3Action[] {
   if (otherService.test(pattern)) return [];
-  if (/^(?:admin|kms|sts):/.test(pattern))
+  if (/^(?:admin|kms|sts):/i.test(pattern) && !known.some((action) => action.toLowerCase() === pattern.toLowerCase()))
     throw policyRefusal(
       label,
-      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only. Remove it, and use the root key for administration`,
+      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and a user's policy also ${metricsAction}. Remove it, and use the root key for administration`,
     );
   const patterns = new PatternSet([pattern.toLowerCase()]);
-  const actions = s3Actions.filter((action) => patterns.matches(action.toLowerCase()));
+  const actions = known.filter((action) => patterns.matches(action.toLowerCase()));
   if (actions.length > 0) return actions;
   throw policyRefusal(label, `the Action ${pattern} is unknown. Correct its spelling, or remove it`);
 }

@@ -1,6 +1,7 @@
 /** Expands rights on folders, the simple way to give access, to statements. */
 
 import { enclosingPrefix, type Permission, prefixesOf, type Rights } from "../../catalog/model/rights.ts";
+import { metricsAction } from "./actions.ts";
 import type { Exception, RightName, Statement } from "./decide.ts";
 
 /** What keys could do in earlier releases beyond the rights of their preset, and programs rely on. Users have none. */
@@ -25,7 +26,7 @@ export function statementOfRights(rights: Rights, source: string, exceptions: re
     concerns: (action, right) =>
       action === "s3:ListAllMyBuckets"
         ? prefixesOf(rights).includes("")
-        : !allExceptions.has(right) || exceptions.includes(right),
+        : action !== metricsAction && (!allExceptions.has(right) || exceptions.includes(right)),
     applies({ right, name, isPrefix }) {
       const action = actionOf(right);
       if (enclosingPrefix(rights, action, name) !== undefined) return "all";
@@ -33,4 +34,9 @@ export function statementOfRights(rights: Rights, source: string, exceptions: re
     },
     prefixes: (_action, right) => prefixesOf(rights, actionOf(right)),
   };
+}
+
+/** For those who administer: the statement, which must cover all files, then also allows reading the metrics. */
+export function withMetrics(statement: Statement): Statement {
+  return { ...statement, concerns: (action, right) => action === metricsAction || statement.concerns(action, right) };
 }

@@ -24,7 +24,7 @@ import { anonymousStatements, type BucketPolicy, readBucketPolicy, signedStateme
 import type { Statement } from "./decide.ts";
 import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
-import { presetExceptions, statementOfRights } from "./presets.ts";
+import { presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
 import { Principal } from "./principal.ts";
 
 /** A policy's document if it counts as written, and otherwise the rights that it was compiled to. */
@@ -47,7 +47,7 @@ export interface Holding {
   readonly sets: readonly (readonly Source[])[] | undefined;
 }
 
-const everything = statementOfRights(allRights, "full access", Object.values(presetExceptions).flat());
+const everything = withMetrics(statementOfRights(allRights, "full access", Object.values(presetExceptions).flat()));
 
 /** Acts for a client whatever its bucket policies say. */
 export const clientPrincipal: Principal = new Principal({ sets: [[everything]] });
@@ -144,6 +144,7 @@ const parsed = new WeakMap<Written, readonly PolicyStatement[]>();
 
 function statementsOf({ origin: name, written }: Source, userName: string): readonly Statement[] {
   const origin = `the policy ${name}`;
+  if (written === builtIn.get("consoleAdmin")) return [withMetrics(statementOfRights(allRights, origin))];
   if (written.document === undefined) return [statementOfRights(written.rights ?? [], origin)];
   if (written.isExact !== true) return [statementOfRights(written.rights ?? [], `the translated rights of ${origin}`)];
   const statements = parsed.get(written) ?? parsePolicy(JSON.parse(written.document), "user");

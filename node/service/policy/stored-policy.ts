@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
-import { factsOf } from "./actions.ts";
+import { factsOf, metricsAction } from "./actions.ts";
 import { bindStatement } from "./bind-statement.ts";
 import { existingTagKey } from "./conditions.ts";
 import { type PolicyStatement, parsePolicy, policyRefusal, userVariable } from "./parse-policy.ts";
@@ -67,6 +67,7 @@ function isOnFolders({ effect, resources, isNotResource, conditions }: PolicySta
 function namesMoreThan({ named }: PolicyStatement, rights: Rights): boolean {
   const given = new Set(rights.flatMap(({ actions }) => actions));
   return named.some((action) => {
+    if (action === metricsAction) return true;
     const { answersFor } = factsOf(action);
     // Policies for reading often name the listings of uploads.
     const isHarmless = answersFor.length === 0 || /^s3:List.*Multipart/.test(action);

@@ -86,6 +86,8 @@ export interface DiskSpace {
   /** The space available to an unprivileged process; 0 if too few inodes are free. */
   readonly freeBytes: number;
   readonly totalBytes: number;
+  /** The part of `totalBytes` that is unused, but only for privileged processes. Omitted if there is no such thing. */
+  readonly reservedBytes?: number;
   /** Equal for paths on the same file system. A disk that has only one may omit it. */
   readonly device?: number;
 }

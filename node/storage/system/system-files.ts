@@ -76,7 +76,8 @@ export const systemFiles: DiskFiles = {
     const disk: fs.StatsFs & { readonly frsize?: number } = await call<fs.StatsFs>((done) => fs.statfs(path, done));
     const totalBytes = Math.min(disk.blocks * (disk.frsize ?? disk.bsize), Number.MAX_SAFE_INTEGER);
     const { dev } = await call<fs.Stats>((done) => fs.stat(path, done));
-    return { freeBytes: freeBytesOf(disk), totalBytes, device: dev };
+    const reservedBytes = Math.max(0, disk.bfree - disk.bavail) * (disk.frsize ?? disk.bsize);
+    return { freeBytes: freeBytesOf(disk), totalBytes, reservedBytes, device: dev };
   },
   close: (fd) => fs.closeSync(fd),
 };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { publicMetrics } from "../../../node/api/http/routes/system/metrics.ts";
+import { publicMetrics } from "../../../node/api/observability/scrapes.ts";
 
 test("Public metrics: byte counts are rounded down, gauges to two significant digits, and other values are unchanged", () => {
   const exact = `# HELP deposito_blob_bytes Plain bytes

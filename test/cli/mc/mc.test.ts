@@ -297,3 +297,16 @@ test("mc: an empty user or expiry is refused before any request, and empty keys 
   }
   assert.equal((await mc(`alias set --api S3v4 open http://${host}  `)).code, 0);
 });
+
+test("mc: admin prometheus generate prints a job that can scrape the server", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const mc = mcIn(server.folder, { MC_HOST_s: server.s3Url.replace("//", `//${root.id}:${root.secret}@`) });
+  for (const choice of ["s", "s bucket", "s --api-version v3", "s system --api-version v3"]) {
+    const { bearerToken, metricsPath } = JSON.parse((await mc(`admin prometheus generate --json ${choice}`)).stdout);
+    const response = await fetch(server.s3Url + metricsPath, { headers: { authorization: `Bearer ${bearerToken}` } });
+    assert.match(await response.text(), /^# TYPE minio_/m, choice);
+  }
+  assert.match((await mc("admin prometheus generate --public s node")).stdout, /minio-job-node\n {2}metrics_path: /);
+  assert.match((await mc("admin prometheus generate s system")).stderr, /must be one of cluster, node/);
+});

@@ -92,6 +92,7 @@ const status = fc.record({
   bytes: whole,
   isCounted: fc.boolean(),
   freeBytes: whole,
+  totalBytes: whole,
   takesBytes: fc.boolean(),
   lostPromises: fc.boolean(),
   checkpoint: fc.option(fc.record({ index, digest: fc.constantFrom("00ff", "ab".repeat(32)) }), { nil: undefined }),

@@ -92,6 +92,7 @@ test("Policies: below level 6 a policy is stored as rights on folders, or refuse
     { ...read, Resource: undefined, NotResource: `${arn}b/*` },
     when({ IpAddress: { "aws:SourceIp": "192.0.2.0/24" } }),
     allow("ListBucket", "b", { StringNotLike: { "s3:prefix": "p/*" } }),
+    { Effect: "Allow", Action: "admin:Prometheus" },
   ];
   const reason = /needs feature level 6, and the cluster is at level 5: .*deposito node raise-level/;
   assertRefusals(

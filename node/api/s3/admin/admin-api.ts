@@ -42,6 +42,11 @@ const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
   [/^info-access-key/, "use mc admin user svcacct info"],
   [/^update-service-account/, "remove the service account, and add it again"],
   [/policy-entities/, "mc admin user ls shows the policies of each user, and mc admin group info those of a group"],
+  [/^(?:trace|log)$/, "read the server's log, or set auditLog"],
+  [/^metrics$/, "use deposito status --jobs, or mc admin prometheus generate"],
+  [/heal/, "deposito repairs files by itself, and deposito status shows how far it is"],
+  [/config/, "set variables or a file for --config, restart the server, and check it with deposito status"],
+  [/^(?:service|update)$/, "restart or upgrade the server with its service manager"],
   [/^tier/, "use deposito remote"],
   [/^pools/, "use deposito node"],
 ];

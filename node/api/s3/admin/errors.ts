@@ -42,8 +42,25 @@ export function sendAdminError(exchange: Exchange, error: unknown): boolean {
   const { response, target } = exchange;
   if (failure === undefined || response.headersSent) return false;
   const { code: Code, message: Message, status } = failure;
-  sendJson(exchange, status, { Code, Message, Resource: target.path, RequestId: response.locals.requestId });
+  const inStream = isFromMc(exchange) && status === 501 ? streamedErrors.get(target.path) : undefined;
+  if (inStream === undefined)
+    sendJson(exchange, status, { Code, Message, Resource: target.path, RequestId: response.locals.requestId });
+  else sendJson(exchange, 200, inStream(Message));
   return true;
+}
+
+/**
+ * For these streams, mc discards the body of an error before it reads it, and prints only that it could not parse it.
+ * But it quotes a time in the stream that it cannot parse, and then fails too. So the message takes the place of one.
+ */
+const streamedErrors: ReadonlyMap<string, (message: string) => object> = new Map([
+  ["/minio/admin/v3/trace", (time: string): object => ({ time })],
+  ["/minio/admin/v3/metrics", (collected: string): object => ({ aggregated: { scanner: { collected } } })],
+]);
+
+/** Other programs get the status, because they may call again at once after a broken stream. */
+function isFromMc({ request }: Exchange): boolean {
+  return /\bmadmin-go\/\S+ (?:mc|mcli)(?:\.exe)?\//.test(request.headers["user-agent"] ?? "");
 }
 
 /** For the codes that S3 would take to be about a bucket or an object. */

@@ -4,12 +4,12 @@
  */
 
 import { z } from "zod";
-import { formatAddress } from "../../../base/addresses.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
 import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
 import { isoTime } from "../../iso-time.ts";
 import { S3Error } from "../errors.ts";
+import { endpointOf } from "../minio-compat.ts";
 import { type AdminCalls, type AdminRequest, adminCall } from "./call.ts";
 
 const bucketsPerPage = 1000;
@@ -29,10 +29,10 @@ async function serverInfo(request: AdminRequest): Promise<object> {
     deploymentID: cluster,
     ...(await usageFields(request)),
     servers: nodes.map((node) => {
-      const { startedAtMs = nowMs, build, api = node.member.api } = node.status ?? {};
+      const { startedAtMs = nowMs, build } = node.status ?? {};
       const state = node.state === "up" ? "online" : "offline";
       const uptime = state === "online" ? Math.max(0, Math.floor((nowMs - startedAtMs) / 1000)) : 0;
-      return { state, endpoint: formatAddress(api), uptime, version: build && `deposito ${build.version}` };
+      return { state, endpoint: endpointOf(node), uptime, version: build && `deposito ${build.version}` };
     }),
   };
 }

@@ -121,3 +121,19 @@ test("mc admin: MinIO's Python library makes the same calls", {
   const { stdout } = await run("python3-minio", ["-c", pythonScript, ...args]);
   assert.match(stdout, /^online .*404.*XMinioAdminNoSuchUser/);
 });
+
+test("mc admin: the real mc scrapes with its own token, and prints why a call is not supported", {
+  skip: lacks("mc", "--json", "--version"),
+}, async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const MC_HOST_s = server.s3Url.replace("//", `//${root.id}:${root.secret}@`);
+  const env = { PATH: process.env["PATH"], MC_CONFIG_DIR: join(server.folder, "mc"), HOME: server.folder, MC_HOST_s };
+  const mc = async (line: string) => (await run("mc", line.split(" "), { env })).stdout;
+
+  assert.match(await mc("admin prometheus metrics s"), /^minio_cluster_capacity_raw_total_bytes\{.*\} [1-9]/m);
+  assert.match(await mc("ping --distributed --count 1 s"), /status=ok/);
+  for (const line of ["admin trace s", "admin logs s"])
+    await assert.rejects(mc(line), { code: 1, stderr: /the admin call GET \w+ is not supported/ });
+  await assert.rejects(mc("admin scanner status --json s"), { code: 1, stdout: /GET metrics is not supported/ });
+});

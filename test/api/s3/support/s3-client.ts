@@ -46,8 +46,9 @@ export class S3Client {
     admission?: AdmissionControl,
     audit?: AuditLog,
     trustedProxies: readonly string[] = [],
+    monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true } = {},
   ) {
-    const { id, service, replication } = cluster.node(at);
+    const { id, service, replication, metrics } = cluster.node(at);
     const unused = () => {
       throw new Error("unexpected call from the S3 server");
     };
@@ -68,16 +69,17 @@ export class S3Client {
         adminToken: "",
         trustedProxies,
         registration: "open",
+        metrics: monitoring.metrics ?? "open",
         limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 },
       },
-      metrics: createMetrics(),
+      metrics,
       httpMetrics: new HttpMetrics(this.metrics),
       logger: silentLogger,
       onFatal: (error) => this.fatal.push(error),
       limits: { ...defaultApiLimits, ...limits },
       admission,
       audit,
-      settings: { domains: ["s3.test"], storageClasses: { ONEZONE_IA: 1 } },
+      settings: { domains: ["s3.test"], storageClasses: { ONEZONE_IA: 1 }, publicMetrics: monitoring.publicMetrics },
       defaultReplicas: 2,
     });
   }
@@ -96,6 +98,14 @@ export class S3Client {
   /** Like `open`, but the node treats this client as a trusted proxy. */
   static async openAsProxy(cluster: InProcessCluster, at: number): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, at, {}, undefined, undefined, ["loopback"]));
+  }
+
+  /** Like `open`, with the settings for who may read the metrics. */
+  static async openMonitored(
+    cluster: InProcessCluster,
+    monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true },
+  ): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], monitoring));
   }
 
   static async #listen(client: S3Client): Promise<S3Client> {

@@ -85,20 +85,24 @@ describe("/v1/cluster", async () => {
     assert.equal((await closed.http.get("/metrics").set(operator)).status, 200);
   });
 
-  test("GET /metrics shows every metric to everyone, but exact byte counts only to operators", async () => {
+  test("GET /metrics shows exact byte counts and the buckets only to operators, and the rest to everyone", async () => {
     const { http, client } = await startApi();
     const bytes = Buffer.alloc(12_345_678);
-    await http.put("/v1/files/film").set("Authorization", client.basic).send(bytes);
+    await http.put("/v1/files/films/first").set("Authorization", client.basic).send(bytes);
     const received = async (authorization = "") => {
       const { status, headers, text } = await http.get("/metrics").set("Authorization", authorization);
       assert.deepEqual([status, headers["www-authenticate"]], [200, undefined]);
-      const names = [...text.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name);
-      return { names, bytes: metricValue(text, 'deposito_http_file_bytes_total{direction="in"}') };
+      const names = [...text.matchAll(/^# TYPE (\w+)/gm)].map(([, name = ""]) => name);
+      return {
+        names: names.filter((name) => !name.startsWith("deposito_bucket_")),
+        hasBucket: /^deposito_bucket_bytes\{.*"films",kind="current"\} /m.test(text),
+        bytes: metricValue(text, 'deposito_http_file_bytes_total{direction="in"}'),
+      };
     };
     const exact = await received(operator.Authorization);
-    assert.equal(exact.bytes, bytes.length);
+    assert.deepEqual([exact.bytes, exact.hasBucket], [bytes.length, true]);
     for (const who of ["", client.basic, "Bearer a wrong guess"])
-      assert.deepEqual(await received(who), { ...exact, bytes: 10_000_000 });
+      assert.deepEqual(await received(who), { ...exact, hasBucket: false, bytes: 10_000_000 });
   });
 
   test("GET /v1/cluster reports file health, and the condition and replicas of each node", async () => {

@@ -1,0 +1,348 @@
+/**
+ * The figures that deposito has in common with MinIO, under the names and on the paths of the three versions of its
+ * metrics. A drive is a node, a node is a server with all its drives, and the one erasure set is the cluster.
+ */
+
+import type { NodeId } from "../../../base/ids.ts";
+import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
+import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
+import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
+import { availabilityOf } from "../../../service/health/availability.ts";
+import type { ClusterStatus } from "../../../service/types.ts";
+import { largestBuckets } from "../../observability/bucket-metrics.ts";
+import { endpointOf, serverOf } from "../minio-compat.ts";
+
+export interface Figures {
+  readonly self: NodeId;
+  readonly status: ClusterStatus;
+  readonly capacity: Capacity;
+  /** Undefined while their totals are unknown. */
+  readonly buckets: readonly BucketUsage[] | undefined;
+  /** Rounds free space for a reader who must not learn the size of other clients' deposits. */
+  readonly round: (freeBytes: number) => number;
+}
+
+type Node = ClusterStatus["nodes"][number];
+type Labels = Readonly<Record<string, string>>;
+type Sample = readonly [Labels, number];
+
+interface View extends Figures {
+  /** The nodes of the server that responds. */
+  readonly own: readonly Node[];
+}
+
+/** One figure, with its name in each version that has it. */
+interface Figure {
+  readonly help: string;
+  readonly read: (view: View) => number | undefined | readonly Sample[];
+  readonly v1?: string;
+  /** With the last segments of the paths that have it. */
+  readonly v2?: readonly [name: string, ...paths: string[]];
+  /** The name without `minio_` and the group, which is also the path. */
+  readonly v3?: readonly [group: string, name: string];
+}
+
+const [health, erasureSet, drive] = ["cluster/health", "cluster/erasure-set", "system/drive"];
+const [objectUsage, bucketUsage] = ["cluster/usage/objects", "cluster/usage/buckets"];
+
+const countUp = (nodes: readonly Node[]) => nodes.filter(({ state }) => state === "up").length;
+const countDown = (nodes: readonly Node[]) => nodes.length - countUp(nodes);
+const serversOf = ({ nodes }: ClusterStatus) => [...Map.groupBy(nodes, serverOf).values()];
+const isWritable = ({ leader, quorums }: ClusterStatus) =>
+  leader !== undefined && availabilityOf(quorums).acceptsWrites;
+const isReadable = ({ leader, quorums, risk }: ClusterStatus) =>
+  leader !== undefined && availabilityOf(quorums).hasMajority && risk.unreadable === 0;
+const ofSet = (value: number | boolean): readonly Sample[] => [[{ pool: "0", set: "0" }, Number(value)]];
+
+const bytesOf = ({ current, versions }: BucketUsage) => current.bytes + versions.bytes;
+const objectsOf = ({ current }: BucketUsage) => current.files;
+const versionsOf = ({ current, versions }: BucketUsage) => current.files + versions.files;
+
+function overBuckets(read: (bucket: BucketUsage) => number): Figure["read"] {
+  return ({ buckets }) => buckets?.reduce((sum, bucket) => sum + read(bucket), 0);
+}
+
+function perBucket(read: (bucket: BucketUsage) => number | undefined): Figure["read"] {
+  return ({ buckets = [] }) =>
+    largestBuckets(buckets).flatMap((bucket): readonly Sample[] => {
+      const value = read(bucket);
+      return value === undefined ? [] : [[{ bucket: bucket.name }, value]];
+    });
+}
+
+function perDrive(read: (space: Space) => number): Figure["read"] {
+  return ({ own, round }) =>
+    own.flatMap(({ member, state, status }): readonly Sample[] => {
+      if (state !== "up" || status === undefined) return [];
+      const { totalBytes, freeBytes } = spaceOf(status);
+      return [[{ drive: member.id }, read({ totalBytes, freeBytes: round(freeBytes) })]];
+    });
+}
+
+const capacityFigures = (["raw", "usable"] as const).flatMap((kind): readonly Figure[] => {
+  const what = kind === "raw" ? "on the drives that are online" : "for files with the default replica count";
+  return [
+    {
+      help: `Space ${what}`,
+      read: ({ capacity }) => capacity[kind].totalBytes,
+      v1: `minio_capacity_${kind}_total`,
+      v2: [`minio_cluster_capacity_${kind}_total_bytes`, "cluster"],
+      v3: [health, `capacity_${kind}_total_bytes`],
+    },
+    {
+      help: `Free space ${what}`,
+      read: ({ capacity, round }) => round(capacity[kind].freeBytes),
+      v1: `minio_capacity_${kind}_free_total`,
+      v2: [`minio_cluster_capacity_${kind}_free_bytes`, "cluster"],
+      v3: [health, `capacity_${kind}_free_bytes`],
+    },
+  ];
+});
+
+const clusterFigures: readonly Figure[] = [
+  {
+    help: "Servers with a drive that is online",
+    read: ({ status }) => serversOf(status).filter((nodes) => countUp(nodes) > 0).length,
+    v1: "minio_nodes_online",
+    v2: ["minio_cluster_nodes_online_total", "cluster", "node"],
+    v3: [health, "nodes_online_count"],
+  },
+  {
+    help: "Servers without a drive that is online",
+    read: ({ status }) => serversOf(status).filter((nodes) => countUp(nodes) === 0).length,
+    v1: "minio_nodes_offline",
+    v2: ["minio_cluster_nodes_offline_total", "cluster", "node"],
+    v3: [health, "nodes_offline_count"],
+  },
+  {
+    help: "Drives in the cluster",
+    read: ({ status }) => status.nodes.length,
+    v1: "minio_drives_total",
+    v2: ["minio_cluster_drive_total", "cluster"],
+    v3: [health, "drives_count"],
+  },
+  {
+    help: "Drives in the cluster that respond",
+    read: ({ status }) => countUp(status.nodes),
+    v2: ["minio_cluster_drive_online_total", "cluster"],
+    v3: [health, "drives_online_count"],
+  },
+  {
+    help: "Drives in the cluster that do not respond",
+    read: ({ status }) => countDown(status.nodes),
+    v1: "minio_disks_offline",
+    v2: ["minio_cluster_drive_offline_total", "cluster"],
+    v3: [health, "drives_offline_count"],
+  },
+  {
+    help: "1 if the cluster accepts writes",
+    read: ({ status }) => Number(isWritable(status)),
+    v2: ["minio_cluster_health_status", "cluster"],
+    v3: [erasureSet, "overall_health"],
+  },
+  {
+    help: "1 if the cluster accepts writes, and every file can be read",
+    read: ({ status }) => ofSet(isWritable(status) && isReadable(status)),
+    v2: ["minio_cluster_health_erasure_set_status", "cluster"],
+    v3: [erasureSet, "health"],
+  },
+  {
+    help: "1 if every file can be read",
+    read: ({ status }) => ofSet(isReadable(status)),
+    v3: [erasureSet, "read_health"],
+  },
+  {
+    help: "1 if the cluster accepts writes",
+    read: ({ status }) => ofSet(isWritable(status)),
+    v3: [erasureSet, "write_health"],
+  },
+  {
+    help: "Drives in the cluster that respond",
+    read: ({ status }) => ofSet(countUp(status.nodes)),
+    v2: ["minio_cluster_health_erasure_set_online_drives", "cluster"],
+    v3: [erasureSet, "online_drives_count"],
+  },
+];
+
+const serverFigures: readonly Figure[] = [
+  {
+    help: "This server's drives",
+    read: ({ own }) => own.length,
+    v2: ["minio_node_drive_total", "node"],
+    v3: [drive, "count"],
+  },
+  {
+    help: "This server's drives that respond",
+    read: ({ own }) => countUp(own),
+    v2: ["minio_node_drive_online_total", "node"],
+    v3: [drive, "online_count"],
+  },
+  {
+    help: "This server's drives that do not respond",
+    read: ({ own }) => countDown(own),
+    v2: ["minio_node_drive_offline_total", "node"],
+    v3: [drive, "offline_count"],
+  },
+  {
+    help: "1 if the drive responds",
+    read: ({ own }) => own.map(({ member, state }) => [{ drive: member.id }, Number(state === "up")]),
+    v3: [drive, "health"],
+  },
+  {
+    help: "The size of the drive's file system",
+    read: perDrive(({ totalBytes }) => totalBytes),
+    v1: "disk_storage_total",
+    v2: ["minio_node_drive_total_bytes", "node", "resource"],
+    v3: [drive, "total_bytes"],
+  },
+  {
+    help: "Free space on the drive's file system",
+    read: perDrive(({ freeBytes }) => freeBytes),
+    v1: "disk_storage_available",
+    v2: ["minio_node_drive_free_bytes", "node"],
+    v3: [drive, "free_bytes"],
+  },
+  {
+    help: "Space on the drive's file system that is not free",
+    read: perDrive(({ totalBytes, freeBytes }) => totalBytes - freeBytes),
+    v1: "disk_storage_used",
+    v2: ["minio_node_drive_used_bytes", "node", "resource"],
+    v3: [drive, "used_bytes"],
+  },
+  {
+    help: "When the oldest of this server's running nodes started, as Unix time",
+    read({ own }) {
+      const starts = own.flatMap(({ state, status }) => (state === "up" ? (status?.startedAtMs ?? []) : []));
+      return starts.length === 0 ? undefined : Math.min(...starts) / 1000;
+    },
+    v2: ["minio_node_process_starttime_seconds", "cluster"],
+    v3: ["system/process", "start_time_seconds"],
+  },
+];
+
+const usageFigures: readonly Figure[] = [
+  {
+    help: "Buckets",
+    read: overBuckets(() => 1),
+    v2: ["minio_cluster_bucket_total", "cluster"],
+    v3: [objectUsage, "buckets_count"],
+  },
+  {
+    help: "The size of all versions in all buckets",
+    read: overBuckets(bytesOf),
+    v2: ["minio_cluster_usage_total_bytes", "cluster"],
+    v3: [objectUsage, "total_bytes"],
+  },
+  {
+    help: "Current objects in all buckets",
+    read: overBuckets(objectsOf),
+    v2: ["minio_cluster_usage_object_total", "cluster"],
+    v3: [objectUsage, "count"],
+  },
+  {
+    help: "Current and noncurrent versions in all buckets, without delete markers",
+    read: overBuckets(versionsOf),
+    v2: ["minio_cluster_usage_version_total", "cluster"],
+    v3: [objectUsage, "versions_count"],
+  },
+  {
+    help: "The size of all versions in the bucket",
+    read: perBucket(bytesOf),
+    v1: "bucket_usage_size",
+    v2: ["minio_bucket_usage_total_bytes", "bucket"],
+    v3: [bucketUsage, "total_bytes"],
+  },
+  {
+    help: "Current objects in the bucket",
+    read: perBucket(objectsOf),
+    v1: "bucket_objects_count",
+    v2: ["minio_bucket_usage_object_total", "bucket"],
+    v3: [bucketUsage, "objects_count"],
+  },
+  {
+    help: "Current and noncurrent versions in the bucket, without delete markers",
+    read: perBucket(versionsOf),
+    v2: ["minio_bucket_usage_version_total", "bucket"],
+    v3: [bucketUsage, "versions_count"],
+  },
+  {
+    help: "The bucket's quota",
+    read: perBucket(({ quotaBytes }) => quotaBytes),
+    v2: ["minio_bucket_quota_total_bytes", "bucket"],
+    v3: [bucketUsage, "quota_total_bytes"],
+  },
+];
+
+const figures = [...capacityFigures, ...clusterFigures, ...serverFigures, ...usageFigures];
+
+/** The other groups of version 3. They have no figure, but a job that scrapes them must not fail. */
+const emptyGroups = [
+  "api/requests",
+  "bucket/api",
+  "bucket/replication",
+  "cluster/config",
+  "cluster/iam",
+  "debug/go",
+  "system/cpu",
+  "system/memory",
+  "system/network/internode",
+  "audit",
+  "ilm",
+  "logger/webhook",
+  "notification",
+  "replication",
+  "scanner",
+];
+
+/** A figure as one path shows it. */
+export interface Series {
+  readonly name: string;
+  readonly figure: Figure;
+  /** Labels that the version calls otherwise. */
+  readonly renamed: Labels;
+  readonly hasServer: boolean;
+}
+
+/** What a scrape path shows, which may be nothing. Undefined if it is no such path. */
+export function seriesOfPath(path: string): readonly Series[] | undefined {
+  if (path === "/minio/prometheus/metrics")
+    return figures.flatMap((figure) =>
+      figure.v1 === undefined ? [] : { name: figure.v1, figure, renamed: { drive: "disk" }, hasServer: false },
+    );
+  const [, page] = /^\/minio\/v2\/metrics\/(cluster|node|bucket|resource)$/.exec(path) ?? [];
+  if (page !== undefined)
+    return figures.flatMap((figure) =>
+      figure.v2?.includes(page) ? { name: figure.v2[0], figure, renamed: {}, hasServer: true } : [],
+    );
+  // The groups for a bucket's requests and replication are followed by its name.
+  const [, chosen] = /^\/minio\/metrics\/v3((?:\/bucket\/\w+(?=\/[^/]+$))|(?:\/.*)?$)/.exec(path) ?? [];
+  if (chosen === undefined) return undefined;
+  const isChosen = (group: string) => `/${group}/`.startsWith(`${chosen}/`);
+  const series = figures.flatMap((figure) => {
+    if (figure.v3 === undefined || !isChosen(figure.v3[0])) return [];
+    const name = ["minio", ...figure.v3].join("_").replaceAll(/[/-]/g, "_");
+    return { name, figure, renamed: { pool: "pool_id", set: "set_id" }, hasServer: figure.v3[0].startsWith("system/") };
+  });
+  return series.length > 0 || emptyGroups.some(isChosen) ? series : undefined;
+}
+
+export function showsBuckets(series: readonly Series[]): boolean {
+  return series.some(({ figure }) => usageFigures.includes(figure));
+}
+
+/** Returns the Prometheus text format. Every node of a server returns the same series. */
+export function formatSeries(series: readonly Series[], given: Figures): Promise<string> {
+  const { self, status } = given;
+  const own = serversOf(status).find((nodes) => nodes.some(({ member }) => member.id === self)) ?? [];
+  const [server] = own.filter(({ member }) => member.id === self).map(endpointOf);
+  const registry = createMetrics();
+  for (const { name, figure, renamed, hasServer } of series) {
+    const value = figure.read({ ...given, own }) ?? [];
+    const samples = (typeof value === "number" ? [[{}, value] as const] : value).map(([labels, sample]): Sample => {
+      const named = Object.fromEntries(Object.entries(labels).map(([label, text]) => [renamed[label] ?? label, text]));
+      return [hasServer && server !== undefined ? { ...named, server } : named, sample];
+    });
+    meterOf(registry).labeledGauge(name, figure.help, Object.keys(samples[0]?.[0] ?? {}), () => samples);
+  }
+  return registry.metrics();
+}
