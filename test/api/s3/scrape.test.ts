@@ -190,6 +190,8 @@ test("Bucket metrics: only the largest buckets get series", async () => {
     versions: none,
     trash: none,
     uploads: none,
+    replicaBytes: bytes,
+    folderMarkers: 0,
     clientId: cluster.client,
     name: `b-${bytes}`,
     quotaBytes: 7,
