@@ -35,7 +35,8 @@ export async function checkMinio(job: Job, { maxListed = Infinity, verify = fals
     throw refusal(
       `MinIO's data has changed since the import began. Nothing has been served yet, so run deposito reset ${paths} and start again`,
     );
-  job.print([summaryOf(scan), ...warningsOf(job, scan).map((warning) => `Warning: ${warning}`)]);
+  warnOfDirectories(job, scan, report);
+  job.print([summaryOf(scan)]);
   const advice = report.conclude();
   // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
   if (job.stored.length === 0) await checkSpace(job, scan);
@@ -88,16 +89,14 @@ function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, to
   return `Found ${totalsText(totals)}; ${texts.join(", ")}`;
 }
 
-function warningsOf({ sources, directories }: Job, { volume }: Scan): readonly string[] {
-  const dead = sources.filter((path) => !directories.includes(path));
-  const blank = directories.filter((path) => !volume.disks.includes(path));
-  return [
-    ...volume.warnings,
-    ...dead.map((path) => `deposito cannot use ${path}, and runs without it`),
-    ...blank.map(
-      (path) => `${path} becomes a disk of deposito. If it is only the mount point of a dead disk, leave it out`,
-    ),
-  ];
+function warnOfDirectories({ sources, directories }: Job, { volume }: Scan, report: Report): void {
+  for (const subject of sources)
+    if (!directories.includes(subject))
+      report.add({ kind: "warning", subject, reason: "deposito cannot use it, and runs without it" });
+    else if (!volume.disks.includes(subject)) {
+      const reason = "it becomes a disk of deposito. If it is only the mount point of a dead disk, leave it out";
+      report.add({ kind: "warning", subject, reason });
+    }
 }
 
 export async function stampsOf(directories: readonly string[]): Promise<Stamps> {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { findServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { resetDirectory } from "../../node/server/directory/write-directory.ts";
@@ -85,13 +85,18 @@ test("Import: a dead disk in the command costs no object, and does not keep MinI
 
   await machine.start(...names);
 
-  assert.match(machine.stdout, /Warning: This MinIO has 4 disks, and only 3 .*\nWarning: deposito cannot use \S+d1/);
+  assert.match(machine.stdout, /This MinIO has 4 disks, and only 3 .*warning: \S+d1: deposito cannot use it/s);
   await machine.settled(names.slice(1));
   const { clientId, secret } = machine.rootKey;
   const variables = { DEPOSITO_PROFILES: "none", MINIO_ROOT_USER: clientId, MINIO_ROOT_PASSWORD: secret };
-  const removal = await runDeposito(["import", ...names, "--remove-minio", "--force"], variables, {
-    folder: machine.folder,
-  });
+  const remove = () =>
+    runDeposito(["import", ...names, "--remove-minio", "--force"], variables, { folder: machine.folder });
+  const format = machine.path("d2/.minio.sys/format.json");
+  const intact = readFileSync(format);
+  writeFileSync(format, "{}");
+  assert.match((await remove()).stdout, /d2: this disk cannot be read, so it was not compared/);
+  writeFileSync(format, intact);
+  const removal = await remove();
   assert.equal(removal.code, 0, removal.stdout + removal.stderr);
   assert.ok(!existsSync(machine.path("d2/photos")));
   for (let count = 0; count < 40; count++) assert.equal(await machine.s3("GET", `/photos/${count}`), photo(count));

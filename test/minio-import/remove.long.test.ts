@@ -57,7 +57,7 @@ test("deposito import: on four disks, it reports, and later removes all of MinIO
   const { machine, directories, run, keeps } = await machineAfterMinio(t, ["d1", "d2", "d3", "d4"]);
   await keeps(2, /deposito server d1 imports MinIO's data/, "d1");
   await keeps(0, /Found 8 versions.*would import this/s, "d{1...4} --dry-run --verify");
-  await keeps(0, /Found 8 versions.*only 3 of them are here.*would import this/s, "d{1...3} --dry-run");
+  await keeps(0, /only 3 of them are here.*Found 8 versions.*would import this/s, "d{1...3} --dry-run");
   await keeps(1, /no server has started/, "d{1...4} --remove-minio --force");
   await machine.start("d{1...4}");
   await machine.settled(["d1", "d2", "d3", "d4"]);

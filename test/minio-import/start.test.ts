@@ -7,6 +7,7 @@ import {
   existsSync,
   globSync,
   mkdirSync,
+  promises,
   readdirSync,
   readFileSync,
   renameSync,
@@ -341,13 +342,27 @@ test("Import: buckets without .minio.sys are imported once, with a warning, and 
 
   await minio.import();
 
-  assert.match(minio.output(), /Warning: There is no \.minio\.sys, so there are no users/);
+  assert.match(minio.output(), /warning: \.minio\.sys: it is missing, so there are no users/);
   assert.equal(await minio.state(), undefined);
   await server.start();
   assert.deepEqual([await server.buckets(), await minio.read("/photos/a")], [["empty", "photos"], "first"]);
   assert.equal((await server.s3("DELETE", `/photos/held?versionId=${id}`)).status, 403);
   assert.doesNotMatch(server.logged.join(), /not served/);
   assert.ok(existsSync(minio.path("empty")));
+});
+
+test("Import: a file that this user may not read stops it, whatever is skipped", async (t) => {
+  const { volume, ...minio } = await onMinio(t);
+  volume.put(".minio.sys", "config/config.json", [{ body: "{}" }]);
+  const { lstat } = promises;
+  let closed = "";
+  // Root may read every file, whatever its mode.
+  t.mock.method(promises, "lstat", (...args: Parameters<typeof lstat>) =>
+    args[0] === closed ? Promise.reject(Object.assign(new Error("denied"), { code: "EACCES" })) : lstat(...args),
+  );
+
+  for (closed of [minio.path(".minio.sys/config/config.json"), minio.path(".minio.sys/config")])
+    await assert.rejects(minio.import({ importSkip: "setting,user,damaged" }), /config\S* cannot be read \(EACCES\)/);
 });
 
 test("Import: neither a bucket nor the folder above MinIO's directory is taken for one", async (t) => {

@@ -6,7 +6,7 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { parseJson } from "../../base/json.ts";
 import { minioFolder } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
-import { UnreadableError } from "../problems.ts";
+import { type ReportProblem, UnreadableError } from "../problems.ts";
 import { arrangeBareDisks } from "./bare-buckets.ts";
 import { asUnreadable, linkError, readBytes, statOf } from "./files.ts";
 import { type ErasureSet, isReadable } from "./quorum.ts";
@@ -27,14 +27,8 @@ const formatSchema = z.object({
 });
 type Format = z.infer<typeof formatSchema>;
 
-export interface Disks {
-  readonly sets: readonly ErasureSet[];
-  /** What is missing, as far as it costs no object. */
-  readonly warnings: readonly string[];
-}
-
-/** @throws {DepositoError} a refusal, unless the directories are enough disks of one pool */
-export async function findDisks(directories: readonly string[]): Promise<Disks> {
+/** Warns of what is missing. @throws {DepositoError} a refusal, unless the directories are enough disks of one pool */
+export async function findSets(directories: readonly string[], report: ReportProblem): Promise<ErasureSet[]> {
   const found = new Map<string, string>();
   const faults = new Map<string, string>();
   let first: { readonly directory: string; readonly format: Format } | undefined;
@@ -51,7 +45,7 @@ export async function findDisks(directories: readonly string[]): Promise<Disks> 
     if (twin !== undefined) throw refusal(`${both} hold the same MinIO disk. Name only the one that MinIO used.`);
     found.set(format.xl.this, directory);
   }
-  if (first === undefined) return await withoutFormat(directories, [...faults.values()]);
+  if (first === undefined) return await withoutFormat(directories, [...faults.values()], report);
   const sets = first.format.xl.sets.map((set) => set.map((id) => found.get(id)));
   const others = directories.filter((directory) => !sets.flat().includes(directory));
   const causes = others.map((directory) => faults.get(directory) ?? `${directory} holds none of MinIO's disks`);
@@ -59,11 +53,20 @@ export async function findDisks(directories: readonly string[]): Promise<Disks> 
   // MinIO itself can read nothing with fewer, so there is nothing that a flag could accept.
   if (!sets.every(isReadable))
     throw refusal(`${[count, ...causes].join("; ")}. Name all directories. Each set needs half of its disks.`);
-  const isWhole = found.size === sets.flat().length;
-  return { sets, warnings: isWhole ? [] : [`${[count, ...causes].join("; ")}. Parity stands in for the rest`] };
+  if (found.size < sets.flat().length)
+    report({
+      kind: "warning",
+      subject: "disks",
+      reason: `${[count, ...causes].join("; ")}. Parity stands in for the rest`,
+    });
+  return sets;
 }
 
-async function withoutFormat(directories: readonly string[], faults: readonly string[]): Promise<Disks> {
+async function withoutFormat(
+  directories: readonly string[],
+  faults: readonly string[],
+  report: ReportProblem,
+): Promise<ErasureSet[]> {
   if (faults.length > 0)
     throw refusal(
       `${faults.join("; ")}. Restore it from a backup. If MinIO still starts on these files, start deposito on ` +
@@ -78,10 +81,11 @@ async function withoutFormat(directories: readonly string[], faults: readonly st
         `be read. Restore that file. To import only the objects, or if MinIO never finished its first start, ` +
         `move ${systemBucket} away.`,
     );
-  const warning =
-    `There is no ${systemBucket}, so there are no users, policies or bucket settings to import. Every bucket becomes ` +
-    `private. If you have that folder, put it beside the buckets before the import`;
-  return { sets, warnings: [warning] };
+  const reason =
+    "it is missing, so there are no users, policies or bucket settings to import, and every bucket becomes private. " +
+    "If you have that folder, put it beside the buckets before the import";
+  report({ kind: "warning", subject: systemBucket, reason });
+  return sets;
 }
 
 export function severalPools(): Error {

@@ -6,8 +6,6 @@ import type { Problem, ReportProblem } from "../problems.ts";
 export interface Volume {
   /** The directories that hold one of MinIO's disks. */
   readonly disks: readonly string[];
-  /** What is missing, as far as it costs no object. */
-  readonly warnings: readonly string[];
   buckets(): Promise<readonly string[]>;
   /** Every key below the folder `prefix`, once and in no defined order. Reports the keys whose metadata is unreadable. */
   objects(bucket: string, report: ReportProblem, prefix?: string): AsyncIterable<StoredObject>;

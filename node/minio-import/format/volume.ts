@@ -14,7 +14,7 @@ import { buffer } from "node:stream/consumers";
 import { minioBucketName } from "../../server/directory/minio-state.ts";
 import { refusal } from "../../server/refusal.ts";
 import { type ReportProblem, UnreadableError } from "../problems.ts";
-import { findDisks, severalPools, systemBucket } from "./disks.ts";
+import { findSets, severalPools, systemBucket } from "./disks.ts";
 import { asUnreadable, linkError, listFolder, readBytes, statOf } from "./files.ts";
 import { agreedVersions, type DiskView, isLeftOver } from "./quorum.ts";
 import type { StoredObject, StoredVersion, Volume } from "./types.ts";
@@ -26,12 +26,11 @@ const folderSuffix = "__XLDIR__";
 const missingDisk = new UnreadableError("missing-disk", "a disk that holds a part of it is missing or fails");
 
 /**
- * Reports buckets that are symbolic links.
+ * Warns of missing disks, and reports buckets that are symbolic links.
  * @throws {DepositoError} a refusal, if the directories as a whole cannot be read. So does every method.
  */
 export async function openVolume(directories: readonly string[], report: ReportProblem): Promise<Volume> {
-  const { sets, warnings } = await findDisks(directories);
-  const { top, buckets, faults } = await findBuckets(topOf(sets), report);
+  const { top, buckets } = await findBuckets(topOf(await findSets(directories, report)), report);
   const find = async (path: string): Promise<Folder | undefined> => {
     let folder: Folder | undefined = top;
     for (const name of path.split("/"))
@@ -40,7 +39,6 @@ export async function openVolume(directories: readonly string[], report: ReportP
   };
   const volume: Volume = {
     disks: directories.filter((directory) => top.disks.includes(directory)),
-    warnings: [...warnings, ...faults.map((fault) => `${fault}. Parity stands in for that disk`)],
     buckets: async () => buckets,
     async *objects(bucket, reportKey, prefix = "") {
       const subject = `${bucket}/${prefix}`.replace(/\/$/, "");
@@ -57,24 +55,23 @@ export async function openVolume(directories: readonly string[], report: ReportP
   return volume;
 }
 
-/** Also returns the top folder without the disks that cannot be listed, and their faults. */
+/** Also returns the top folder without the disks that cannot be listed. */
 async function findBuckets(
   whole: Folder,
   report: ReportProblem,
-): Promise<{ readonly top: Folder; readonly buckets: string[]; readonly faults: string[] }> {
+): Promise<{ readonly top: Folder; readonly buckets: string[] }> {
   const listed = new Map<string | undefined, readonly string[]>();
-  const faults: string[] = [];
   let top = whole;
   for (const disk of whole.disks) {
     const names = await listBuckets(disk, report).catch(asUnreadable);
     if (Array.isArray(names)) listed.set(disk, names);
     else {
-      faults.push(names.message);
       try {
         top = withoutDisk(top, disk, names);
       } catch (error) {
-        throw refusal(`${faults.join("; ")}. Repair the disk, or restore it from a backup.`, error);
+        throw refusal(`${names.message}. Repair the disk, or restore it from a backup.`, error);
       }
+      report({ kind: "warning", subject: disk, reason: `${names.message}. Parity stands in for it` });
     }
   }
   const buckets = top.sets.flatMap((set) => {
@@ -83,7 +80,7 @@ async function findBuckets(
       .filter(([, { length }]) => !isLeftOver({ having: length, lacking: lists.length - length, all: set.length }))
       .map(([name]) => name);
   });
-  return { top, buckets: [...new Set(buckets)].sort(), faults };
+  return { top, buckets: [...new Set(buckets)].sort() };
 }
 
 async function listBuckets(disk: string, report: ReportProblem): Promise<string[]> {

@@ -50,7 +50,6 @@ export async function compareMinio(
   });
   if (job.stored.some(({ manifest }) => (manifest.minioImport?.digest ?? digest) !== digest))
     list("objects or settings that MinIO has changed since the import");
-  job.print(volume.warnings.map((warning) => `Warning: ${warning}`));
   for (const disk of disks)
     if (!volume.disks.includes(resolve(disk))) list(`${disk}: this disk cannot be read, so it was not compared`);
   const buckets = await volume.buckets();

@@ -16,11 +16,12 @@ function fourDisks(t: TestContext) {
   return { fake, disks: fake.disks, at: (disk: number, path = "") => join(String(fake.disks[disk]), path) };
 }
 
-/** Each key of `photos` with its contents, followed by the problems. */
+/** Each key of `photos` with its contents, followed by the problems other than warnings. */
 async function summary(disks: readonly string[]): Promise<string[]> {
   const { objects, keys, problems } = await scan(disks, "photos");
   const lines = await Promise.all(keys.map(async (key) => `${key}=${String(await contentsOf(objects.get(key)))}`));
-  return [...lines, ...new Set(problems.map(({ kind, subject }) => `${kind} ${subject}`))];
+  const losses = problems.filter(({ kind }) => kind !== "warning");
+  return [...lines, ...new Set(losses.map(({ kind, subject }) => `${kind} ${subject}`))];
 }
 
 /** Lets a function of `fs` fail as a dying disk does, for these paths. */
@@ -75,7 +76,8 @@ for (const [name, kill] of Object.entries(deaths))
     assert.deepEqual(await summary(disks), ["file=in three blocks", "inline=odd,marker"]);
     const volume = await open(disks);
     assert.deepEqual([volume.disks, await volume.buckets()], [disks.slice(1), ["photos"]]);
-    assert.ok(volume.warnings.join().includes(at(0)), volume.warnings.join());
+    const [warning] = (await scan(disks, "photos")).problems;
+    assert.ok(warning?.reason.includes(at(0)), JSON.stringify(warning));
   });
 
 test("Failed disks: too many of them are refused, or cost the versions that they held", async (t) => {

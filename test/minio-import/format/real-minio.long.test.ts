@@ -108,7 +108,10 @@ async function served(s3: S3Port, bucket: string): Promise<Map<string, string[]>
 
 async function stored(disks: readonly string[], bucket: string): Promise<Map<string, string[]>> {
   const { objects, problems } = await scan(disks, bucket);
-  assert.deepEqual(problems, []);
+  assert.deepEqual(
+    problems.filter(({ kind }) => kind !== "warning"),
+    [],
+  );
   const keys = new Map<string, string[]>();
   for (const [key, { versions }] of objects) {
     const lines = versions.map(async (version) => {

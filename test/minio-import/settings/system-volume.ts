@@ -70,7 +70,6 @@ export function volumeOf(...parts: readonly Files[]): Volume {
   };
   return {
     disks: [],
-    warnings: [],
     buckets: async () => [...files.keys()].flatMap((key) => /^buckets\/([^/]+)/.exec(key)?.[1] ?? []),
     async *objects(_, report, prefix = "") {
       for (const [key, content] of files) {
