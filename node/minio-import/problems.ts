@@ -25,7 +25,7 @@ export const problemKinds = {
   "bucket-encryption": "new objects in these buckets are stored unencrypted",
   "bucket-tags": "these buckets have no tags",
   "bucket-policy": "these buckets are private",
-  principal: "these statements are left out",
+  principal: "these statements do not apply to the users that they name",
   quota: "these buckets have no quota",
   notification: "these buckets send no events",
   replication: "these buckets are no longer copied to their targets",

@@ -35,11 +35,11 @@ function forAnonymous(text: string, bucket: string, report: ReportProblem): stri
   const document: { readonly Statement: Written | readonly Written[] } = JSON.parse(text);
   const written = [document.Statement].flat();
   const Statement = readBucketPolicy(document, bucket).statements.flatMap(({ label, principals }, at) => {
-    if (principals.includes("*")) return written.slice(at, at + 1).map(withoutUsers);
     const reason =
       "it names users, on whom MinIO's bucket policies have no effect. It applies once you or a job put the policy again";
-    report({ kind: "principal", subject: `${label} of the policy of bucket ${bucket}`, reason });
-    return [];
+    if (principals.some((principal) => principal !== "*"))
+      report({ kind: "principal", subject: `${label} of the policy of bucket ${bucket}`, reason });
+    return principals.includes("*") ? written.slice(at, at + 1).map(withoutUsers) : [];
   });
   return Statement.length === 0 ? undefined : JSON.stringify({ ...document, Statement });
 }

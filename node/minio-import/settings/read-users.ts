@@ -57,7 +57,7 @@ export async function readIdentities(
   volume: Volume,
   report: ReportProblem,
   rootUser: string | undefined,
-  userStore?: string,
+  userStore: string | undefined,
 ): Promise<Identities> {
   const read = (folder: string) =>
     readSystemFolder(volume, report, {

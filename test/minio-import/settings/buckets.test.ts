@@ -61,12 +61,16 @@ test("Import: a bucket policy gives anonymous callers and keys the rights that t
     statement("Allow", ["s3:GetObject", "s3:PutObject"], "*"),
     statement("Deny", ["s3:*"], "private/*"),
     statement("Allow", ["s3:DeleteObject"], "*", "ana"),
+    { ...statement("Allow", ["s3:GetObject"], "*"), Principal: { AWS: ["*", "ana"] } },
   ];
   const PolicyConfigJSON = JSON.stringify({ Version: "2012-10-17", Statement });
   const { service, reported } = await importSettings(t, volumeOf(bucket("web", { PolicyConfigJSON })));
   const everyone = await service.publications.anonymousGrant("web" as PublicName);
   const owner = await service.authenticate(root);
-  assert.deepEqual(reported, ["principal: statement 3 of the policy of bucket web"]);
+  assert.deepEqual(
+    reported,
+    [3, 4].map((number) => `principal: statement ${number} of the policy of bucket web`),
+  );
   assert.deepEqual(
     [everyone?.may("add", "web/a"), everyone?.may("get", "web/private/a"), owner.may("get", "web/private/a")],
     [true, false, true],

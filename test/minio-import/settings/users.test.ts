@@ -104,7 +104,9 @@ test("Import: users whom LDAP had shut out have no rights, also if only its iden
   const mapping = (path: string) => ({ [`config/iam/policydb/${path}.json`]: { policy: "readonly" } });
   const isShutOut = async (files: Files) =>
     (await read(volumeOf(...local, files))).reported.includes("shut-out-user: user anna");
-  for (const trace of [mapping(`groups/${name}`), account("of-ldap", name)]) assert.equal(await isShutOut(trace), true);
+  const config = { "config/config.json": { identity_ldap: { _: [{ key: "server_addr", value: "ldap:636" }] } } };
+  for (const trace of [config, mapping(`groups/${name}`), account("of-ldap", name)])
+    assert.equal(await isShutOut(trace), true);
   assert.equal(await isShutOut(mapping("sts-users/hash-of-an-openid-subject")), false);
 
   const { service, grant, rightsOf } = await importSettings(t, volumeOf(...local, mapping(`sts-users/${name}`)));
