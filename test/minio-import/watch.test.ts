@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { mkdirSync, rmSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import type { ClusterStatusJson } from "../../client/wire.ts";
 import type { Clock } from "../../node/base/clock.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { importMinio } from "../../node/minio-import/run.ts";
 import { minioStamp } from "../../node/server/directory/minio-state.ts";
 import { MinioWatch } from "../../node/server/directory/minio-watch.ts";
-import { until } from "../server/in-process-server.ts";
+import { InProcessServer, root as rootKey, rootVariables, until } from "../server/in-process-server.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
 
 const startMs = Date.UTC(2100, 0, 1);
@@ -98,4 +100,24 @@ test("Import watch: if it cannot read the directory, it warns and the server goe
   symlinkSync(".minio.sys", join(root, ".minio.sys"));
   await wake();
   assert.match(JSON.stringify(await warned), /ELOOP/);
+});
+
+test("Import watch: the running server's status shows the alert, and it stays ready", async (t) => {
+  const server = await InProcessServer.create(t);
+  const volume = new FakeVolume([server.directory]);
+  volume.put("photos", "a", [{ body: "first" }]);
+  mkdirSync(join(server.directory, ".minio.sys/buckets/photos"), { recursive: true });
+  const control = { print: () => undefined, stop: t.signal, die: assert.ifError };
+  await importMinio(server.settings(rootVariables()), silentLogger, control);
+  await server.start();
+
+  volume.put("photos", "late", [{ body: "late" }]);
+  mkdirSync(join(server.directory, ".minio.sys/tmp"));
+
+  const headers = { authorization: `Basic ${btoa(`${rootKey.id}:${rootKey.secret}`)}` };
+  await server.until("the status shows it", async () => {
+    const { trouble } = (await (await fetch(`${server.apiUrl}/v1/cluster`, { headers })).json()) as ClusterStatusJson;
+    return /MinIO has written/.test(trouble ?? "");
+  });
+  assert.equal((await fetch(`${server.apiUrl}/readyz`)).status, 200);
 });

@@ -78,8 +78,19 @@ export function clusterStatus(
     quorums,
     failureCost: failureCostOf(members, quorums, remotes, riskCounter),
     remotes,
-    trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits) ?? slowScrubWarning(held, options.repair),
+    trouble:
+      replication.operatorAlert() ??
+      reportedTrouble(options) ??
+      lowSpaceWarning(disks, limits) ??
+      slowScrubWarning(held, options.repair),
   };
+}
+
+function reportedTrouble({ replication, gossip }: ServiceOptions): string | undefined {
+  return replication.members().flatMap(({ id }) => {
+    const trouble = gossip.of(id)?.status.trouble;
+    return trouble === undefined ? [] : `${id}: ${trouble}`;
+  })[0];
 }
 
 function progressOf(node: NodeId, leader: NodeStatus | undefined): FollowerProgress | undefined {
