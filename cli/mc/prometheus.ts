@@ -31,7 +31,7 @@ function printScrapeJob(call: Call): void {
   const jobName = isDefault ? "minio-job" : `minio-job-${type}`;
   const metricsPath =
     version === "v2" ? `/minio/v2/metrics/${type ?? "cluster"}` : `/minio/metrics/v3${isDefault ? "" : `/${type}`}`;
-  const bearerToken = call.isSet("public") ? undefined : tokenOf(alias);
+  const bearerToken = call.isSet("public") ? undefined : scrapeTokenOf(alias);
   const { protocol, host } = new URL(alias.url);
   const scheme = protocol.slice(0, -1);
   const lines = [
@@ -46,7 +46,7 @@ function printScrapeJob(call: Call): void {
   call.print(lines, { jobName, bearerToken, metricsPath, scheme, staticConfigs: [{ targets: [host] }] });
 }
 
-function tokenOf({ accessKey, secretKey }: Alias): string {
+export function scrapeTokenOf({ accessKey, secretKey }: Pick<Alias, "accessKey" | "secretKey">): string {
   if (accessKey === "") throw new McError("the alias has no key to make a token with: give it one, or add --public");
   const claims = { iss: "prometheus", sub: accessKey, exp: Math.floor(Date.now() / 1000) + tokenLifetimeSeconds };
   const signed = [{ alg: "HS512", typ: "JWT" }, claims]

@@ -46,7 +46,7 @@ export class SharedPorts {
         this.replication = apiOptions.replication;
         return this.#track(base.openHttpApi(address, this.#withMachineMetrics(apiOptions)));
       },
-      openS3Api: (address, s3Options) => this.#track(base.openS3Api(address, s3Options)),
+      openS3Api: (address, s3Options) => this.#track(base.openS3Api(address, this.#withMachineMetrics(s3Options))),
     };
   }
 
@@ -107,7 +107,7 @@ export class SharedPorts {
     return tracked;
   }
 
-  /** Components still register in the node's registry; only the page that `/metrics` returns is replaced. */
+  /** Components still register in the node's registry; only the page that a scrape returns is replaced. */
   #withMachineMetrics<Options extends { readonly metrics: Metrics }>(options: Options): Options {
     this.metrics = options.metrics;
     const metrics: Metrics = Object.create(options.metrics, { metrics: { value: this.#options.machineMetrics } });

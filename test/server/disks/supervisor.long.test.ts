@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { request } from "node:http";
 import { test } from "node:test";
+import { scrapeTokenOf } from "../../../cli/mc/prometheus.ts";
 import type { ClusterNodeJson } from "../../../client/index.ts";
 import { basicOf } from "../../api/support/running-api.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
@@ -146,9 +147,12 @@ test("Disks: with TLS every node serves, and one scrape has the metrics of all",
   await machine.eventually("both nodes have responded", async () => {
     return reached.add(JSON.parse(await machine.api("GET", "/livez")).node).size === 2;
   });
-  await machine.eventually("a scrape has both nodes", async () => {
-    const page = await machine.api("GET", "/metrics");
-    return ids.every((id) => page.includes(`deposito_raft_is_leader{disk="${id}"}`));
+  const { clientId: accessKey, secret: secretKey } = machine.rootKey;
+  const headers = { authorization: `Bearer ${scrapeTokenOf({ accessKey, secretKey })}` };
+  await machine.eventually("a scrape of each port has both nodes", async () => {
+    const ofMinio = await machine.send(machine.s3Port, "GET", "/minio/v2/metrics/node", headers);
+    const pages = [await machine.api("GET", "/metrics"), ofMinio.text];
+    return pages.every((page) => ids.every((id) => page.includes(`deposito_raft_is_leader{disk="${id}"}`)));
   });
 });
 
