@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatusJson } from "../../../../client/wire.ts";
+import { DepositoError } from "../../../../node/base/errors.ts";
 import { activityLagMs } from "../../../../node/catalog/folders/idle-uploads.ts";
 import { currentLevel } from "../../../../node/catalog/model/level.ts";
 import { uploadName } from "../../../../node/catalog/model/multipart-names.ts";
@@ -125,6 +126,7 @@ test("Abandoned uploads: an upload is not idle while a part or its completion is
   await setIdle("one/", minuteMs);
   const upload = await begin("one/slow");
   const stall = async () => {
+    before("edit", () => Promise.reject(new DepositoError("no-quorum", "one renewal fails")));
     for (let minutes = 0; minutes < 30; minutes += 2) {
       cluster.clock.advance(2 * minuteMs);
       await cluster.settle();
@@ -223,4 +225,27 @@ test("Uploads: an object's name cannot hand its upload to another key, and may h
   assert.deepEqual(elements((await requestOk("GET", "/one?uploads", { as })).text, "Key"), []);
   assert.equal(await status("DELETE", upload.path, { as }), 404);
   assert.equal((await upload.complete()).status, 200);
+});
+
+test("Uploads: one whose record names no target, as early releases stored it, is listed and is never idle", async () => {
+  const { cluster, service, begin, expire, raiseLevel } = await open(5);
+  const name = uploadName({ id: (await begin("one/early")).id, target: "" });
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  await service.edit({ grant: cluster.grant, name, metadata: { attributes: { metadata: {} } }, preconditions });
+  await raiseLevel();
+  await service.setStoreSettings({ idleUploadsMs: 1 });
+  cluster.clock.advance(dayMs);
+  assert.deepEqual(await expire(), ["one/early"]);
+});
+
+test("Uploads: a listing leaves out an upload that ends while the page is read", async (t) => {
+  const { service, begin, requestOk } = await open();
+  const [ended] = [await begin("one/a"), await begin("one/b")];
+  const list = service.multipart.list.bind(service.multipart);
+  t.mock.method(service.multipart, "list", async (request: Parameters<typeof list>[0]) => {
+    const page = await list(request);
+    await requestOk("DELETE", ended.path);
+    return page;
+  });
+  assert.deepEqual(elements((await requestOk("GET", "/one?uploads")).text, "Key"), ["b"]);
 });
