@@ -1,6 +1,7 @@
 /** Reads all observable state of a server and compares it with the reference model. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import type { BucketPage } from "../../client/bucket-wire.ts";
 import type { FileVersion, PastPage, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import { Difference, s3Listing, text, texts, uploadListing } from "./listings.ts";
@@ -101,6 +102,7 @@ export class Comparison {
       if (isDue(bucket, settings[bucket], published[`${bucket}/`], rules, s3Days) || named.includes(bucket))
         await this.#settings(bucket);
     if (hasHttp && isDue("usage", entries, uploads)) await this.#usage();
+    if (hasHttp && isDue("bucket usage", entries, settings)) await this.#bucketUsage();
     if (hasHttp && isDue("rules", rules, s3Days, lifecycle, settings)) await this.#rules();
     const isExposureDue = isDue("exposure", published, settings);
     for (const folder of Object.keys(publicNames) as PublicFolder[])
@@ -366,6 +368,27 @@ export class Comparison {
         model.usedBytes(true) - currentBytes,
       ],
     );
+  }
+
+  async #bucketUsage(): Promise<void> {
+    const countOf = (versions: readonly Version[]) => ({
+      files: versions.length,
+      bytes: sum(versions.map(({ size }) => size)),
+    });
+    for (const { name, usage } of (await this.#json<BucketPage>("buckets")).buckets) {
+      const own = this.#model.versions().filter((version) => bucketOf(version.name) === name);
+      const ended = own.filter(({ endedAt }) => endedAt !== undefined);
+      assertSame(
+        "bucket usage",
+        "current, S3 versions, trash",
+        [{ files: usage?.files, bytes: usage?.bytes }, usage?.s3Versions, usage?.trash],
+        [
+          countOf(own.filter(({ endedAt }) => endedAt === undefined)),
+          countOf(ended.filter(({ s3 }) => s3 !== undefined)),
+          countOf(ended.filter(({ s3 }) => s3 === undefined)),
+        ],
+      );
+    }
   }
 
   async #rules(): Promise<void> {

@@ -58,7 +58,8 @@ export class Model extends Store {
       (sum, name) => sum + (files[name]?.size ?? 0),
       this.usedBytes(true) + this.partBytes(),
     );
-    return changed.length > 1 && maxBytes > this.state.quota;
+    const quotas = changed.map((name) => this.bucket(name).quota ?? Infinity);
+    return changed.length > 1 && maxBytes > Math.min(this.state.quota, ...quotas);
   }
 
   takeSnapshot(): void {
@@ -86,7 +87,7 @@ export class Model extends Store {
         "replicas" in step && Number(step.replicas) > this.maxReplicas("to" in step ? step.to : step.name),
         "too many replicas",
       );
-      this.#change(step, by, response);
+      this.withinBucketQuotas(() => this.#change(step, by, response));
       const refusal = refusalOfPeriods(step, before, this.state);
       if (refusal !== undefined) throw new Refusal(refusal);
       keepPeriods(
@@ -164,8 +165,9 @@ export class Model extends Store {
       }
       case "uploadPart": {
         const upload = this.#unfinished(step.name, by);
-        this.uploadsActiveAt.set(upload.id, this.now);
         upload.size = step.size;
+        this.#requireRoomForParts(step.name, by);
+        this.uploadsActiveAt.set(upload.id, this.now);
         return;
       }
       case "completeUpload":
@@ -316,6 +318,9 @@ export class Model extends Store {
           retain: step.retain,
         });
         return;
+      case "bucketQuota":
+        Object.assign(this.#existing(step.bucket), { created: true, quota: step.bytes });
+        return;
       case "quota":
         state.quota = step.bytes ?? Number.POSITIVE_INFINITY;
         return;
@@ -365,6 +370,17 @@ export class Model extends Store {
     if (upload === undefined || (by !== "owner" && by !== upload.by)) throw new Refusal("no such upload");
     refuseIf(upload.outcome !== undefined, `upload ${upload.outcome}`);
     return upload;
+  }
+
+  /** The bucket must have room for an object of this name that is made of all the parts in the bucket. */
+  #requireRoomForParts(name: Name, by: Actor): void {
+    const uploads = this.unfinishedUploads().filter((upload) => bucketOf(upload.name) === bucketOf(name));
+    const size = uploads.reduce((sum, upload) => sum + (upload.size ?? 0), 0);
+    const { state } = this;
+    const { content } = this.#unfinished(name, by);
+    this.state = structuredClone(state);
+    this.withinBucketQuotas(() => this.addVersion(name, { ...content, size }, by === "adder"));
+    this.state = state;
   }
 
   #complete(name: Name, by: Actor): void {

@@ -211,6 +211,8 @@ export function requestFor(
       const retention = step.retain && { mode: step.retain.mode.toLowerCase(), days: step.retain.days };
       return http("PATCH", "rules", { folder: step.folder, lock: { retention } });
     }
+    case "bucketQuota":
+      return http("PATCH", `buckets/${step.bucket}`, { quotaBytes: step.bytes ?? null });
     case "quota":
       return { ...http("PATCH", `clients/${clientId}`, { quotaBytes: step.bytes ?? null }), by: "operator" };
   }

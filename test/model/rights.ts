@@ -34,6 +34,9 @@ export function authorize(store: Store, step: Step, by: Actor): void {
   refuseIf(step.operation === "revertFile" && !canAccess(by, step.name), "idle");
   const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
   refuseIf(by === "anonymous" || !isFileOperation, "rights");
+  // A request about a folder that is wholly outside the key's is not answered as done.
+  if ("folder" in step)
+    refuseIf(!canAccess(by, step.folder) && !keyFolders[by]?.some((own) => own.startsWith(step.folder)), "rights");
   // Programs request a public ACL even if a policy already makes the object public. A restricted key then sets no ACL.
   if ("public" in step) {
     const name = "to" in step ? step.to : step.name;

@@ -41,6 +41,7 @@ test(`Model: a node agrees with the reference model on the sequences ${first} to
   );
   for (const reason of [
     "quota",
+    "bucket quota",
     "locked",
     "bucket not empty",
     "ACLs are off",

@@ -134,6 +134,7 @@ interface Operations {
   /** Sets the lock through the rules of the HTTP API. */
   lockFolder: { folder: Folder; retain?: Period };
   quota: { bytes?: number };
+  bucketQuota: { bucket: BucketName; bytes?: number };
   wait: { hours: number };
 }
 
@@ -260,6 +261,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     rule: [hasRemote ? 8 : 6, hasRemote ? "files" : "rules", { folder, rules, accept: flag(3) }],
     lockFolder: [1, "locks", { folder, retain: fc.option(period, { nil: undefined }) }],
     quota: [2, "quota", { bytes: one(undefined, 5900, 8900, 12_900) }],
+    bucketQuota: [3, "quota", { bucket, bytes: one(undefined, 3000, 6000, 9000) }],
     wait: [3, "files", { hours: one(7, 25, 49) }],
   };
 }
@@ -336,6 +338,7 @@ export function sequence(
       { operation: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
       ...(has("history") ? [{ operation: one("trash"), bucket: one(...buckets), days: one(1, 30) }] : []),
       ...(has("versions") ? [{ operation: one("versioning"), bucket, status: one("Enabled") }] : []),
+      ...(has("quota") ? [{ operation: one("bucketQuota"), bucket, bytes: one(undefined, 6000, 9000) }] : []),
       ...(hasRemote ? [{ operation: one("rule"), folder, rules: one({ remote: remoteName }) }] : []),
       ...(has("rules") && !has("quota") ? exemption : []),
     ].map((fields) => fc.record<Record<string, unknown>>(fields));

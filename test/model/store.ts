@@ -11,6 +11,7 @@ import {
   type Block,
   type BucketName,
   bucketOf,
+  buckets,
   dayMs,
   type Folder,
   folders,
@@ -78,6 +79,7 @@ export interface Bucket {
   versioned?: boolean;
   lock?: boolean;
   retain?: Period | undefined;
+  quota?: number | undefined;
   ownership?: "BucketOwnerEnforced" | "ObjectWriter";
   hasMinioKeys?: true | undefined;
   /** Set from the first public ACL until the bucket is unpublished. */
@@ -308,6 +310,20 @@ export class Store {
   /** The size of the versions. Parts count towards the quota too, but cause no eviction. */
   usedBytes(withUndo: boolean): number {
     return this.versions().reduce((sum, { size, s3 }) => sum + (withUndo || s3 !== undefined ? size : 0), 0);
+  }
+
+  /** What counts towards a bucket's quota: the versions that S3 lists. */
+  bucketBytes(bucket: BucketName): number {
+    const listed = this.versions().filter(({ name, s3 }) => bucketOf(name) === bucket && s3 !== undefined);
+    return listed.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** Makes a change, and refuses it if it takes a bucket over its quota, or further over it. */
+  withinBucketQuotas(change: () => void): void {
+    const before = buckets.map((bucket) => [bucket, this.bucketBytes(bucket)] as const);
+    change();
+    for (const [bucket, bytes] of before)
+      refuseIf(this.bucketBytes(bucket) > Math.max(bytes, this.bucket(bucket).quota ?? Infinity), "bucket quota");
   }
 
   destroy(entry: Entry): void {

@@ -1,12 +1,14 @@
 /** Translates the settings of MinIO's buckets with the parsers of the S3 operations, and checks the limits on them. */
 
 import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
+import { quotaDocument } from "../../api/s3/admin/quotas.ts";
 import { prefixOf } from "../../api/s3/exchange.ts";
 import { lifecycleDocument, type RuleElement } from "../../api/s3/lifecycle/document.ts";
 import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
 import { lockDocument, parseDefaultRetention } from "../../api/s3/operations/bucket/lock.ts";
 import { parseVersioning, versioningDocument } from "../../api/s3/operations/bucket/versioning.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations/tagging.ts";
+import { parseStrictJson } from "../../api/s3/request/strict-json.ts";
 import { parseXml } from "../../api/s3/xml/reader.ts";
 import { documentShape, text } from "../../api/s3/xml/shape.ts";
 import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
@@ -19,7 +21,7 @@ import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
 import { translateBucketPolicy } from "./read-bucket-policy.ts";
-import { attempt } from "./system-files.ts";
+import { attempt, Refusal } from "./system-files.ts";
 
 export interface Bucket {
   readonly name: string;
@@ -28,6 +30,7 @@ export interface Bucket {
   readonly hasLocks: boolean;
   readonly retention: DefaultRetention | undefined;
   readonly tags: Tags | undefined;
+  readonly quotaBytes: number | undefined;
   readonly publication: PolicyChange | undefined;
   readonly lifecycle: LifecycleConfiguration | undefined;
 }
@@ -39,12 +42,11 @@ const storedLifecycle = documentShape(lifecycleDocument.root, {
 /** Whatever the bucket had, its versions and their locks can be stored with these settings. */
 const unknownMetadata: BucketMetadata = { createdAt: undefined, hasLocks: true, documents: {} };
 /** The documents that are read, and the targets of replication, which do nothing by themselves. */
-const knownDocuments = /^(?:Policy|Lifecycle|ObjectLock|Versioning|Tagging|BucketTargets)Config/;
+const knownDocuments = /^(?:Policy|Lifecycle|ObjectLock|Versioning|Tagging|Quota|BucketTargets)Config/;
 /** The features that are not taken over. MinIO keeps some documents when their feature is switched off. */
 const lostDocuments: Readonly<Record<string, { readonly kind: ProblemKind; readonly ifMatches?: RegExp }>> = {
   EncryptionConfigXML: { kind: "bucket-encryption" },
   NotificationConfigXML: { kind: "notification", ifMatches: /<Event>/ },
-  QuotaConfigJSON: { kind: "quota", ifMatches: /[1-9]/ },
   ReplicationConfigXML: { kind: "replication" },
 };
 
@@ -92,11 +94,19 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
       const { TagSet } = parseXml(xml, taggingDocument);
       return TagSet?.Tag && parseTagSet(TagSet, "bucket");
     }),
+    quotaBytes: await read("QuotaConfigJSON", "quota", "quota", parseQuota),
     publication: await read("PolicyConfigJSON", "bucket-policy", "policy", (policy) =>
       translateBucketPolicy(policy, name, report),
     ),
     lifecycle: await read("LifecycleConfigXML", "lifecycle", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
   };
+}
+
+function parseQuota(json: string): number | undefined {
+  const refuse = (reason: string) => new Refusal(`deposito has only hard quotas on a bucket's size (${reason})`);
+  const { data, error } = quotaDocument.safeParse(parseStrictJson(json, refuse));
+  if (error !== undefined) throw refuse(error.issues.flatMap(({ path }) => path).join(", ") || "unknown field");
+  return data;
 }
 
 /** The earliest of all matching rules acts, so leaving one out never makes anything expire earlier. */

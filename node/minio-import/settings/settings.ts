@@ -60,10 +60,11 @@ export async function createBuckets({ service, grant }: Context, { buckets }: Se
 export async function applySettings(context: Context, settings: Settings): Promise<void> {
   const { service, grant } = context;
   await addIdentities(context, settings);
-  for (const { name, publication, retention } of settings.buckets) {
+  for (const { name, publication, retention, quotaBytes } of settings.buckets) {
     if (publication)
       await service.publications.set(grant, prefixOf(name), { name: name as PublicName, ...publication });
     if (retention) await service.rules.set(grant, prefixOf(name), { retention });
+    if (quotaBytes !== undefined) await service.buckets.set(grant, prefixOf(name), { quotaBytes });
   }
   // Last, because objects begin to expire.
   for (const { name, lifecycle } of settings.buckets) {

@@ -22,11 +22,12 @@ test("Import: a bucket keeps its creation time, versioning, periods and policy, 
     t,
     volumeOf(
       bucket("kept", { ...versioning("Enabled"), ...lifecycle(noncurrent), ...published("kept/a/*") }),
-      bucket("paused", versioning("Suspended")),
+      bucket("paused", { ...versioning("Suspended"), QuotaConfigJSON: '{"quota":9,"size":0,"quotatype":"hard"}' }),
     ),
   );
   const kept = service.buckets.row(grant, "kept/");
   assert.deepEqual(reported, []);
+  assert.equal(service.buckets.settings(grant, "paused/").quotaBytes, 9);
   assert.deepEqual([kept?.createdAt, kept?.rules?.keepFormerMs], [createdAt, 2 * dayMs]);
   assert.deepEqual([kept?.publication?.reads, kept?.publication?.lists], [["a/*"], []]);
   assert.equal(service.versions.s3.versioning(grant, "paused/"), "suspended");
@@ -110,6 +111,7 @@ test("Import: names and bucket settings that deposito does not have are reported
       bucket("used", {
         EncryptionConfigXML: "<ServerSideEncryptionConfiguration/>",
         NotificationConfigXML: "<QueueConfiguration><Event>s3:ObjectCreated:*</Event></QueueConfiguration>",
+        QuotaConfigJSON: '{"quota":9,"quotatype":"fifo"}',
         ReplicationConfigXML: "<ReplicationConfiguration/>",
         ...versioning("Enabled", "<ExcludeFolders>true</ExcludeFolders>"),
       }),
@@ -121,6 +123,7 @@ test("Import: names and bucket settings that deposito does not have are reported
     "notification: notification of bucket used",
     "replication: replication of bucket used",
     "versioning: versioning exceptions of bucket used",
+    "quota: quota of bucket used",
   ]);
   assert.deepEqual(
     settings.buckets.map(({ s3Versions }) => s3Versions),

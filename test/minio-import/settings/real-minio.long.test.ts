@@ -22,6 +22,7 @@ ilm rule add --expire-days 30 minio/logs
 event rm --force minio/logs
 quota set minio/logs --size 1GiB
 quota clear minio/logs
+quota set minio/web --size 1KiB
 admin policy create minio docs ${policyFile}
 admin user add minio anna ${secret}
 admin user add minio bob ${secret}
@@ -51,6 +52,7 @@ for (const diskCount of [1, 4])
     const { service, grant, problems, rightsOf } = await importSettings(t, await open());
     const row = (name: string) => service.buckets.row(grant, `${name}/`);
     assert.deepEqual(problems, []);
+    assert.deepEqual([row("web")?.settings?.quotaBytes, row("logs")?.settings?.quotaBytes], [1024, undefined]);
     assert.equal(row("web")?.createdAt, Date.parse(/web<\/Name><CreationDate>([^<]+)/.exec(listing)?.[1] ?? ""));
     assert.deepEqual([row("web")?.settings?.tags, row("web")?.publication?.reads], [{ team: "shop" }, ["*"]]);
     assert.deepEqual([row("logs")?.rules?.removeAfterMs, row("logs")?.publication?.lists], [30 * dayMs, ["open/"]]);

@@ -42,6 +42,7 @@ test("ls: a terminal shows the folders that S3 omits, with a rename that merges 
   const { stdout, stderr } = await run(["ls"], terminal);
   assert.deepEqual(stdout.match(/\S+(?= +.*\(not in S3\))/g), ["Docs/", "Photos/"]);
   assert.deepEqual(stderr.match(/(?<=deposito )mv .*/g), ["mv Docs/ docs-2/", "mv Photos/ photos/"]);
+  assert.match(stdout, /^ +0 files +0 B +\S*docs\//m);
   const piped = await run(["ls"]);
   assert.deepEqual([piped.stdout.trim().split(/\s+/), piped.stderr], [["Docs/", "Photos/", "docs/"], ""]);
   for (const args of [["--json"], ["--names"], ["Photos/"]])
