@@ -8,7 +8,8 @@ export const problemKinds = {
   encrypted: "encrypted versions are left out",
   tiered: "versions whose bytes are on another store are left out",
   damaged: "damaged versions are left out",
-  unsupported: "versions that deposito cannot read are left out",
+  format: "versions in a format that deposito cannot read are left out",
+  link: "whatever is behind these symbolic links is left out",
   "missing-disk": "versions with bytes on a missing disk are left out",
   running: "the import starts although MinIO seems to run",
   changes: "deposito serves its own data, and what MinIO has written stays only in MinIO's files",
@@ -68,7 +69,7 @@ export type ProblemKind = keyof typeof problemKinds | "warning";
 
 /** The wider kinds of release 0.5.0. They accept what they did then, so never add to these lists. */
 export const releasedKinds: ReadonlyMap<string, readonly ProblemKind[]> = new Map([
-  ["unsupported", ["object-limit", "bucket"]],
+  ["unsupported", ["format", "link", "object-limit", "bucket"]],
   ["policy", ["bucket-policy", "principal", "policy-file", "user-policy", "group", "user-rights"]],
   ["rule", ["lifecycle", "transition"]],
   ["user", ["local-user", "service-account", "external-user", "user-file"]],

@@ -99,7 +99,7 @@ export function nameOf(entry: FolderEntry): string | undefined {
 }
 
 export function linkError(path: string): UnreadableError {
-  return new UnreadableError("unsupported", `${path} is a symbolic link, which the import does not follow`);
+  return new UnreadableError("link", `${path} is a symbolic link, which the import does not follow`);
 }
 
 /** Returns `error` if it concerns one object. @throws any other error */

@@ -69,11 +69,11 @@ async function findShards(
   if (isEncrypted(record)) throw new UnreadableError("encrypted", "MinIO has encrypted this version");
   if (String(internal["x-minio-internal-transition-status"]) === "complete")
     throw new UnreadableError("tiered", "MinIO has moved its bytes to another store");
-  if (!record.hasExactHeaders) throw new UnreadableError("unsupported", "one of its headers is not UTF-8");
+  if (!record.hasExactHeaders) throw new UnreadableError("format", "one of its headers is not UTF-8");
   const compression = internal["x-minio-internal-compression"]?.toString();
   if (compression !== undefined && !compressions.includes(compression))
-    throw new UnreadableError("unsupported", `it has the unknown compression ${compression}`);
+    throw new UnreadableError("format", `it has the unknown compression ${compression}`);
   if (compression !== undefined && layout.parts.some(({ plainBytes }) => plainBytes < 0))
-    throw new UnreadableError("unsupported", "MinIO has not recorded its size before compression");
+    throw new UnreadableError("format", "MinIO has not recorded its size before compression");
   return await locateShards(layout, copies, folders);
 }

@@ -90,8 +90,7 @@ async function listBuckets(disk: string, report: ReportProblem): Promise<string[
     const name = entry.name.toString();
     if (!minioBucketName.test(name)) continue;
     if (entry.isDirectory()) names.push(name);
-    if (entry.isSymbolicLink())
-      report({ kind: "unsupported", subject: name, reason: linkError(`${disk}/${name}`).message });
+    if (entry.isSymbolicLink()) report({ kind: "link", subject: name, reason: linkError(`${disk}/${name}`).message });
   }
   return names;
 }
@@ -120,7 +119,7 @@ async function readView(disk: string | undefined, { path, disks }: Folder): Prom
   const file = await readBytes(`${disk}/${path}/xl.meta`);
   if (file !== undefined) return decodeXlMeta(file);
   if (!(await statOf(`${disk}/${path}/xl.json`))?.isFile()) return [];
-  return new UnreadableError("unsupported", "it has the xl.json format of 2020; copy this object with mc mirror");
+  return new UnreadableError("format", "it has the xl.json format of 2020; copy this object with mc mirror");
 }
 
 /** A pool's format.json does not mention the other pools, so without this their objects would be missed silently. */

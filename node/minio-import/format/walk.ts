@@ -126,6 +126,6 @@ async function list(whole: Folder): Promise<Listing[]> {
 async function enter(parent: Folder, disk: string, entry: FolderEntry): Promise<Folder | undefined> {
   if (entry.isSymbolicLink()) throw linkError(`${disk}/${parent.path}/${entry.name.toString()}`);
   const name = nameOf(entry);
-  if (name === undefined) throw new UnreadableError("unsupported", "the folder's name is not UTF-8");
+  if (name === undefined) throw new UnreadableError("format", "the folder's name is not UTF-8");
   return entry.isDirectory() ? childOf(parent, name, disk) : undefined;
 }

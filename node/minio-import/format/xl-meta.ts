@@ -194,5 +194,5 @@ function damaged(fault: string): UnreadableError {
 }
 
 function unsupported(what: string): UnreadableError {
-  return new UnreadableError("unsupported", `xl.meta has ${what}; copy this object with mc mirror`);
+  return new UnreadableError("format", `xl.meta has ${what}; copy this object with mc mirror`);
 }

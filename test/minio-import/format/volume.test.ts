@@ -100,7 +100,7 @@ test("Volume: encrypted, tiered and unknown versions say so, and their neighbour
     { id: idC, body: "x", internal: { "X-Minio-Internal-compression": "other" } },
     { body: "plain" },
   ]);
-  assert.deepEqual(await contents(fake.disks), ["encrypted", "tiered", "unsupported", "plain"]);
+  assert.deepEqual(await contents(fake.disks), ["encrypted", "tiered", "format", "plain"]);
 });
 
 test("Volume: a header that is not UTF-8 makes its version unsupported", async (t) => {
@@ -110,7 +110,7 @@ test("Volume: a header that is not UTF-8 makes its version unsupported", async (
   const file = readFileSync(path);
   file[file.indexOf("caf?") + 3] = 0xe9;
   writeFileSync(path, frameVersions(file.subarray(13, 13 + file.readUInt32BE(9))));
-  assert.deepEqual(await contents(fake.disks), ["unsupported"]);
+  assert.deepEqual(await contents(fake.disks), ["format"]);
 });
 
 test("Volume: old formats, symbolic links and names that are not UTF-8 are reported, not followed", async (t) => {
@@ -130,11 +130,12 @@ test("Volume: old formats, symbolic links and names that are not UTF-8 are repor
   symlinkSync(at(""), join(disk, "linked-bucket"));
   mkdirSync(Buffer.concat([Buffer.from(at("caf")), Buffer.of(0xe9)]));
   const { keys, problems } = await scan(fake.disks, "photos");
-  assert.deepEqual([keys, await contents(fake.disks)], [["a"], ["unsupported"]]);
+  assert.deepEqual([keys, await contents(fake.disks)], [["a"], ["link"]]);
   const names = ["caf�", "json", "link", "meta-link", "meta-link/xl.meta", "old", part.slice(at("").length + 1)];
   const subjects = ["linked-bucket", ...names.map((name) => `photos/${name}`)];
-  assert.deepEqual(summaries(problems), subjects.map((subject) => `unsupported ${subject}`).sort());
-  await assert.rejects((await open(fake.disks)).object("photos", "link"), { kind: "unsupported" });
+  const kindOf = (subject: string) => (/link|part/.test(subject) ? "link" : "format");
+  assert.deepEqual(summaries(problems), subjects.map((subject) => `${kindOf(subject)} ${subject}`).sort());
+  await assert.rejects((await open(fake.disks)).object("photos", "link"), { kind: "link" });
 });
 
 test("Volume: a stale disk neither brings back what was deleted nor hides what is new", async (t) => {
