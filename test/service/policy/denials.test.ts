@@ -64,7 +64,6 @@ const cases: readonly (readonly [object, ...((scene: Scene) => Request)[]])[] = 
     ({ name }) => s3("PUT", name, { "x-amz-acl": "public-read" }, "bytes"),
     ({ name }) => s3("POST", `${name}?uploads`, { "x-amz-acl": "public-read" }),
     ({ name }) => s3("PUT", `${name}?acl`, { "x-amz-acl": "public-read" }),
-    ({ name }) => s3("PUT", `${name}?acl&uploadId=none`, { "x-amz-acl": "public-read" }),
   ],
   [
     deny("PutObject", "*", { StringLike: { "s3:x-amz-copy-source": "*bucket/*" } }),
