@@ -33,10 +33,10 @@ import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
 import { handleHealthProbe, isHealthProbe, refuseWatch } from "./minio-compat.ts";
-import { toHeaders } from "./object/attributes.ts";
 import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { presignedHeaders } from "./request/presigned-headers.ts";
 import { resolveKey } from "./request/resolve-key.ts";
 import { isUnsigned } from "./request/unsigned.ts";
 import { sendEmpty } from "./response/send.ts";
@@ -44,13 +44,6 @@ import { formatS3ParserError, sendError } from "./response/send-error.ts";
 import { routeRequest } from "./router.ts";
 import { ScrapeApi } from "./scrape/scrape-api.ts";
 import { isStsCall, refuseStsCall } from "./sts.ts";
-
-/**
- * The headers that SDKs move into the query of a presigned URL. Excludes the parameters of the signature itself, and
- * checksums, which the SDK computed over an empty body when it signed the URL.
- */
-const presignedHeaderPattern =
-  /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|checksum-(?:crc|md5|sha|xxhash).*|sdk-.*)$)/i;
 
 const adminRoute = "s3 admin";
 
@@ -178,7 +171,7 @@ class S3Protocol implements Protocol {
     const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
     await this.#access.throttleAfterBarrier();
     this.#admit(grant, response);
-    Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
+    Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
     const resolved = resolveKey(this.#options, { grant, bucket, key });
     if (resolved !== key) response.locals.files = () => [{ name: prefixOf(bucket) + resolved }];

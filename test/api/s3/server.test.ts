@@ -511,8 +511,8 @@ test("S3: an unsupported feature is refused instead of being treated as a plain 
     "x-amz-server-side-encryption-bucket-key-enabled": "false",
   };
   assert.equal((await send("PUT", "/photos/kept", { body: "kept", headers: unlocked })).status, 200);
-  const purged = { "x-minio-force-delete": "true" };
-  assert.equal((await send("DELETE", "/photos/kept", { headers: purged })).status, 501);
+  for (const name of ["x-minio-force-delete", "x-minio-source-replication-request"])
+    assert.equal((await send("DELETE", "/photos/kept", { headers: { [name]: "true" } })).status, 501, name);
   assert.equal((await send("GET", "/photos/kept")).text, "kept");
   assert.equal((await send("PUT", "/photos?acl", { headers: { "x-amz-acl": "publik" } })).status, 400);
   for (const name of ["lifecycle", "policy", "publicAccessBlock", "ownershipControls"])
@@ -640,6 +640,13 @@ test("S3: headers that an SDK moved into the query of a presigned link take effe
   assert.match((await send("GET", "/photos/linked?acl")).text, /AllUsers/);
   assert.equal((await send("PUT", "/photos/copied?x-amz-copy-source=photos%2Flinked")).status, 200);
   assert.equal((await send("GET", "/photos/copied")).text, "linked");
+});
+
+test("S3: a checksum in a presigned link is verified, unless the SDK has added it by itself", async () => {
+  const link = `/photos/promised?x-amz-checksum-md5=${encodeURIComponent(Buffer.from(md5("this"), "hex").toString("base64"))}`;
+  assert.equal((await send("PUT", link, { body: "other" })).status, 400);
+  assert.equal((await send("PUT", link, { body: "this" })).status, 200);
+  assert.equal((await send("PUT", `${link}&x-amz-sdk-checksum-algorithm=MD5`, { body: "other" })).status, 200);
 });
 
 /** Uploads through a presigned link, adding headers that the link does not sign. */

@@ -9,7 +9,8 @@ import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
-import { parseAlgorithm } from "../body/checksums.ts";
+import { checksumType, parseAlgorithm } from "../body/checksums.ts";
+import { declaredType, requireType } from "../body/declared-checksum.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
@@ -51,7 +52,7 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
       ? {}
       : {
           "x-amz-checksum-algorithm": checksum.algorithm.toUpperCase(),
-          "x-amz-checksum-type": checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE",
+          "x-amz-checksum-type": checksumType(checksum.of),
         };
   sendXml(exchange, "InitiateMultipartUploadResult", fields, checksumHeaders);
 }
@@ -76,20 +77,17 @@ async function precheckDeposit(
 
 function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload["checksum"] {
   const field = headers["x-amz-checksum-algorithm"];
-  const type = headers["x-amz-checksum-type"];
   if (field === undefined) {
-    if (type !== undefined) throw new S3Error("InvalidRequest", "x-amz-checksum-type needs x-amz-checksum-algorithm");
+    requireType(headers, undefined);
     return undefined;
   }
-  if (type !== undefined && type !== "FULL_OBJECT" && type !== "COMPOSITE")
-    throw new S3Error("InvalidRequest", "x-amz-checksum-type must be FULL_OBJECT or COMPOSITE");
   const algorithm = parseAlgorithm(String(field));
   const isCrc64 = algorithm === "crc64nvme";
-  const of = type === undefined ? (isCrc64 ? "bytes" : "parts") : type === "FULL_OBJECT" ? "bytes" : "parts";
+  const of = declaredType(headers) ?? (isCrc64 ? "bytes" : "parts");
   if ((isCrc64 && of === "parts") || (of === "bytes" && !algorithm.startsWith("crc")))
     throw new S3Error(
       "InvalidRequest",
-      `The ${String(type)} checksum type cannot be used with the ${algorithm} checksum algorithm.`,
+      `The ${checksumType(of)} checksum type cannot be used with the ${algorithm} checksum algorithm.`,
     );
   return { algorithm, of };
 }

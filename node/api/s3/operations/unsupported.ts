@@ -49,6 +49,11 @@ const unsupportedHeaders: readonly {
     defaultValue: "false",
     reason: "archives are not unpacked; upload each object separately",
   },
+  // Such a source's uploads cannot keep their ids here, so its deletions would only shrink the copy.
+  {
+    field: /^x-minio-source-replication-request$/,
+    reason: "a bucket cannot be the target of MinIO's replication; copy it with mc mirror",
+  },
   { field: /^x-minio-force-delete$/, reason: "use mc rm --recursive --force to delete the objects in a folder" },
   { field: /^x-amz-object-lock-event-hold$/, defaultValue: "off", reason: eventHoldAdvice },
   { field: /^x-amz-object-lock-event-hold-/, reason: eventHoldAdvice },

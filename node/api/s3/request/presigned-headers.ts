@@ -1,0 +1,22 @@
+/** The headers that SDKs move into the query of a presigned URL. */
+
+import { isChecksumOfNothing } from "../body/checksums.ts";
+import { toHeaders } from "../object/attributes.ts";
+
+const headerPattern =
+  /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|sdk-.*)$)/i;
+
+/**
+ * Leaves out the parameters of the signature itself, and a checksum that the SDK has added by itself: it has computed
+ * that over the body that it had when it signed the URL, usually none.
+ * @throws as `toHeaders` does
+ */
+export function presignedHeaders(query: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
+  const isAutomatic = (name: string): boolean => {
+    const [, algorithm] = /^x-amz-checksum-((?:crc|md5|sha|xxhash).*)$/.exec(name.toLowerCase()) ?? [];
+    if (algorithm === undefined) return false;
+    const isBySdk = [...query.keys()].some((each) => each.toLowerCase() === "x-amz-sdk-checksum-algorithm");
+    return isBySdk || isChecksumOfNothing(algorithm, query.get(name) ?? "");
+  };
+  return toHeaders(query, { test: (name) => headerPattern.test(name) && !isAutomatic(name) });
+}
