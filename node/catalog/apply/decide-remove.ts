@@ -17,6 +17,7 @@ import { readClient, readFile } from "../tables/read-rows.ts";
 import { expiresAt, periodOf } from "../versions/expiry.ts";
 import { readMarkerPositions } from "../versions/history-entries.ts";
 import { refuseImport } from "../versions/imported-entries.ts";
+import { countNewer } from "../versions/newer-entries.ts";
 import { readEntry } from "../versions/read-history.ts";
 import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
@@ -78,10 +79,11 @@ function destroy(draft: Draft, file: FileRecord, remove: Remove): Outcome {
   return { type: "done" };
 }
 
-/** The period may have been lengthened since the leader read it. */
+/** Since the leader read them, the rules, the version's tags or the newer entries of its name may have changed. */
 function refuseUnexpired(draft: Draft, file: FileRecord, remove: Remove): Outcome | undefined {
   if (remove.isExpiry !== true) return undefined;
-  const isExpired = file.ended !== undefined && expiresAt(file.ended.at, periodOf(draft, file)) <= expiryTime(remove);
+  const periodMs = periodOf(draft, file, countNewer(draft, file, remove.newer));
+  const isExpired = file.ended !== undefined && expiresAt(file.ended.at, periodMs) <= expiryTime(remove);
   return isExpired ? undefined : refuse("precondition-failed", "this version has not expired");
 }
 

@@ -3,6 +3,7 @@
  * does not bring back versions that have already expired.
  */
 import type { WallMs } from "../model/types.ts";
+import { shortestVersionPeriodMs } from "../tables/filtered-rules.ts";
 import { trashPeriodMs } from "../tables/rules.ts";
 import { bucketOf, type Folder } from "./folder.ts";
 
@@ -15,6 +16,11 @@ const trashRetention: Retention = (folder) => folder?.rules && trashPeriodMs(fol
 function retentionIn(bucket: Folder | undefined): Retention {
   if (bucket?.rules?.s3Versions !== undefined) return (folder) => folder?.rules?.keepFormerMs;
   return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.keepFormerMs : trashRetention(folder));
+}
+
+/** The time after which the folder's filtered rules may delete some versions. */
+function filteredPeriodMs(folder: Folder | undefined, bucket: Folder | undefined): number {
+  return shortestVersionPeriodMs(bucket?.rules?.s3Versions === undefined ? [] : folder?.rules?.filtered);
 }
 
 function bucketAround(folders: readonly Folder[], name: string): Folder | undefined {
@@ -42,7 +48,10 @@ export function historyCompleteSince(folders: readonly Folder[], name: string, n
     return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
   };
   const bucket = bucketAround(folders, name);
-  const since = sinceBy(retentionIn(bucket));
+  const filteredMs = folders
+    .filter(({ prefix }) => name.startsWith(prefix))
+    .reduce((shortestMs, row) => Math.min(shortestMs, filteredPeriodMs(row, bucket)), Number.POSITIVE_INFINITY);
+  const since = Math.max(sinceBy(retentionIn(bucket)), nowMs - filteredMs);
   // What was replaced before versioning began lies in the trash, and goes on expiring.
   return bucket?.versionedAt === undefined
     ? since
@@ -78,6 +87,17 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
     const since = historyCompleteSince(before, prefix, at);
     if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
       setHistorySince(successor, since);
+  }
+  // The gaps that a filtered rule has left stay when it goes. The folders whose periods apply in its prefix record them.
+  for (const row of changed) {
+    const oldMs = filteredPeriodMs(old.get(row.prefix), old.get(bucket));
+    if (oldMs >= filteredPeriodMs(row, after.get(bucket))) continue;
+    const around = retentionFolderOf(after.values(), row.prefix, retentionMsOf);
+    for (const folder of after.values()) {
+      const isInside = folder.prefix.startsWith(row.prefix) && retentionMsOf(folder) !== undefined;
+      if ((folder === around || isInside) && at - oldMs > (folder.historySince ?? 0))
+        setHistorySince(folder, at - oldMs);
+    }
   }
   return [...written.values()];
 }

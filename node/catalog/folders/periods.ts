@@ -6,6 +6,9 @@
  *   noncurrent versions       those that exist keep the longer period (`kept-periods.ts`)
  *   files, unfinished uploads the change is refused, unless the request accepts an earlier expiry
  *
+ * Only a lifecycle configuration names filtered rules. Another request can let one reach a folder that was exempt, which
+ * counts as a shorter period.
+ *
  * `decide` applies it from level 5 on, and a dry run calls it with the same arguments. A rename compares the old name
  * with the new one (`service/folders/move-rules.ts`).
  */
@@ -14,6 +17,7 @@ import type { OrNull } from "../codec/optional-fields.ts";
 import { maxProposalBytes } from "../model/limits.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { Refusal } from "../model/types.ts";
+import type { FilteredRule } from "../tables/filtered-rules.ts";
 import { type FileRules, type FolderRules, inheritRules, type Rules } from "../tables/rules.ts";
 import {
   encodeKeptPeriods,
@@ -34,6 +38,7 @@ export interface PeriodRequest {
   readonly names: (after: FolderRules, period: Period) => boolean;
   readonly acceptsEarlierExpiry?: true | undefined;
   readonly enablesVersioning?: boolean;
+  readonly namesFiltered?: true | undefined;
 }
 
 export interface RulesChanged {
@@ -68,6 +73,7 @@ export function requestOfReplacement(request: {
     names: ({ own }, period) =>
       request.isLifecycle === true && period !== "undo" && own?.[ruleKindOf(period)] !== undefined,
     acceptsEarlierExpiry: request.acceptsEarlierExpiry,
+    namesFiltered: request.isLifecycle,
   };
 }
 
@@ -102,7 +108,27 @@ interface FolderComparison {
   readonly isNamed: Readonly<Partial<Record<Period, boolean>>>;
   /** The innermost folder that set each part's period before the change. */
   readonly ruledFolder: Readonly<Partial<Record<HistoryPart, string>>>;
+  /** What the filtered rules that the request does not name would do here, and did not do before. */
+  readonly unnamed: UnnamedFiltering;
   readonly outer: FolderComparison | undefined;
+}
+
+interface UnnamedFiltering {
+  readonly deletesFiles: FilteredRule | undefined;
+  /** The longest period that an S3 version would lose; 0 for none. */
+  readonly lostMs: number;
+}
+
+function compareFiltered(before: FileRules, after: FileRules, { namesFiltered }: PeriodRequest): UnnamedFiltering {
+  const keyOf = ({ deletes, id }: FilteredRule) => `${deletes} ${id}`;
+  const oldMs = new Map(before.filtered?.map((rule) => [keyOf(rule), rule.afterMs]));
+  const rules = namesFiltered === true ? [] : (after.filtered ?? []);
+  const lost = rules.map((rule) => {
+    const periodMs = Math.min(oldMs.get(keyOf(rule)) ?? Number.POSITIVE_INFINITY, before.keepFormerMs ?? 0);
+    return rule.deletes === "versions" && rule.afterMs < periodMs ? periodMs : 0;
+  });
+  const deletesFiles = rules.find((rule) => rule.deletes === "files" && !oldMs.has(keyOf(rule)));
+  return { deletesFiles, lostMs: Math.max(0, ...lost) };
 }
 
 /** Visits each folder once, after the folders that contain it. */
@@ -121,7 +147,8 @@ function* compareFolders({ before, after }: RulesChanged, request: PeriodRequest
       if (setsPeriod(oldRow, part)) ruledFolder[part] = prefix;
     }
     const [old, next] = [inheritRules(outer?.before ?? {}, oldRow), inheritRules(outer?.after ?? {}, row)];
-    outer = { prefix, row, before: old, after: next, isNamed, ruledFolder, outer };
+    const unnamed = compareFiltered(old, next, request);
+    outer = { prefix, row, before: old, after: next, isNamed, ruledFolder, unnamed, outer };
     yield outer;
   }
 }
@@ -145,15 +172,24 @@ export function* earlierExpiries(
 }
 
 function refuseEarlierExpiry(folder: FolderComparison, { acceptsEarlierExpiry }: PeriodRequest): Refusal | undefined {
-  const { prefix, after } = folder;
-  const [kind] = earlierKinds(folder);
-  if (kind === undefined || acceptsEarlierExpiry === true) return undefined;
-  const effect = kind === "removeAfterMs" ? "delete the files" : "abort the unfinished uploads";
-  const days = Math.round(ageLimitMs(after, kind) / 864_000) / 100;
+  const takeOver = acceptsEarlierExpiry === true ? undefined : describeTakeOver(folder);
+  if (takeOver === undefined) return undefined;
   return refuse(
     "precondition-failed",
-    `another rule, of an enclosing folder or behind a lifecycle configuration, would take over and ${effect} in ${prefix} earlier, after ${days} ${days === 1 ? "day" : "days"}: set the period that you want for this folder, or accept that with deposito rule remove --force (acceptEarlierExpiry in the HTTP API)`,
+    `${takeOver}: set the period that you want for this folder, or accept that with deposito rule remove --force (acceptEarlierExpiry in the HTTP API)`,
   );
+}
+
+function describeTakeOver(folder: FolderComparison): string | undefined {
+  const { prefix, after, unnamed } = folder;
+  const [kind] = earlierKinds(folder);
+  if (kind === undefined)
+    return (
+      unnamed.deletesFiles && `the lifecycle rule ${unnamed.deletesFiles.id} would start to delete files in ${prefix}`
+    );
+  const effect = kind === "removeAfterMs" ? "delete the files" : "abort the unfinished uploads";
+  const days = Math.round(ageLimitMs(after, kind) / 864_000) / 100;
+  return `another rule, of an enclosing folder or behind a lifecycle configuration, would take over and ${effect} in ${prefix} earlier, after ${days} ${days === 1 ? "day" : "days"}`;
 }
 
 /** S3 would report that versions are kept, and each overwrite would destroy one. */
@@ -172,7 +208,7 @@ function refuseVersioningWithoutVersions(
 /** What the folder's noncurrent entries would lose through a change that does not name their period. */
 function periodsToKeep(
   { index, kept }: RulesTransition,
-  { prefix, row, before, after, ruledFolder, outer }: FolderComparison,
+  { prefix, row, before, after, ruledFolder, unnamed, outer }: FolderComparison,
   part: HistoryPart,
 ): readonly KeptPeriod[] {
   // A bucket has S3 versions only while it has a versioning state.
@@ -181,11 +217,14 @@ function periodsToKeep(
   const ruled = ruledFolder[part] ?? "";
   const isNewlyRuled = ruled !== prefix && setsPeriod(row, part);
   // A copy for a subfolder would outlast the next request that sets the period of the enclosing folder.
-  const isKeptOutside = ruled !== prefix && !isNewlyRuled && periodOf(outer?.before ?? {}) >= periodOf(before);
+  const isRuledOutside = ruled !== prefix && !isNewlyRuled;
+  const isKeptOutside = isRuledOutside && periodOf(outer?.before ?? {}) >= periodOf(before);
   const isShortened = periodOf(after) < periodOf(before) && !isKeptOutside;
+  const isNewlyFiltered = part === "s3" && unnamed.lostMs > (isRuledOutside ? (outer?.unnamed.lostMs ?? 0) : 0);
   return [
     ...(isNewlyRuled ? keptPeriodsOf(kept, prefix, part, ruled).map((each) => ({ ...each, prefix })) : []),
     ...(isShortened ? [{ prefix, part, periodMs: periodOf(before), upTo: index }] : []),
+    ...(isNewlyFiltered ? [{ prefix, part, periodMs: unnamed.lostMs, upTo: index }] : []),
   ];
 }
 

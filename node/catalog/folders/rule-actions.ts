@@ -6,6 +6,7 @@
 import type { ReplicaCount } from "../../base/ids.ts";
 import { ageStartOf } from "../model/record-updates.ts";
 import type { FileRecord, WallMs } from "../model/types.ts";
+import { type Filterable, type FilteredRule, matchingRules } from "../tables/filtered-rules.ts";
 import type { Rules } from "../tables/rules.ts";
 
 export type RuleAction =
@@ -33,6 +34,28 @@ function isOlderThan(file: AgedFile, ageMs: number, nowMs: WallMs): boolean {
   return !isBucketMarker(file) && nowMs >= dueAt(ageStartOf(file), ageMs);
 }
 
+export interface FileExpiry {
+  readonly at: WallMs;
+  /** Undefined if the folder's period deletes the file. */
+  readonly filtered: FilteredRule | undefined;
+}
+
+/** When the earliest rule deletes a current file. The leader, `decide`, dry runs and S3's headers all ask here. */
+export function fileExpiry(
+  { removeAfterMs = 0, filtered }: Rules,
+  file: AgedFile & Filterable,
+): FileExpiry | undefined {
+  if ((removeAfterMs === 0 && filtered === undefined) || isBucketMarker(file)) return undefined;
+  const fromMs = ageStartOf(file);
+  let earliest: FileExpiry | undefined =
+    removeAfterMs > 0 ? { at: dueAt(fromMs, removeAfterMs), filtered: undefined } : undefined;
+  for (const rule of matchingRules(filtered, "files", file)) {
+    const at = rule.onDate ?? dueAt(fromMs, rule.afterMs);
+    if (earliest === undefined || at < earliest.at) earliest = { at, filtered: rule };
+  }
+  return earliest;
+}
+
 /** The count that the rules give a file of this age; undefined if they give none. */
 export function replicaCountByRule(
   { later, replicas }: Rules,
@@ -45,11 +68,10 @@ export function replicaCountByRule(
 /** The action due at `nowMs`, if any. `maxReplicas` is the highest replica count that the cluster currently allows. */
 export function dueRuleAction(
   rules: Rules,
-  file: AgedFile & Pick<FileRecord, "replicas" | "hasDefaultCount">,
+  file: AgedFile & Filterable & Pick<FileRecord, "replicas" | "hasDefaultCount">,
   { nowMs, maxReplicas = 0 }: { readonly nowMs: WallMs; readonly maxReplicas?: number },
 ): RuleAction | undefined {
-  const { removeAfterMs = 0 } = rules;
-  if (removeAfterMs > 0 && isOlderThan(file, removeAfterMs, nowMs)) return { type: "remove" };
+  if (nowMs >= (fileExpiry(rules, file)?.at ?? Number.POSITIVE_INFINITY)) return { type: "remove" };
   const wanted = replicaCountByRule(rules, file, nowMs);
   if (wanted === undefined || wanted === file.replicas || wanted > maxReplicas) return undefined;
   return file.hasDefaultCount === true ? { type: "recount", replicas: wanted } : { type: "keep" };

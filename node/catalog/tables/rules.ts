@@ -25,6 +25,7 @@ import {
   retentionModes,
 } from "../model/types.ts";
 import { remoteRuleField } from "../remotes/remote-codec.ts";
+import { type FilteredRule, filteredRulesField } from "./filtered-rules.ts";
 import { rulesKey } from "./keys.ts";
 
 /** The rules of a folder. For each kind of rule, the innermost folder that sets it wins. */
@@ -55,6 +56,8 @@ export interface Rules {
   readonly endUploadsMs?: number | undefined;
   /** An S3 delete marker is removed once it is the only entry that S3 lists for its name. */
   readonly expiresLoneMarkers?: true | undefined;
+  /** Set only by the bucket's lifecycle configuration. In `FileRules`, it includes those of enclosing folders. */
+  readonly filtered?: readonly FilteredRule[] | undefined;
   /** The bucket's S3 lifecycle configuration in S3's own terms, for the S3 API to read. */
   readonly lifecycle?: string | undefined;
   /** The remote that holds one replica of each file and version; `none` exempts a subfolder. See `remoteByRule`. */
@@ -91,7 +94,8 @@ export interface FolderRules extends Rules {
   readonly folder: string;
 }
 /** In a request, `keepFormerMs` is the period of replaced and deleted files. `storedChange` says what it sets. */
-export type RulesChange = OrNull<Omit<Rules, "own" | "trashMs">>;
+export type RulesChange = OrNull<RequestedRules>;
+type RequestedRules = Omit<Rules, "own" | "trashMs" | "filtered">;
 
 /** A hundred years: the longest period, and that of S3 versions to which no rule gives one. */
 export const foreverMs = 36_500 * 86_400_000;
@@ -100,7 +104,7 @@ export const maxLifecycleLength = 65_536;
 
 const level = 3;
 const count = verbatim(replicaCountOf);
-const definitions: Definitions<Omit<Rules, "own" | "trashMs">> = {
+const definitions: Definitions<RequestedRules> = {
   replicas: { number: 1, level, ...count },
   later: { number: 2, level, ...rowOf<AgedReplicaCount>({ afterMs: integer, replicas: count }) },
   removeAfterMs: { number: 3, level, ...integer },
@@ -127,6 +131,7 @@ export const ruleFields = new OptionalFields<Rules>({
     write: (ms) => (ms === "inherited" ? null : ms),
     read: (value) => (value === null ? "inherited" : integer.read(value)),
   },
+  filtered: { number: 18, level: 6, ...filteredRulesField },
 });
 
 const decodeCache = new DecodeCache<readonly FolderRules[]>();
@@ -156,7 +161,22 @@ export function inheritRules(outer: FileRules, row: FolderRules | undefined): Fi
   // Enabling versioning must not shorten the time for which the files of a folder with a trash can be restored.
   const outlasts = typeof trashMs === "number" && trashMs > (outer.keepFormerMs ?? trashMs);
   const inherited = outlasts ? { ...outer, keepFormerMs: trashMs } : outer;
-  return keepUndoMs === undefined ? { ...inherited, ...inForce } : { ...inherited, ...inForce, keepUndoMs };
+  const rules = keepUndoMs === undefined ? { ...inherited, ...inForce } : { ...inherited, ...inForce, keepUndoMs };
+  if (outer.filtered === undefined) return rules;
+  return { ...rules, filtered: [...inheritFiltered(outer.filtered, row), ...(row.filtered ?? [])] };
+}
+
+/**
+ * The filtered rules of enclosing folders reach a folder as their periods do: not past a period that the folder has set
+ * itself, and for no shorter a time than that of its trash.
+ */
+function inheritFiltered(outer: readonly FilteredRule[], row: Rules): readonly FilteredRule[] {
+  const { removeAfterMs = row.removeAfterMs ?? null } = row.own ?? {};
+  const hasOwn = { files: removeAfterMs !== null, versions: ownPeriodMs(row) !== undefined };
+  const trashMs = typeof row.trashMs === "number" ? row.trashMs : 0;
+  return outer
+    .filter(({ deletes }) => !hasOwn[deletes])
+    .map((rule) => (rule.deletes === "versions" && rule.afterMs < trashMs ? { ...rule, afterMs: trashMs } : rule));
 }
 
 /** The period that the folder gives its trash. A row from before level 6 has one period for both kinds of version. */
@@ -261,7 +281,10 @@ export const rulesField: Field<readonly FolderRules[]> = {
       return { folder: textOf(folder, maxNameBytes), ...ruleFields.readList(encoded) };
     }),
   levelOf: (ruleList) =>
-    ruleList.reduce((lowest, { own, trashMs }) => Math.max(lowest, ruleFields.levelOf({ own, trashMs })), 1),
+    ruleList.reduce(
+      (lowest, { own, trashMs, filtered }) => Math.max(lowest, ruleFields.levelOf({ own, trashMs, filtered })),
+      1,
+    ),
 };
 
 export function encodeRules(ruleList: readonly FolderRules[]): Uint8Array {

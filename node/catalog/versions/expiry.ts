@@ -7,6 +7,7 @@ import { enclosingRules } from "../folders/read-folders.ts";
 import { dueAt, importedAgeStart } from "../folders/rule-actions.ts";
 import { originalName } from "../model/names.ts";
 import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
+import { matchingRules, maxKeptNewest } from "../tables/filtered-rules.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type FolderRules, rulesFor } from "../tables/rules.ts";
 import { type HistoryEvent, historyRetentionMs, isS3Version } from "./history-entries.ts";
@@ -20,25 +21,53 @@ export interface Periods {
   readonly kept: readonly KeptPeriod[];
 }
 
-/** The entry's period, counted from when it became noncurrent. A lock may keep a version for longer. */
-export function periodOf(view: CatalogView, entry: Noncurrent): number {
+/**
+ * The entry's period, counted from when it became noncurrent. A lock may keep a version for longer. `newerCount` is how
+ * many newer noncurrent entries its name is known to have (`newer-entries.ts`).
+ */
+export function periodOf(view: CatalogView, entry: Noncurrent, newerCount = 0): number {
+  return periodUnder(periodsAround(view, entry), entry, newerCount);
+}
+
+/**
+ * The period that the version gets however many newer ones arrive. `whileAmongNewest` is set if it stays longer as long
+ * as it is among so many.
+ */
+export function assuredPeriodOf(
+  view: CatalogView,
+  version: FileRecord,
+): { readonly periodMs: number; readonly whileAmongNewest: number | undefined } {
+  const periods = periodsAround(view, version);
+  const periodMs = periodUnder(periods, version, maxKeptNewest);
+  const longestMs = periodUnder(periods, version);
+  if (periodMs === longestMs) return { periodMs, whileAmongNewest: undefined };
+  const { filtered } = rulesFor(periods.rules, originalName(version.name) ?? version.name);
+  const counts = matchingRules(filtered, "versions", version).flatMap(({ keepsNewest }) => keepsNewest ?? []);
+  return { periodMs, whileAmongNewest: Math.min(...counts) };
+}
+
+function periodsAround(view: CatalogView, entry: Noncurrent): Periods {
   const { clientId, name } = entry;
   const rules = enclosingRules(view, readClient(view, clientId), originalName(name) ?? name);
-  return periodUnder({ rules, kept: readKeptPeriods(view, clientId) }, entry);
+  return { rules, kept: readKeptPeriods(view, clientId) };
 }
 
 /** Like `periodOf`, under the given settings. */
-export function periodUnder(periods: Periods, entry: Noncurrent): number {
-  const periodMs = periodByRules(periods, entry);
+export function periodUnder(periods: Periods, entry: Noncurrent, newerCount = 0): number {
+  const periodMs = periodByRules(periods, entry, newerCount);
   if (entry.importedId === undefined || periodMs === 0 || !isS3Version(entry)) return periodMs;
   // MinIO counts to the next midnight, and an imported entry must not expire earlier than it would have there.
   const endedAt = "type" in entry ? entry.at : (entry.ended as VersionEnd).at;
   return dueAt(importedAgeStart(endedAt), periodMs) - endedAt;
 }
 
-function periodByRules({ rules, kept }: Periods, entry: Noncurrent): number {
+function periodByRules({ rules, kept }: Periods, entry: Noncurrent, newerCount: number): number {
   const name = originalName(entry.name) ?? entry.name;
-  const inForceMs = historyRetentionMs(rulesFor(rules, name), entry);
+  const inForce = rulesFor(rules, name);
+  const filtered = isS3Version(entry) ? inForce.filtered : undefined;
+  const inForceMs = matchingRules(filtered, "versions", "type" in entry ? undefined : entry)
+    .filter(({ keepsNewest = 0 }) => keepsNewest <= newerCount)
+    .reduce((shortestMs, { afterMs }) => Math.min(shortestMs, afterMs), historyRetentionMs(inForce, entry));
   if (kept.length === 0) return inForceMs;
   const part = isS3Version(entry) ? "s3" : "undo";
   const ruledFolder = rules.findLast((row) => name.startsWith(row.folder) && setsPeriod(row, part))?.folder ?? "";

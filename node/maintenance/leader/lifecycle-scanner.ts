@@ -34,6 +34,7 @@ import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 import { RulesCache } from "./rules-cache.ts";
+import { expireSurplusVersions } from "./surplus-versions.ts";
 
 export interface LifecycleScannerOptions extends DiskFillOptions {
   readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
@@ -80,8 +81,11 @@ export class LifecycleScanner {
         if (lastScan?.rules === fingerprint && !this.#isDueAgain(lastScan, nowMs)) continue;
         const uploads = this.#uploadsFingerprint();
         let isWaiting = false;
-        for (const folder of foldersToScan(all)) if (yield* this.#scanFolder(clientId, folder)) isWaiting = true;
+        for (const folder of foldersToScan(all, actsOnFiles))
+          if (yield* this.#scanFolder(clientId, folder)) isWaiting = true;
         const notBeforeMs = nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
+        for (const folder of foldersToScan(all, countsVersions))
+          yield* expireSurplusVersions(this.#options.cluster, { clientId, folder, rules: all, nowMs: clock.wallMs() });
         this.#lastScans.set(clientId, {
           rules: fingerprint,
           atMs: nowMs,
@@ -154,14 +158,21 @@ export class LifecycleScanner {
   }
 }
 
-/** The outermost folders that have rules for current files. Scanning them covers the nested folders. */
-function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
+function actsOnFiles({ replicas, later, removeAfterMs, filtered = [] }: FolderRules): boolean {
+  return (replicas ?? later ?? removeAfterMs) !== undefined || filtered.some(({ deletes }) => deletes === "files");
+}
+
+function countsVersions({ filtered = [] }: FolderRules): boolean {
+  return filtered.some(({ keepsNewest }) => keepsNewest !== undefined);
+}
+
+/** The outermost folders whose rules need the scan. Scanning them covers the nested folders. */
+function foldersToScan(rules: readonly FolderRules[], needsScan: (row: FolderRules) => boolean): readonly string[] {
   const folders: string[] = [];
   // The rules are sorted by folder, so subfolders directly follow their parent.
-  for (const { folder, replicas, later, removeAfterMs } of rules) {
+  for (const { folder } of rules.filter(needsScan)) {
     const last = folders.at(-1);
-    const isCovered = last !== undefined && folder.startsWith(last);
-    if (!isCovered && (replicas ?? later ?? removeAfterMs) !== undefined) folders.push(folder);
+    if (last === undefined || !folder.startsWith(last)) folders.push(folder);
   }
   return folders;
 }

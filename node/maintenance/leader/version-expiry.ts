@@ -19,6 +19,7 @@ import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
+import { shortestVersionPeriodMs } from "../../catalog/tables/filtered-rules.ts";
 import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
@@ -264,9 +265,13 @@ class ClientScan {
 function shortestRetentionMs(rules: readonly FolderRules[]): number {
   if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
   const atRoot = rulesFor(rules, "").keepUndoMs ?? 0;
+  // The rules that count versions are applied by `surplus-versions.ts`.
+  const byAge = rules.flatMap(({ filtered = [] }) =>
+    shortestVersionPeriodMs(filtered.filter(({ keepsNewest }) => keepsNewest === undefined)),
+  );
   return rules.reduce(
     (min, row) => Math.min(min, row.keepFormerMs ?? min, trashPeriodMs(row) ?? min, row.removeAfterMs || min),
-    atRoot,
+    Math.min(atRoot, ...byAge),
   );
 }
 

@@ -10,15 +10,17 @@ import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
-import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { readRemote, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
+import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
+import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -105,21 +107,31 @@ async function planVersions(
 ): Promise<RulesPlan["versions"]> {
   const nowMs = options.clock.wallMs();
   const versions = { deleted: 0, bytes: 0, shortened: 0 };
-  for await (const version of recordsUnder(options, request, noncurrentPrefixOf(request.folder))) {
-    const expiryMs = expiryOf(version, request.after);
+  const { clientId, folder, before, after } = request;
+  const newer = new NewerEntries(options.replication.catalog, clientId, after.rules);
+  for await (const entry of noncurrentEntries((range) => pagesOf(options, request, range), clientId, folder)) {
+    if (entry.type === "marker") {
+      newer.keep(entry);
+      continue;
+    }
+    const version = entry.record;
+    const expiryMs = expiryOf(version, after, newer.of(entry).count);
     if (expiryMs <= nowMs) {
       versions.deleted += 1;
       versions.bytes += version.blob.sizeBytes;
       continue;
     }
-    if (expiryMs < expiryOf(version, request.before)) versions.shortened += 1;
+    newer.keep(entry);
+    // Newer versions may arrive at any time.
+    const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(version, before, count);
+    if (isShortened(0) || isShortened(maxKeptNewest)) versions.shortened += 1;
     planner.add(version, rulesFor(request.after.rules, versionRefOf(version).name), undefined);
   }
   return versions;
 }
 
-function expiryOf(version: FileRecord, periods: Periods): WallMs {
-  return Math.max(lockedUntil(version), expiresAt(version.ended?.at ?? 0, periodUnder(periods, version)));
+function expiryOf(version: FileRecord, periods: Periods, newerCount: number): WallMs {
+  return Math.max(lockedUntil(version), expiresAt(version.ended?.at ?? 0, periodUnder(periods, version, newerCount)));
 }
 
 async function planUploads(options: Options, request: PlanRequest): Promise<number> {
@@ -137,14 +149,19 @@ export async function* recordsUnder(
   { clientId, isAborted }: Pick<PlanRequest, "clientId" | "isAborted">,
   prefix: string,
 ): AsyncGenerator<FileRecord> {
-  const scan = {
-    signal: new AbortController().signal,
-    range: fileRange(clientId, prefix, undefined),
-    read: (row: Row) => listedFile(clientId, row),
-  };
+  for await (const rows of pagesOf(options, { isAborted }, fileRange(clientId, prefix, undefined)))
+    yield* rows.map((row) => listedFile(clientId, row));
+}
+
+async function* pagesOf(
+  options: Options,
+  { isAborted }: Pick<PlanRequest, "isAborted">,
+  range: KeyRange,
+): AsyncGenerator<readonly Row[]> {
+  const scan = { signal: new AbortController().signal, range, read: (row: Row) => row };
   for await (const page of throttledScan(options, scan)) {
     if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
-    yield* page;
+    yield page;
   }
 }
 

@@ -280,6 +280,11 @@ async function buildRulesCommand(
   const { catalog, applied: index } = options.replication;
   const before = bucketRules(options, grant, bucket);
   const after = change(before);
+  if (after.some(({ filtered }) => filtered !== undefined) && !hasFeature(readLevel(catalog), "filteredLifecycle"))
+    throw new DepositoError(
+      "precondition-failed",
+      "lifecycle rules by tag, size, date or number of versions need cluster level 6: upgrade every node, and then run deposito node raise-level",
+    );
   const outer = bucket === "" ? [] : bucketRules(options, grant, "");
   const kept = guardPeriods(
     { index, before: [...outer, ...before], after: [...outer, ...after], kept: readKeptPeriods(catalog, clientId) },

@@ -8,7 +8,7 @@ import { type Version, version } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import { periodOf } from "../../catalog/versions/expiry.ts";
+import { assuredPeriodOf } from "../../catalog/versions/expiry.ts";
 import { type HistoryEntry, type HistoryEvent, namedAtOf } from "../../catalog/versions/history-entries.ts";
 import { entryOf, followMoves } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
@@ -45,6 +45,8 @@ export interface ListedVersion {
   readonly record: FileRecord;
   /** When the version's period ends; undefined for the current version. */
   readonly keptUntil: WallMs | undefined;
+  /** It stays beyond `keptUntil` while it is among this many newest noncurrent entries of its name. */
+  readonly whileAmongNewest?: number | undefined;
 }
 export interface VersionsPage {
   readonly versions: readonly ListedVersion[];
@@ -145,5 +147,7 @@ function scopeOf(
 }
 
 function toListedVersion(view: CatalogView, { record }: Extract<HistoryEntry, { type: "version" }>): ListedVersion {
-  return { record, keptUntil: record.ended && record.ended.at + periodOf(view, record) };
+  if (record.ended === undefined) return { record, keptUntil: undefined };
+  const { periodMs, whileAmongNewest } = assuredPeriodOf(view, record);
+  return { record, keptUntil: record.ended.at + periodMs, whileAmongNewest };
 }

@@ -7,6 +7,7 @@ import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { mayBypassGovernance, requireAction, requireAttributes } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
+import { requireRetagging } from "../request/retagging.ts";
 import type { RequestContext } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry } from "./s3-find.ts";
@@ -48,6 +49,7 @@ export async function editVersion(
     if (entry?.type !== "version") return undefined;
     const { record } = entry;
     expect?.(record);
+    requireRetagging(replication.catalog, grant, record, changes.attributes);
     const command = idempotency?.next();
     const outcome = await proposeAs(grant, replication, {
       type: "edit",

@@ -1,23 +1,32 @@
 /**
  * Validates the rules of a PutBucketLifecycleConfiguration request, and converts each enabled rule to the catalog's
- * folder rules. Rejects unsupported features, such as tag filters.
+ * folder rules. Rejects unsupported features by name.
  */
 
 import type { ReplicaCount } from "../../../base/ids.ts";
 import type { S3Settings } from "../../../base/settings.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
+import { type FilteredRule, maxKeptNewest } from "../../../catalog/tables/filtered-rules.ts";
 import { foreverMs } from "../../../catalog/tables/rules.ts";
 import {
   combineRules,
   type Transition,
   type TransitionRules,
 } from "../../../service/folders/lifecycle/combine-rules.ts";
-import type { LifecycleRule } from "../../../service/folders/lifecycle/configuration.ts";
+import { expiresMarkers, type LifecycleRule } from "../../../service/folders/lifecycle/configuration.ts";
 import { dayMs, maxRuleIdLength } from "../../../service/folders/lifecycle/folder-rules.ts";
 import type { RemoteName } from "../../../service/remotes/types.ts";
 import { S3Error } from "../errors.ts";
 import { replicasOfClass } from "../object/attributes.ts";
 import type { LifecycleDocument, RuleElement } from "./document.ts";
+import { parseFilter } from "./parse-filter.ts";
+import { invalid, malformed, parseInteger } from "./values.ts";
+
+type NamedRule = RuleElement & { readonly ID: string };
+type Deletion = Pick<FilteredRule, "deletes" | "afterMs" | "onDate" | "keepsNewest">;
+
+/** A deletion that depends only on prefix and age is the folder's period. */
+const periodKinds = { files: "removeAfterMs", versions: "keepFormerMs" } as const;
 
 const maxDays = foreverMs / dayMs;
 
@@ -29,10 +38,9 @@ interface StorageClasses extends S3Settings {
 /** The explanation for each unsupported element, by name. */
 const unsupportedReasons: Readonly<Record<string, string>> = {
   Date: "specify Days instead",
-  Tag: "rules can filter only by prefix",
-  ObjectSizeGreaterThan: "rules apply to objects of all sizes",
-  ObjectSizeLessThan: "rules apply to objects of all sizes",
-  NewerNoncurrentVersions: "noncurrent versions expire by age, not by count",
+  ExpiredObjectAllVersions: "use Expiration together with NoncurrentVersionExpiration",
+  AllVersionsExpiration: "use Expiration together with NoncurrentVersionExpiration",
+  DelMarkerExpiration: "use NoncurrentVersionExpiration together with ExpiredObjectDeleteMarker",
   NoncurrentVersionTransition: "noncurrent versions keep their replica count",
 };
 
@@ -57,8 +65,8 @@ export function parseLifecycleRules(
     const isOn = isEnabled(rule);
     if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isInvalidDate(action?.Date)))
       throw invalid("'Date' must be at midnight GMT");
-    const ID = rule.ID || unusedRuleId(ids, index + 1, rules.length);
-    return { told: { ...rule, ID }, asks: isOn ? toFolderRules(rule, bucket, settings) : undefined };
+    const told = { ...rule, ID: rule.ID || unusedRuleId(ids, index + 1, rules.length) };
+    return { told, asks: isOn ? toFolderRules(told, bucket, settings) : undefined };
   });
   requireOneTransition(parsed.flatMap(({ asks }) => asks ?? []));
   return parsed;
@@ -87,7 +95,11 @@ function unusedRuleId(taken: ReadonlySet<string>, number: number, ruleCount: num
 }
 
 function isInvalidDate(date: string | undefined): boolean {
-  return date !== undefined && !/^\d{4}-\d\d-\d\d(?:T00:00:00(?:\.0+)?Z)?$/.test(date.trim());
+  if (date === undefined) return false;
+  const [, day = ""] = /^(\d{4}-\d\d-\d\d)(?:T00:00:00(?:\.0+)?Z)?$/.exec(date.trim()) ?? [];
+  const ms = Date.parse(day);
+  // `Date.parse` turns 30 February into a day in March. The year 1 is the unset time of Go, and would delete everything.
+  return !(ms >= 0 && new Date(ms).toISOString().startsWith(day));
 }
 
 function isEnabled({ Status }: RuleElement): boolean {
@@ -95,12 +107,8 @@ function isEnabled({ Status }: RuleElement): boolean {
   throw malformed("the Status of a Rule must be Enabled or Disabled");
 }
 
-function toFolderRules(rule: RuleElement, bucket: string, settings: StorageClasses): TransitionRules {
-  const {
-    Expiration: expiration,
-    NoncurrentVersionExpiration: noncurrent,
-    AbortIncompleteMultipartUpload: uploads,
-  } = rule;
+function toFolderRules(rule: NamedRule, bucket: string, settings: StorageClasses): TransitionRules {
+  const { Expiration: expiration, AbortIncompleteMultipartUpload: uploads } = rule;
   const actions = [
     "Expiration",
     "Transition",
@@ -108,40 +116,72 @@ function toFolderRules(rule: RuleElement, bucket: string, settings: StorageClass
     "AbortIncompleteMultipartUpload",
   ] as const;
   requireOnly("Rule", rule, ["ID", "Status", "Prefix", "Filter", ...actions]);
-  requireOnly("Expiration", expiration, ["Days", "ExpiredObjectDeleteMarker"]);
-  // `NewerNoncurrentVersions` of 0 has no effect, so it is accepted.
-  if (noncurrent?.NewerNoncurrentVersions !== "0")
-    requireOnly("NoncurrentVersionExpiration", noncurrent, ["NoncurrentDays"]);
+  requireOnly("Expiration", expiration, ["Days", "Date", "ExpiredObjectDeleteMarker"]);
   const later = parseTransition(rule, settings);
   if (actions.every((action) => rule[action] === undefined))
     throw new S3Error("InvalidRequest", "At least one action needs to be specified in a rule");
   if (!/^(?:true|false)$/.test(expiration?.ExpiredObjectDeleteMarker?.trim() ?? "false"))
     throw malformed("ExpiredObjectDeleteMarker must be true or false");
-  const isForMarkers = expiration?.Days === undefined && expiration?.ExpiredObjectDeleteMarker !== undefined;
-  const folder = bucket + parsePrefix(rule);
+  const { prefix, conditions } = parseFilter(rule);
+  const folder = bucket + prefix;
   // A prefix need not be a valid name itself: `tmp/.` is invalid, but it is a prefix of `tmp/.cache`.
   parseFileName(folder.replace(/\.$/, "x"));
+  if (conditions !== undefined) requireFilterableActions(rule);
+  const deletions = [parseExpiration(rule), parseNoncurrentExpiration(rule)].filter((each) => each !== undefined);
+  const isPeriod = ({ onDate, keepsNewest }: Deletion) => (conditions ?? onDate ?? keepsNewest) === undefined;
+  const periods = deletions.filter(isPeriod).map(({ deletes, afterMs }) => [periodKinds[deletes], afterMs]);
+  const filtered = deletions.filter((each) => !isPeriod(each)).map((each) => ({ id: rule.ID, ...each, ...conditions }));
   return {
     folder,
-    ...(expiration && !isForMarkers && { removeAfterMs: parseDaysAsMs("Expiration", expiration, "Days", 1) }),
-    ...(noncurrent && { keepFormerMs: parseDaysAsMs("NoncurrentVersionExpiration", noncurrent, "NoncurrentDays", 1) }),
+    ...Object.fromEntries(periods),
     ...(uploads && {
       endUploadsMs: parseDaysAsMs("AbortIncompleteMultipartUpload", uploads, "DaysAfterInitiation", 1),
     }),
     ...(later && { later }),
+    ...(filtered.length > 0 && { filtered }),
   };
 }
 
-/** Returns the key prefix that the rule applies to. */
-function parsePrefix({ Prefix, Filter }: RuleElement): string {
-  if ((Prefix === undefined) === (Filter === undefined))
-    throw malformed("a Rule must have either a Filter or a Prefix");
-  if (Filter === undefined) return Prefix ?? "";
-  requireOnly("Filter", Filter, ["Prefix", "And"]);
-  requireOnly("And", Filter.And, ["Prefix"]);
-  if (Filter.And !== undefined && Filter.Prefix !== undefined)
-    throw malformed("a Filter must have only one condition; combine several with And");
-  return (Filter.And ?? Filter).Prefix ?? "";
+/** Uploads and delete markers have neither tags nor a size, so S3 refuses such filters for them too. */
+function requireFilterableActions(rule: NamedRule): void {
+  if (rule.Transition !== undefined)
+    throw new S3Error(
+      "NotImplemented",
+      "Transition is not supported in a rule that filters by tag or size: filter by prefix only",
+    );
+  const action = expiresMarkers(rule)
+    ? "ExpiredObjectDeleteMarker"
+    : rule.AbortIncompleteMultipartUpload && "AbortIncompleteMultipartUpload";
+  if (action !== undefined)
+    throw new S3Error(
+      "InvalidRequest",
+      `${action} cannot be specified with tags or object sizes: put it in a rule of its own`,
+    );
+}
+
+function parseExpiration({ Expiration: expiration }: RuleElement): Deletion | undefined {
+  if (expiration === undefined) return undefined;
+  const { Days, Date: date, ExpiredObjectDeleteMarker } = expiration;
+  if (date !== undefined && Days !== undefined) throw malformed("an Expiration must have either Days or a Date");
+  if (date !== undefined) return { deletes: "files", afterMs: 0, onDate: Date.parse(date.trim()) };
+  if (Days === undefined && ExpiredObjectDeleteMarker !== undefined) return undefined;
+  return { deletes: "files", afterMs: parseDaysAsMs("Expiration", expiration, "Days", 1) };
+}
+
+function parseNoncurrentExpiration({ NoncurrentVersionExpiration: action }: RuleElement): Deletion | undefined {
+  if (action === undefined) return undefined;
+  const name = "NoncurrentVersionExpiration";
+  const keepsNewest = parseInteger(
+    name,
+    { NewerNoncurrentVersions: "0", ...action },
+    "NewerNoncurrentVersions",
+    0,
+    maxKeptNewest,
+  );
+  if (keepsNewest === 0) return { deletes: "versions", afterMs: parseDaysAsMs(name, action, "NoncurrentDays", 1) };
+  // MinIO's clients send the number alone.
+  const afterMs = parseDaysAsMs(name, { NoncurrentDays: "0", ...action }, "NoncurrentDays", 0);
+  return { deletes: "versions", afterMs, keepsNewest };
 }
 
 function parseTransition(
@@ -170,11 +210,7 @@ function parseDaysAsMs<Name extends string>(
   name: Name,
   minDays: number,
 ): number {
-  const text = element[name]?.trim() ?? "";
-  if (!/^-?\d{1,10}$/.test(text)) throw malformed(`${action} needs ${name} as an integer`);
-  const days = Number(text);
-  if (days >= minDays && days <= maxDays) return days * dayMs;
-  throw invalid(`'${name}' for ${action} action must be from ${minDays} to ${maxDays}`);
+  return parseInteger(action, element, name, minDays, maxDays) * dayMs;
 }
 
 function requireOnly<Element extends object>(
@@ -189,12 +225,4 @@ function requireOnly<Element extends object>(
     "NotImplemented",
     `${unsupported} in ${parent} is not supported${reason === undefined ? "" : `: ${reason}`}`,
   );
-}
-
-function malformed(reason: string): S3Error {
-  return new S3Error("MalformedXML", `invalid lifecycle configuration: ${reason}`);
-}
-
-function invalid(reason: string): S3Error {
-  return new S3Error("InvalidArgument", reason);
 }

@@ -7,9 +7,10 @@
  *
  * So each folder that has an S3 rule of some kind gets the shortest time of all matching rules of that kind. A folder's
  * own rules are a separate fact, which the S3 API reports (`own-rules.ts`) but does not remove: where the configuration
- * sets the same kind, the own rule waits in `Rules.own`.
+ * sets the same kind, the own rule waits in `Rules.own`. Filtered rules need no translation: all that match apply.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { OrNull } from "../../../catalog/codec/optional-fields.ts";
 import {
   type FolderRules,
   foreverMs,
@@ -25,6 +26,7 @@ import {
   expiresMarkers,
   findConfiguration,
   type LifecycleConfiguration,
+  type LifecycleRule,
   type S3Rule,
   serializeConfiguration,
 } from "./configuration.ts";
@@ -44,6 +46,7 @@ export function withConfiguration(
   const previous = requestedActions(replaced);
   const next = requestedActions(configuration);
   const markerFolders = new Set(expiredMarkerFolders(configuration));
+  const byFolder = Map.groupBy(configuration?.rules.flatMap(({ asks }) => asks ?? []) ?? [], ({ folder }) => folder);
   const remoteFolders = new Set(replaced?.remoteFolders);
   const rows = new Map(joinRemotes(storedRules, previous).map((row) => [row.folder, row]));
   for (const folder of [...next.keys(), ...markerFolders]) rows.set(folder, rows.get(folder) ?? { folder });
@@ -52,7 +55,11 @@ export function withConfiguration(
       const { folder } = row;
       if (!folder.startsWith(bucket)) return row;
       const own = ownRulesOf(row, previous.get(folder), remoteFolders.has(folder));
-      return withActions(row, own, next.get(folder) ?? {}, markerFolders.has(folder));
+      const filtered = byFolder.get(folder)?.flatMap((asks) => asks.filtered ?? []) ?? [];
+      return withActions(row, own, next.get(folder) ?? {}, {
+        expiresLoneMarkers: markerFolders.has(folder) || null,
+        filtered: filtered.length === 0 ? null : filtered,
+      });
     }),
   );
   const gotRemote = rules
@@ -112,12 +119,15 @@ function ownRulesOf(row: TransitionRules, requested: LifecycleActions | undefine
   return { ...Object.fromEntries(own), ...(losesRemote && { remote: null }) };
 }
 
-/** Puts `actions` in force over the folder's own rules. Returns no row if nothing is left in it. */
+/**
+ * Puts `actions` in force over the folder's own rules, and sets `exclusive`, which only a configuration can. Returns no
+ * row if nothing is left in it.
+ */
 function withActions(
   row: FolderRules,
   ownRules: RulesChange,
   actions: LifecycleActions,
-  expiresLoneMarkers: boolean,
+  exclusive: OrNull<Pick<FolderRules, "expiresLoneMarkers" | "filtered">>,
 ): readonly TransitionRules[] {
   const isStored = (kind: keyof OwnRules) =>
     kind in actions || (kind === "keepFormerMs" && row.s3Versions !== undefined && ownRules[kind] === foreverMs);
@@ -125,7 +135,7 @@ function withActions(
   return patchRules([row], row.folder, {
     ...ownRules,
     ...actions,
-    expiresLoneMarkers: expiresLoneMarkers || null,
+    ...exclusive,
     own: own.length === 0 ? null : Object.fromEntries(own),
   });
 }
@@ -172,7 +182,24 @@ export function toS3Rules(
     const actions = inForce.get(folder) ?? {};
     return Object.keys(actions).length === 0 ? [] : toS3Rule({ folder, ...actions }, bucket, remotes);
   });
-  return [...stored.flatMap(({ asks, told }) => (asks && isChanged.has(asks.folder) ? [] : told)), ...rebuilt];
+  const kept = stored.flatMap((rule) =>
+    rule.asks && isChanged.has(rule.asks.folder) ? filteredPartOf(rule) : rule.told,
+  );
+  return [...kept, ...rebuilt];
+}
+
+/** The rule with only its filtered actions, which no folder's own rule overrides. Empty if it has none. */
+function filteredPartOf({ asks, told }: LifecycleRule): readonly S3Rule[] {
+  const targets = new Set(asks?.filtered?.map(({ deletes }) => deletes));
+  if (targets.size === 0) return [];
+  const { Expiration, NoncurrentVersionExpiration, Transition: _, AbortIncompleteMultipartUpload: __, ...rest } = told;
+  return [
+    {
+      ...rest,
+      ...(targets.has("files") && { Expiration }),
+      ...(targets.has("versions") && { NoncurrentVersionExpiration }),
+    },
+  ];
 }
 
 /** A transition to a remote that was removed only lowers the count. */

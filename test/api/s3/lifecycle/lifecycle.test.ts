@@ -135,17 +135,16 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
       return error.code;
     }
   };
-  const filtered = (filter: string) => `<Rule><Filter>${filter}</Filter><Status>Enabled</Status>${days(1)}</Rule>`;
+  const filtered = (filter: string, actions = days(1)) =>
+    `<Rule><Filter>${filter}</Filter><Status>Enabled</Status>${actions}</Rule>`;
+  const tag = "<Tag><Key>a</Key><Value>b</Value></Tag>";
+  const small = "<ObjectSizeLessThan>5</ObjectSizeLessThan>";
   const to = (name: string, after: number) =>
     `<Transition><Days>${after}</Days><StorageClass>${name}</StorageClass></Transition>`;
   const unsupported = [
-    rule("", "<Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration>"),
-    filtered("<Tag><Key>a</Key><Value>b</Value></Tag>"),
-    filtered("<And><Prefix>a</Prefix><ObjectSizeLessThan>5</ObjectSizeLessThan></And>"),
-    rule(
-      "",
-      `<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>`,
-    ),
+    filtered(tag, to2),
+    rule("", "<Transition><Date>2030-01-01</Date><StorageClass>GLACIER</StorageClass></Transition>"),
+    rule("", "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>"),
     rule("", "<Expiration><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>"),
     rule("", to("GLACIER", 1) + to("REPLICAS_2", 2)),
   ];
@@ -161,12 +160,42 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
     days(-1),
     days(36_501),
     "<Expiration><Date>2030-01-01T05:00:00Z</Date></Expiration>",
+    "<Expiration><Date>2030-02-30</Date></Expiration>",
+    "<Expiration><Date>0001-01-01T00:00:00Z</Date></Expiration>",
+    "<NoncurrentVersionExpiration><NewerNoncurrentVersions>101</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
     to("STANDARD", 1),
   ];
   for (const actions of wrong) assert.equal(refused(rule("", actions)), "InvalidArgument", actions);
   assert.equal(refused(rule("", to("COLD", 1))), "InvalidStorageClass");
   assert.equal(refused(rule("a/", days(1), "x"), rule("c/", days(1), "x")), "InvalidArgument");
   assert.equal(refused(rule("", "")), "InvalidRequest");
+  for (const [code, each] of [
+    ["nothing", filtered(`<Prefix/>${small}`)],
+    ["MalformedXML", filtered(tag + small)],
+    ["MalformedXML", rule("", "<Expiration><Days>1</Days><Date>2030-01-01</Date></Expiration>")],
+    [
+      "MalformedXML",
+      rule(
+        "",
+        "<NoncurrentVersionExpiration><NewerNoncurrentVersions>0</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+      ),
+    ],
+    ["InvalidTag", filtered("<Tag/>")],
+    ["InvalidTag", filtered(`<And>${tag}${tag}</And>`)],
+    ["InvalidArgument", filtered(`<And><ObjectSizeGreaterThan>5</ObjectSizeGreaterThan>${small}</And>`)],
+    [
+      "InvalidRequest",
+      filtered(small, "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>"),
+    ],
+    [
+      "InvalidRequest",
+      filtered(
+        tag,
+        "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>",
+      ),
+    ],
+  ] as const)
+    assert.equal(refused(each), code, each);
   const broken = ["<Expiration/>", "<Expiration><Days>one</Days></Expiration>", days(1) + days(2)];
   for (const actions of broken) assert.equal(refused(rule("", actions)), "MalformedXML", actions);
   assert.equal(

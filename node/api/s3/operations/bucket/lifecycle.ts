@@ -5,10 +5,9 @@
 
 import type { OutgoingHttpHeaders } from "node:http";
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
-import { dueAt } from "../../../../catalog/folders/rule-actions.ts";
-import { ageStartOf } from "../../../../catalog/model/record-updates.ts";
+import { fileExpiry } from "../../../../catalog/folders/rule-actions.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
-import type { FolderRules } from "../../../../catalog/tables/rules.ts";
+import type { FileRules, FolderRules } from "../../../../catalog/tables/rules.ts";
 import {
   findConfiguration,
   type LifecycleConfiguration,
@@ -107,21 +106,19 @@ function minSizeHeaders(configuration: LifecycleConfiguration | undefined): Outg
  * expire.
  */
 export function expirationHeaders({ service }: Pick<S3Options, "service">, record: FileRecord): OutgoingHttpHeaders {
-  const { removeAfterMs = 0, lifecycle } = service.rules.of(record);
-  if (removeAfterMs === 0) return {};
-  const expiresAt = new Date(Math.ceil(dueAt(ageStartOf(record), removeAfterMs) / 1000) * 1000);
+  const rules = service.rules.of(record);
+  const expiry = fileExpiry(rules, record);
+  if (expiry === undefined) return {};
+  const expiresAt = new Date(Math.ceil(expiry.at / 1000) * 1000);
   return {
-    "x-amz-expiration": `expiry-date="${expiresAt.toUTCString()}", rule-id="${encodeURIComponent(expiryRuleId(record, { lifecycle, removeAfterMs }))}"`,
+    "x-amz-expiration": `expiry-date="${expiresAt.toUTCString()}", rule-id="${encodeURIComponent(expiry.filtered?.id ?? periodRuleId(record, rules))}"`,
   };
 }
 
 /**
- * Returns the id of the lifecycle rule that expires the object, or a placeholder if the rule was not set through S3.
+ * Returns the id of the lifecycle rule that gives the object's folder its period, or a placeholder if the rule was not set through S3.
  */
-function expiryRuleId(
-  { name }: FileRecord,
-  { lifecycle, removeAfterMs }: { readonly lifecycle: string | undefined; readonly removeAfterMs: number },
-): string {
+function periodRuleId({ name }: FileRecord, { lifecycle, removeAfterMs = 0 }: FileRules): string {
   const rule = parseConfiguration({ lifecycle })?.rules.find(
     ({ asks }) => asks?.removeAfterMs === removeAfterMs && name.startsWith(asks.folder),
   );
