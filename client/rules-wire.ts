@@ -40,6 +40,24 @@ const lockMode = z.enum(["governance", "compliance"]).meta({
 });
 const retentionMeta = { description: "Locks each new version for this long. Omitted: only on request, through S3" };
 
+const filteredRule = z
+  .object({
+    id: z.string().meta({ description: "The id of the S3 lifecycle rule" }),
+    deletes: z.enum(["files", "versions"]).meta({ description: "Current files, or noncurrent S3 versions" }),
+    afterDays: days
+      .optional()
+      .meta({ description: "The age of a file, or the time since a version became noncurrent" }),
+    onDate: z.iso.date().optional().meta({ description: "From this day (UTC) on, files of any age are deleted" }),
+    keepsNewest: z.int().optional().meta({
+      description: "This many of the newest noncurrent versions and delete markers of each name stay",
+    }),
+    tags: z.record(z.string(), z.string()).optional().meta({ description: "Only what has all of these tags" }),
+    largerThanBytes: z.int().optional(),
+    smallerThanBytes: z.int().optional(),
+  })
+  .meta({ id: "FilteredRule" });
+export type FilteredRuleJson = z.infer<typeof filteredRule>;
+
 /** The rules of a folder. For each kind of rule, the longest matching prefix that sets it wins. */
 export const folderRules = z
   .object({
@@ -57,6 +75,10 @@ export const folderRules = z
       description:
         "While S3 versioning is suspended, the period of noncurrent S3 versions if it differs from `keepVersionsDays`. Only in `buckets` of `GET /v1/rules`",
     }),
+    filtered: z.array(filteredRule).optional().meta({
+      description:
+        "The S3 lifecycle rules that delete by tag, size, date or number of versions. They apply beside the folder's periods, except in a subfolder that has its own period of that kind. Only S3 changes them. Only in `buckets` of `GET /v1/rules`",
+    }),
     lock: z
       .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
       .optional()
@@ -73,13 +95,23 @@ export const allRules = z
   .object({
     folders: z.array(folderRules).meta({
       description:
-        "Without `versioned`, `lock`, `trashDays` and `s3VersionsDays`, so that sending an entry back to `PATCH` never turns on a lock",
+        "Without `versioned`, `lock`, `trashDays`, `s3VersionsDays` and `filtered`, so that sending an entry back to `PATCH` never turns on a lock",
     }),
     buckets: z
-      .array(folderRules.pick({ folder: true, versioned: true, lock: true, trashDays: true, s3VersionsDays: true }))
+      .array(
+        folderRules.pick({
+          folder: true,
+          versioned: true,
+          lock: true,
+          trashDays: true,
+          s3VersionsDays: true,
+          filtered: true,
+        }),
+      )
       .optional()
       .meta({
-        description: "Those of `folders` that have S3 versioning or a lock. Omitted by older nodes",
+        description:
+          "Those of `folders` that have S3 versioning, a lock or filtered lifecycle rules. Omitted by older nodes",
       }),
     defaultReplicas: replicas.optional().meta({
       description: "The replica count of a new file to which no rule gives one. Omitted by older nodes",

@@ -37,6 +37,10 @@ export const fileVersion = z
       description:
         "When this version expires under its folder's current rule. Versions that S3 does not list may be evicted earlier if space runs low",
     }),
+    whileAmongNewest: nonNegativeInt.optional().meta({
+      description:
+        "Set if a lifecycle rule counts versions. This one then stays beyond `keptUntil` while it is among so many newest noncurrent versions and delete markers of its name",
+    }),
     lockedUntil: lockedUntil.optional(),
     movedFrom,
   })

@@ -1,6 +1,7 @@
 /** Warns of what changes for a file that gets another name: who can read it, and when a rule deletes it. */
 
 import { isUnknownRoute } from "../../client/batch/results.ts";
+import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import { becomesListed, publicChangeOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson, PublicFolderJson } from "../../client/index.ts";
@@ -12,7 +13,12 @@ export function readPublications(session: Session): Promise<readonly PublicFolde
 }
 
 export function readRules(session: Session): Promise<readonly FolderRulesJson[]> {
-  return unlessHidden(session.client().rules.list({ signal: session.signal }));
+  return unlessHidden(
+    session
+      .client()
+      .rules.overview({ signal: session.signal })
+      .then(({ folders }) => folders),
+  );
 }
 
 /** A restricted key may not see the rules, nor the public folders of an older node. The oldest nodes have neither. */
@@ -44,7 +50,15 @@ export function earlierDeletionWarner(
   rules: readonly FolderRulesJson[],
 ): (name: string, to: string) => void {
   const named = new Set<string>();
+  const unmentioned = new Set(filteredRulesIn(rules).filter(({ deletes }) => deletes === "files"));
   return (name, to) => {
+    for (const rule of unmentioned) {
+      if (!to.startsWith(rule.folder) || name.startsWith(rule.folder)) continue;
+      unmentioned.delete(rule);
+      const { locale } = output.texts;
+      const message = filteredRuleLabels(locale).atDestination(describeFilteredRule(rule, locale));
+      output.warning({ warning: "filteredRule", folder: rule.folder, id: rule.id }, message);
+    }
     const [before, after] = [name, to].map((each) => ruleFor(rules, each, "deleteAfterDays"));
     if (!after?.value || after.value >= (before?.value || Number.POSITIVE_INFINITY) || named.has(after.folder)) return;
     const { folder, value: days } = after;

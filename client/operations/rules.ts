@@ -32,7 +32,7 @@ export class Rules {
   }
 
   /**
-   * Like `list`, with each folder's `lock`, `versioned` and other period, the replica count that applies without a rule,
+   * Like `list`, with each folder's `lock`, `versioned`, `filtered` and other period, the replica count that applies without a rule,
    * and whether this key may change rules.
    */
   async overview(options: Abortable = {}): Promise<Omit<AllRules, "buckets">> {

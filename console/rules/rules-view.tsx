@@ -15,6 +15,7 @@ import { effectiveRules, type SettingKind, settingKinds } from "../state/rules/s
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
+import { FilteredRules } from "./filtered-rules.tsx";
 import { SettingsDialog } from "./settings-dialog.tsx";
 
 /** The other kinds get a column only if some folder sets them. */
@@ -40,6 +41,7 @@ export function RulesView() {
       <ErrorMessage error={error} />
       {all === undefined && error === undefined && <p class="loading">{loading}</p>}
       {all !== undefined && <RulesTable all={all} onOpen={setOpened} />}
+      {all !== undefined && <FilteredRules folders={all.folders} folder="" />}
       {isChoosing && (
         <ChooseFolderDialog action={strings.openSettings} onChoose={setOpened} onClose={() => setChoosing(false)} />
       )}

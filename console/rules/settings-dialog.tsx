@@ -27,6 +27,7 @@ import { text } from "../text/text.ts";
 import { BucketSettings } from "./bucket-settings.tsx";
 import { ChangeForm } from "./change-form.tsx";
 import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
+import { FilteredRules } from "./filtered-rules.tsx";
 import { SettingEditor } from "./setting-editor.tsx";
 import { Row } from "./setting-row.tsx";
 
@@ -151,6 +152,7 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
           )}
         </Row>
       )}
+      <FilteredRules folders={folders} folder={folder} />
     </>
   );
 }

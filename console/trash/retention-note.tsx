@@ -1,6 +1,7 @@
 /** Says for how long a folder keeps deleted and replaced files. If it keeps none, it leads to the setting. */
 
 import { useState } from "preact/hooks";
+import { describeFilteredRule, filteredRulesAround } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import type { FolderRulesJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
@@ -8,6 +9,7 @@ import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { may } from "../state/access/own-key.ts";
 import { undoDays } from "../state/files/undo-days.ts";
+import { locale } from "../state/preferences.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -45,6 +47,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
       <p>
         {summary} {days > 0 && hasExceptions && strings.exceptions}{" "}
         {expiryDays > 0 && strings.expiry(period(expiryDays))}
+        {filteredRulesAround(rules, folder).map((rule) => ` ${describeFilteredRule(rule, locale.value)}.`)}
       </p>
       {may("configure", folder) && (
         <button type="button" class={isOff ? "button" : "button quiet"} onClick={() => setOpen(true)}>
@@ -65,7 +68,7 @@ interface Retention {
 async function readRetention(folder: string, signal: AbortSignal): Promise<Retention | undefined> {
   const api = client.peek();
   if (api === undefined) return undefined;
-  const rules = await api.rules.list({ signal });
+  const { folders: rules } = await api.rules.overview({ signal });
   if (!may("list", folder)) return { rules, leastDays: 0 };
   const { records, prefixes, next } = await api.page({ prefix: folder, delimiter: "/", limit: 1000, signal });
   const entries = [...records.filter(({ name }) => name !== folder), ...prefixes.map((name) => ({ name }))];

@@ -2,6 +2,7 @@
 
 import { useMemo, useState } from "preact/hooks";
 import type { Action } from "../../client/base/rights.ts";
+import { filteredRuleLabels } from "../../client/display/filtered-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
@@ -17,6 +18,7 @@ import { lockEndMs } from "../state/files/lock-end.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
 import { fileCount, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
+import { locale } from "../state/preferences.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
 import { take } from "../state/take.ts";
@@ -108,12 +110,16 @@ function columns(): readonly Column<TrashRow>[] {
     {
       title: strings.expires,
       kind: "state",
-      cell: ({ expiresMs, files: versions }) => (
-        <>
-          {Number.isFinite(expiresMs) ? <Time at={expiresMs} /> : strings.never}
-          {versions.some((each) => lockEndMs(each) > Date.now()) && <em>, {strings.locked}</em>}
-        </>
-      ),
+      cell: ({ expiresMs, files: versions }) => {
+        const count = versions.find((each) => each.whileAmongNewest !== undefined)?.whileAmongNewest;
+        return (
+          <>
+            {Number.isFinite(expiresMs) ? <Time at={expiresMs} /> : strings.never}
+            {count !== undefined && <em>, {filteredRuleLabels(locale.value).keptAmongNewest(count)}</em>}
+            {versions.some((each) => lockEndMs(each) > Date.now()) && <em>, {strings.locked}</em>}
+          </>
+        );
+      },
     },
   ];
 }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Locator, Page } from "playwright-core";
+import { S3Port } from "../minio-import/support/s3-port.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
@@ -117,4 +118,37 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await shows(guest.page.getByRole("dialog"), "you can see these settings but not change them");
   assert.deepEqual(await guest.page.getByRole("dialog").getByRole("button").allInnerTexts(), ["Close"]);
   await guest.assertAccessible();
+});
+
+test("Console: the Rules page, a folder's settings and its trash tell of lifecycle rules that filter", async (t) => {
+  const { browser, api, s3Port = 0, credentials, client } = await startSingleNode(t, { withS3: true });
+  const s3 = new S3Port(s3Port);
+  const action =
+    "<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
+  for (const [url, body] of [
+    ["/box", ""],
+    ["/box?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"],
+    [
+      "/box?lifecycle=",
+      `<LifecycleConfiguration><Rule><ID>few</ID><Status>Enabled</Status><Filter/>${action}</Rule></LifecycleConfiguration>`,
+    ],
+  ] as const)
+    assert.equal((await s3.send("PUT", url, { body, as: credentials })).status, 200);
+  await client.put("box/a.txt", "one");
+  await client.remove("box/a.txt");
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  const rule = "box/: deletes noncurrent versions except the newest 2 of each name (few)";
+  await user.signInAsClient(credentials);
+  await user.goTo("Rules");
+  await page.getByText(rule).waitFor();
+  await user.assertAccessible();
+  await user.screenshot("filtered-rules");
+  await page.getByRole("button", { name: /Settings.*box/ }).click();
+  await page.getByRole("dialog").getByText(rule).waitFor();
+  await user.screenshot("filtered-settings");
+  await page.goto(`${api}/console#/trash/box/`);
+  await page.getByText(rule).waitFor();
+  await page.getByText("but kept while among the newest 2").waitFor();
+  await user.screenshot("filtered-trash");
 });

@@ -25,3 +25,15 @@ test("Console: the undo period of a deletion is the shortest retention among the
   assert.equal(undoDays([{ name: "a" }], []), 0);
   assert.equal(undoDays([{ name: "a" }], undefined), undefined, "the rules are unknown");
 });
+
+test("Console: a filtered rule shortens the undo period, unless it keeps the newest versions", () => {
+  const rule = { id: "a", deletes: "versions", afterDays: 2 } as const;
+  const rules = [
+    { folder: "b/", keepVersionsDays: 30, filtered: [{ ...rule, keepsNewest: 1 }] },
+    { folder: "b/big/", filtered: [{ ...rule, largerThanBytes: 9 }] },
+  ];
+  assert.deepEqual(
+    ["b/a", "b/big/a", "b/"].map((name) => undoDays([{ name }], rules)),
+    [30, 2, 2],
+  );
+});

@@ -1,6 +1,7 @@
 /** `deposito history`: lists the version history of a file, or of all files in a folder. */
 
 import type { Command } from "commander";
+import { filteredRuleLabels } from "../../../client/display/filtered-rules.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
@@ -70,16 +71,17 @@ function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boo
 }
 
 function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
-  const { version, since, size, ended, endedAt, keptUntil } = entry;
+  const { version, since, size, ended, endedAt, keptUntil, whileAmongNewest } = entry;
   const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
   const formatTime = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
+  const counted = whileAmongNewest && filteredRuleLabels(texts.locale).whileAmongNewest(whileAmongNewest);
   const until = ended === null ? texts.now : `${names[ended]} ${formatTime(endedAt)}`;
   return [
     version,
     formatTime(since),
     sizeText(size, texts.locale),
     until,
-    lockText(entry, texts) ?? formatTime(keptUntil),
+    lockText(entry, texts) ?? (counted || formatTime(keptUntil)),
   ];
 }
 

@@ -5,6 +5,7 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
+import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../../../client/display/filtered-rules.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
 import { ageText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -203,14 +204,14 @@ async function change(
     accepted = acceptedEdit(edit, plan);
   }
   const affectsCounts = [edit.replicas, edit.later, edit.remote].some((rule) => rule !== undefined);
-  // The response leaves out a lock that stays as it is. It is read first, so that a failure cannot hide a done change.
+  // The response leaves out a lock and filtered rules, which stay. They are read first, so that a failure cannot hide a done change.
   const before = output.isJson && !affectsCounts ? [] : (await rules.overview({ signal })).folders;
   // The count and the remote may come from different folders, so only the node can tell.
   const hasRemotes = [edit, ...before].some(({ remote }) => (remote ?? noRemote) !== noRemote);
   if (affectsCounts && hasRemotes) plan ??= await rules.plan(edit, { signal });
-  const lock = before.find(({ folder }) => folder === edit.folder)?.lock;
+  const { lock, filtered } = before.find(({ folder }) => folder === edit.folder) ?? {};
   const changed = await rules.set(accepted, { signal });
-  output.result(changed, await tableOf([{ lock, ...changed }], output));
+  output.result(changed, await tableOf([{ lock, filtered, ...changed }], output));
   for (const effect of plan === undefined ? [] : effectsOf(plan, edit))
     if (effect.type === "cold-rule" || effect.type === "only-on-remote") output.note(describeEffect(effect, output));
 }
@@ -260,7 +261,7 @@ function lockText(lock: FolderRulesJson["lock"]): string {
   return lock.retention === undefined ? onRequest : `${lock.retention.mode} ${Math.ceil(lock.retention.days)} d`;
 }
 
-function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
+async function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
   const { columns, replicasAfterAge } = output.texts;
   const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
   const versions = ({ keepVersionsDays, trashDays, s3VersionsDays }: Partial<FolderRulesJson>) => {
@@ -273,7 +274,7 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
   const ifRemotes = (cell: string) => (folders.some(({ remote }) => remote !== undefined) ? [cell] : []);
   const ifLocks = (cell: string) => (folders.some(({ lock }) => lock !== undefined) ? [cell] : []);
   const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
-  return output.table(
+  const table = await output.table(
     [...head, ...ifRemotes(output.texts.remotes.column), ...ifLocks(columns.lock)],
     folders.map(({ folder, replicas, later, deleteAfterDays, endUploadsAfterDays, remote, lock, ...periods }) => [
       folder || "/",
@@ -286,6 +287,10 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
       ...ifLocks(lockText(lock)),
     ]),
   );
+  const { locale } = output.texts;
+  const filtered = filteredRulesIn(folders).map((rule) => `  ${describeFilteredRule(rule, locale)}`);
+  const { title, hint } = filteredRuleLabels(locale);
+  return filtered.length === 0 ? table : [...table, "", `${title}:`, ...filtered, hint];
 }
 
 function describeEffect(effect: RuleEffect, { texts }: Output): string {

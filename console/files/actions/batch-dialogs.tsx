@@ -39,7 +39,10 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   const { selection, file, actions } = text.value;
   const names = entries.map(({ name }) => name);
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
-  const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
+  const { key, data: rules } = useQuery(
+    "rules",
+    async (signal) => (await client.peek()?.rules.overview({ signal }))?.folders,
+  );
   // The sum is also 0 until the sizes of folders have loaded.
   const { data: isEmpty = false } = useQuery("empty", async () => sum.files === 0 && (await areEmptyFolders(names)));
   const { warning, isTurningOn, prepare } = useLossWarning(isEmpty ? [] : names, rules);

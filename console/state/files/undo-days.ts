@@ -1,5 +1,6 @@
 /** Computes from the folder rules how long a deletion can be undone, for the delete confirmation dialog. */
 
+import { filteredRulesAround } from "../../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import type { FolderRulesJson } from "../../../client/index.ts";
 import type { Entry } from "./entries.ts";
@@ -18,7 +19,11 @@ export function undoDays(
     // A folder may contain subfolders with a shorter retention.
     const inside = name.endsWith("/") ? versioned.filter(({ folder }) => folder.startsWith(name)) : [];
     const own = ruleFor(rules, name, "keepVersionsDays")?.value ?? 0;
-    return Math.min(own, ...inside.map(({ keepVersionsDays = 0 }) => keepVersionsDays));
+    // A file that is deleted now is the newest of its name, which a rule that counts versions keeps.
+    const filtered = filteredRulesAround(rules, name).flatMap(({ deletes, keepsNewest, afterDays = 0 }) =>
+      deletes === "versions" && keepsNewest === undefined ? afterDays : [],
+    );
+    return Math.min(own, ...filtered, ...inside.map(({ keepVersionsDays = 0 }) => keepVersionsDays));
   };
   return entries.length === 0 ? 0 : Math.min(...new Set(entries.map(daysOf)));
 }

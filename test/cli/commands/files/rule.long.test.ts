@@ -107,3 +107,23 @@ test("rule: --lock warns, locks new files, and can be stopped but not removed", 
   assert.equal((await client.put("vault/after", "x")).lockedUntil, undefined);
   assert.match((await rule("ls")).stdout, / on-request/);
 });
+
+test("rule: ls, history and mv tell of the lifecycle rules that filter", async () => {
+  const { api, client, run } = await startCliUser();
+  const grant = await api.service.authenticate(api.client);
+  await api.service.rules.set(grant, "box/", { s3Versions: "enabled" });
+  const filtered = [
+    { id: "few", deletes: "versions", afterMs: 0, keepsNewest: 2 },
+    { id: "tmp", deletes: "files", afterMs: 86_400_000, tags: [{ key: "kind", value: "tmp" }] },
+  ] as const;
+  await api.service.rules.replace(grant, "box/", (rows) => [...rows, { folder: "box/in/", filtered }], {
+    isLifecycle: true,
+  });
+  for (const name of ["box/a", "box/in/a"]) await client.put(name, name);
+  const { stdout } = await run(["rule", "ls"]);
+  assert.match(stdout, /box\/in\/: deletes noncurrent versions except the newest 2 of each name \(few\)/);
+  assert.match(stdout, /box\/in\/: deletes files tagged kind=tmp, after 1 d \(tmp\)/);
+  await client.put("box/in/a", "other");
+  assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2/);
+  assert.match((await run(["mv", "box/a", "box/in/b"])).stderr, /applies at the new name: .*\(tmp\)/);
+});

@@ -70,11 +70,15 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const visible = await service.rules.visibleTo(grant);
         const buckets = visible
-          .map((rules) => ({ ...bucketJson(rules), ...otherPeriodJson(rules, inForceOf(grant, rules)) }))
+          .map((rules) => ({
+            ...bucketJson(rules),
+            ...otherPeriodJson(rules, inForceOf(grant, rules)),
+            ...filteredJson(rules),
+          }))
           .filter(hasFields);
         const described = new Set(
-          buckets.flatMap(({ folder, trashDays, s3VersionsDays }) =>
-            (trashDays ?? s3VersionsDays) === undefined ? [] : folder,
+          buckets.flatMap(({ folder, trashDays, s3VersionsDays, filtered }) =>
+            (trashDays ?? s3VersionsDays ?? filtered) === undefined ? [] : folder,
           ),
         );
         // Omit folders that have only S3 bucket settings; the S3 API reports those.
@@ -228,6 +232,16 @@ function folderRulesJson(
     ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
     ...(remote !== undefined && { remote }),
   };
+}
+
+function filteredJson(rules: FolderRules): Pick<FolderRulesJson, "filtered"> {
+  const filtered = rules.filtered?.map(({ afterMs, onDate, tags, ...rule }) => ({
+    ...rule,
+    ...(afterMs > 0 && { afterDays: afterMs / dayMs }),
+    ...(onDate !== undefined && { onDate: new Date(onDate).toISOString().slice(0, 10) }),
+    ...(tags && { tags: Object.fromEntries(tags.map(({ key, value }) => [key, value])) }),
+  }));
+  return filtered === undefined ? {} : { filtered };
 }
 
 function hasFields(rules: FolderRulesJson): boolean {

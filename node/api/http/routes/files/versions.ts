@@ -365,7 +365,7 @@ function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
   return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.may("list", to) && { to }) };
 }
 
-function versionJson({ record, keptUntil }: ListedVersion): FileVersion {
+function versionJson({ record, keptUntil, whileAmongNewest }: ListedVersion): FileVersion {
   const { blob, contentType, ended } = record;
   return {
     ...versionRefOf(record),
@@ -376,6 +376,7 @@ function versionJson({ record, keptUntil }: ListedVersion): FileVersion {
     ended: ended === undefined ? null : ended.how === "removed" ? "deleted" : "replaced",
     endedAt: ended === undefined ? null : isoTime(ended.at),
     keptUntil: keptUntil === undefined ? null : isoTime(keptUntil),
+    ...(whileAmongNewest !== undefined && { whileAmongNewest }),
     ...lockJson(record),
   };
 }
