@@ -20,6 +20,7 @@ import { checkRulesSize, folderLimits } from "../../service/folders/limits.ts";
 import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
+import { requireCountedByMinio } from "./lifecycle-differences.ts";
 import { translateBucketPolicy } from "./read-bucket-policy.ts";
 import { attempt, Refusal } from "./system-files.ts";
 
@@ -114,7 +115,8 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   const parse = (Rule: readonly RuleElement[]) =>
     parseLifecycleRules({ Rule }, prefixOf(bucket), { domains: [], storageClasses: {} });
   const accepted: RuleElement[] = [];
-  for (const [index, rule] of (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter).entries()) {
+  const stored = (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter);
+  for (const [index, rule] of stored.entries()) {
     const subject = `lifecycle rule ${rule.ID || index + 1} of bucket ${bucket}`;
     if (rule.Status === "Enabled" && rule.Transition !== undefined)
       report({
@@ -125,6 +127,7 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
     else
       await attempt(report, "lifecycle", subject, () => {
         parse([rule]);
+        requireCountedByMinio(rule, stored.slice(0, index));
         accepted.push(rule);
       });
   }

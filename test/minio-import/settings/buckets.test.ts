@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PublicName } from "../../../node/catalog/model/names.ts";
+import { withoutMinimumSizes } from "../../../node/minio-import/settings/lifecycle-differences.ts";
 import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
 import { root } from "../support/s3-port.ts";
 import { account, bucket, createdAt, documentOf, importSettings, read, volumeOf } from "./system-volume.ts";
@@ -35,7 +36,7 @@ test("Import: a bucket keeps its creation time, versioning, periods and policy, 
 
 test("Import: a refused lifecycle rule is left out alone, and a rule with an odd filter keeps its prefix", async () => {
   const rules = lifecycle(
-    `<Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>${expiry(1)}`,
+    "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>",
     `<Filter></Filter><Prefix>tmp/</Prefix>${expiry(2)}`,
     `<Transition><Days>1</Days><StorageClass>REPLICAS_1</StorageClass></Transition>`,
     expiry(9),
@@ -52,6 +53,32 @@ test("Import: a refused lifecycle rule is left out alone, and a rule with an odd
       { folder: "logs/", removeAfterMs: 9 * dayMs },
     ],
   );
+});
+
+test("Import: a rule that counts versions is left out if some release of MinIO would not have applied it", async () => {
+  const counting = (filter: string, count: number) =>
+    `<Filter>${filter}</Filter><NoncurrentVersionExpiration><NewerNoncurrentVersions>${count}</NewerNoncurrentVersions></NoncurrentVersionExpiration>`;
+  const rules = lifecycle(
+    counting("<Tag><Key>a</Key><Value>b</Value></Tag>", 9),
+    counting("<Prefix>a/</Prefix>", 3),
+    counting("<Prefix>a/b/</Prefix>", 2),
+    counting("<Prefix>c/</Prefix>", 1),
+    counting("", 3),
+  );
+  const { reported } = await read(volumeOf(bucket("logs", rules)));
+  assert.deepEqual(reported, [
+    "lifecycle: lifecycle rule r0 of bucket logs",
+    "lifecycle: lifecycle rule r2 of bucket logs",
+  ]);
+});
+
+test("Import: a bucket with compressed objects loses its rules with a minimum size, and no others", async () => {
+  const sized = (name: string) => `<Filter><${name}>9</${name}></Filter>${expiry(1)}`;
+  const rules = lifecycle(sized("ObjectSizeGreaterThan"), sized("ObjectSizeLessThan"));
+  const { settings } = await read(volumeOf(bucket("logs", rules)));
+  const reported: string[] = [];
+  const left = withoutMinimumSizes(settings.buckets[0]?.lifecycle, "logs", ({ subject }) => reported.push(subject));
+  assert.deepEqual([reported, left?.rules.map(({ told }) => told.ID)], [["lifecycle rule r0 of bucket logs"], ["r1"]]);
 });
 
 test("Import: a bucket policy gives anonymous callers and keys the rights that they had in MinIO", async (t) => {

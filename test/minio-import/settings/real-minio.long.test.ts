@@ -19,6 +19,9 @@ anonymous set download minio/web
 anonymous set download minio/logs/open/
 tag set minio/web team=shop
 ilm rule add --expire-days 30 minio/logs
+ilm rule add --expire-days 1 --tags a=b minio/vault
+ilm rule add --expire-days 2 --size-gt 1KiB minio/vault
+ilm rule add --noncurrent-expire-newer 3 minio/vault
 event rm --force minio/logs
 quota set minio/logs --size 1GiB
 quota clear minio/logs
@@ -56,6 +59,10 @@ for (const diskCount of [1, 4])
     assert.equal(row("web")?.createdAt, Date.parse(/web<\/Name><CreationDate>([^<]+)/.exec(listing)?.[1] ?? ""));
     assert.deepEqual([row("web")?.settings?.tags, row("web")?.publication?.reads], [{ team: "shop" }, ["*"]]);
     assert.deepEqual([row("logs")?.rules?.removeAfterMs, row("logs")?.publication?.lists], [30 * dayMs, ["open/"]]);
+    assert.deepEqual(
+      row("vault")?.rules?.filtered?.map((rule) => rule.tags ?? rule.largerThanBytes ?? rule.keepsNewest),
+      [[{ key: "a", value: "b" }], 1024, 3],
+    );
     assert.deepEqual(row("vault")?.rules?.retention, { mode: "governance", forMs: 3 * dayMs });
     for (const id of ["anna", "of-root"]) assert.deepEqual(await rightsOf(id), allRights);
     for (const id of ["bob", "edited"]) assert.deepEqual(await rightsOf(id), [{ prefix: "docs/", actions: ["get"] }]);
