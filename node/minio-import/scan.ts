@@ -11,6 +11,7 @@ import { checkObject, problemOf } from "./objects/check-object.ts";
 import { replicaProblem } from "./objects/replica.ts";
 import { type ReportProblem, UnreadableError } from "./problems.ts";
 import type { Totals } from "./progress.ts";
+import { withoutMinimumSizes } from "./settings/lifecycle-differences.ts";
 import { readSettings, type Settings } from "./settings/settings.ts";
 
 /** After this long, MinIO deletes an unfinished upload. */
@@ -33,7 +34,7 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   const digest = await Digest.ofSettings(volume);
   const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id ?? replacementRootUser });
   await reportUploads(volume, report);
-  const [withHistory, replicas] = [new Set<string>(), new Set<string>()];
+  const [withHistory, withCompression, replicas] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const { name } of settings.buckets)
     for await (const object of volume.objects(name, report)) {
       job.stop.throwIfAborted();
@@ -48,15 +49,22 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
       for (const version of object.versions) {
         const isReadable = version.unreadable === undefined;
         if (verify && isReadable && !version.isMarker) await readAll(object, version, report);
+        if ("x-minio-internal-compression" in version.internal) withCompression.add(name);
         totals.versions++;
         totals.bytes += version.sizeBytes;
         if (isReadable) readableBytes += version.sizeBytes;
       }
     }
   // A bucket's folder may have been copied without its settings. MinIO then serves its versions, and adds none.
-  const buckets = settings.buckets.map((bucket) =>
-    withHistory.has(bucket.name) ? { ...bucket, s3Versions: bucket.s3Versions ?? "suspended" } : bucket,
-  );
+  const buckets = settings.buckets
+    .map((bucket) =>
+      withHistory.has(bucket.name) ? { ...bucket, s3Versions: bucket.s3Versions ?? "suspended" } : bucket,
+    )
+    .map((bucket) =>
+      withCompression.has(bucket.name)
+        ? { ...bucket, lifecycle: withoutMinimumSizes(bucket.lifecycle, bucket.name, report) }
+        : bucket,
+    );
   return { volume, settings: { ...settings, buckets }, totals, readableBytes, digest: String(digest) };
 }
 

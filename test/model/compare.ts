@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import type { BucketPage } from "../../client/bucket-wire.ts";
 import type { FileVersion, PastPage, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
+import { agesOf } from "./filtered-rules.ts";
 import { Difference, s3Listing, text, texts, uploadListing } from "./listings.ts";
 import type { Model } from "./model.ts";
 import { checkPast } from "./past.ts";
@@ -224,7 +225,7 @@ export class Comparison {
     const listed = (list: readonly FileVersion[]) =>
       list.map(({ name, version, keptUntil }) => [name, version, keptUntil]);
     const expected = (list: readonly Version[]) =>
-      list.map((each) => [each.name, each.number, iso(Number(each.endedAt) + model.keepMs(each))]);
+      list.map((each) => [each.name, each.number, iso(Number(each.endedAt) + model.keepMs(each, Infinity))]);
     assertSame("noncurrent versions", "name, number, kept until", listed(noncurrent), expected(names.flatMap(ended)));
     if (!isDue) return;
     const shown = (await this.#json<VersionPage>("versions?deleted=true")).versions;
@@ -309,7 +310,7 @@ export class Comparison {
     assertSame("policy", bucket, resource, publication?.pattern);
     if (this.#server.isS3Only) return;
     assertSame("ownership", bucket, await read("ownershipControls", "ObjectOwnership"), [ownership]);
-    const { blocks: set, lifecycle = [] } = this.#model.bucket(bucket);
+    const { blocks: set, lifecycle = [], filtered = [] } = this.#model.bucket(bucket);
     assertSame(
       "blocks",
       bucket,
@@ -323,7 +324,7 @@ export class Comparison {
       "lifecycle",
       `${bucket}: ${tags.join(", ")}`,
       rules.map((rule) => tags.map((tag) => text(rule, tag) || undefined)),
-      [...lifecycle, ...this.#ownPeriods(bucket)].map((rule) => [
+      [...lifecycle, ...filtered.map(agesOf), ...this.#ownPeriods(bucket)].map((rule) => [
         rule.folder.slice(bucket.length + 1) || undefined,
         ...ageKinds.map((kind) => rule[kind]?.toString()),
       ]),

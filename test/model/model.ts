@@ -1,4 +1,5 @@
 /** The operations of the reference model: what each step changes, or why it is refused. */
+import { withDate } from "./filtered-rules.ts";
 import { actionsOf, ageKinds, isEnabled, keepPeriods, refusalOfPeriods } from "./periods.ts";
 import { rename } from "./rename.ts";
 import { type RevertResponse, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
@@ -233,6 +234,7 @@ export class Model extends Store {
         return;
       case "lifecycle":
         this.#existing(step.bucket).lifecycle = step.rules;
+        this.bucket(step.bucket).filtered = step.filtered?.map((rule) => withDate(rule, this.now));
         for (const folder of folders)
           if (bucketOf(folder) === step.bucket) state.lifecycle[folder] = actionsOf(step.rules ?? [], folder);
         return;
@@ -445,7 +447,10 @@ export class Model extends Store {
     const inside = folders.filter((folder) => bucketOf(folder) === bucket);
     for (const folder of inside)
       lifecycle[folder] = Object.fromEntries(Object.entries(lifecycle[folder] ?? {}).filter(([, days]) => days));
-    if (inside.every((folder) => Object.keys(lifecycle[folder] ?? {}).length === 0))
+    if (
+      this.bucket(bucket).filtered === undefined &&
+      inside.every((folder) => Object.keys(lifecycle[folder] ?? {}).length === 0)
+    )
       this.bucket(bucket).lifecycle = undefined;
   }
 

@@ -1,4 +1,5 @@
 /** The reference model's periods: how long noncurrent entries are kept, and what a change of settings does to that. */
+import { type DatedRule, matching, reaching } from "./filtered-rules.ts";
 import { type Ages, type BucketName, bucketOf, dayMs, type Folder, folders, type Rules, type Step } from "./steps.ts";
 
 export const foreverDays = 36_500;
@@ -12,7 +13,12 @@ export interface Settings {
   readonly s3Days: Readonly<Partial<Record<Folder, number | undefined>>>;
   /** What lifecycle configurations have put in force over them. */
   readonly lifecycle: Readonly<Partial<Record<Folder, Ages>>>;
-  readonly buckets: Readonly<Record<BucketName, { readonly status?: string; readonly versioned?: boolean }>>;
+  readonly buckets: Readonly<
+    Record<
+      BucketName,
+      { readonly status?: string; readonly versioned?: boolean; readonly filtered?: readonly DatedRule[] | undefined }
+    >
+  >;
 }
 
 /** What decides how long an entry is kept. */
@@ -20,6 +26,8 @@ export interface Aging {
   readonly name: string;
   readonly s3: "id" | "null" | undefined;
   readonly isOfS3?: boolean;
+  /** Filtered rules apply only to real entries, which have a kind. */
+  readonly kind?: string;
   /** The periods that folders had when a step shortened them without naming them. */
   kept?: readonly { readonly folder: Folder; readonly days: number; readonly isS3: boolean }[] | undefined;
 }
@@ -98,11 +106,27 @@ function periodOf(settings: Settings, path: string, isOfS3: boolean): { folder: 
   return { folder, days: Math.max(settings.rules[folder].keepVersionsDays ?? 0, ...lengthened) };
 }
 
-/** How long a noncurrent entry is kept. A period that it kept counts unless a folder further inside sets one. */
-export function keepMs(settings: Settings, entry: Aging): number {
+/**
+ * How long a noncurrent entry is kept that has so many newer noncurrent ones. A period that it kept counts unless a
+ * folder further inside sets one.
+ */
+export function keepMs(settings: Settings, entry: Aging, newer = 0): number {
   const { folder, days } = periodOf(settings, entry.name, isS3(entry));
   const kept = (entry.kept ?? []).filter((each) => each.isS3 === isS3(entry) && each.folder.startsWith(folder));
-  return dayMs * Math.max(days, ...kept.map((each) => each.days));
+  const filtered = entry.kind !== undefined && entry.s3 !== undefined ? matching(settings, "versions", entry) : [];
+  const shorter = filtered.filter(({ keeps = 0 }) => keeps <= newer).map((rule) => Number(rule.days));
+  return dayMs * Math.max(Math.min(days, ...shorter), ...kept.map((each) => each.days));
+}
+
+/** The longest period that the folder's S3 versions lose to a filtered rule which the step has not named. */
+function daysLostToFilters(step: Step, before: Settings, after: Settings, folder: Folder): number {
+  if (step.operation === "lifecycle" || before.buckets[bucketOf(folder)].versioned !== true) return 0;
+  const old = reaching(before, folder, "versions");
+  const lost = [...reaching(after, folder, "versions")].map(([at, { days }]) => {
+    const oldDays = Math.min(old.get(at)?.days ?? Infinity, periodOf(before, folder, true).days);
+    return Number(days) < oldDays ? oldDays : 0;
+  });
+  return Math.max(0, ...lost);
 }
 
 /** Whether the step itself gives the folder a period of this kind. */
@@ -123,6 +147,8 @@ export function refusalOfPeriods(step: Step, before: Settings, after: Settings):
       if (age(after) < age(before) && !isAccepted && !sets(step, ruledBy(after, folder, kind), kind))
         return "earlier expiry";
     }
+    const isExposed = reaching(after, folder, "files").size > reaching(before, folder, "files").size;
+    if (isExposed && !isAccepted && step.operation !== "lifecycle") return "earlier expiry";
     if (isEnabled(after, folder) && periodOf(after, folder, true).days === 0) return "versioning without versions";
   }
   return undefined;
@@ -142,6 +168,8 @@ export function keepPeriods(step: Step, before: Settings, after: Settings, noncu
       const isInherited = old.folder !== folder && next.folder !== folder && old.days === outerDays;
       if (!isInherited && next.days < old.days && !names(next.folder, isOfS3))
         kept.push({ folder, days: old.days, isS3: isOfS3 });
+      const lostDays = isOfS3 ? daysLostToFilters(step, before, after, folder) : 0;
+      if (lostDays > 0 && !names(next.folder, isOfS3)) kept.push({ folder, days: lostDays, isS3: true });
       // A period that the folder gets unasked must not cut off those that the entry has kept further out.
       if (old.folder !== folder && next.folder === folder && !names(folder, isOfS3))
         for (const each of entry.kept ?? [])

@@ -1,5 +1,6 @@
 /** What becomes of the rules of a renamed folder in the reference model. */
 import { isDeepStrictEqual } from "node:util";
+import { hasFilteredRules } from "./filtered-rules.ts";
 import { keepMs, restorableDays, ruleFor, ruleOf, type Settings, s3DaysOf } from "./periods.ts";
 import { bucketOf, dayMs, type Folder, folders, names, type Rules, type Step } from "./steps.ts";
 import type { Store } from "./store.ts";
@@ -15,7 +16,8 @@ export function rename(store: Store, step: Step<"rename">): void {
   const { from, into } = step;
   const moving = movingRules(state, step);
   const destination = folders.filter((folder) => folder.startsWith(into) && !folder.startsWith(from));
-  if (moving.size === 0 || destination.some((folder) => hasAny(state.lifecycle[folder]))) return;
+  const isConfigured = (folder: Folder) => hasAny(state.lifecycle[folder]) || hasFilteredRules(state, folder);
+  if (moving.size === 0 || destination.some(isConfigured)) return;
   const paths = [...names.filter((name) => store.current(name)), ...store.unfinishedUploads().map(({ name }) => name)];
   const there = rulesOf(destination, (folder) => ({ ...state.rules[folder], s3Days: state.s3Days[folder] }));
   if (!isDeepStrictEqual(there, moving)) {
@@ -29,7 +31,7 @@ export function rename(store: Store, step: Step<"rename">): void {
   if (paths.some((path) => path.startsWith(from))) return;
   for (const folder of folders.filter((each) => each.startsWith(from))) {
     const { versioned, lifecycle } = folder === `${bucketOf(folder)}/` ? store.bucket(folder) : {};
-    const isOfS3 = (versioned ?? lifecycle ?? state.s3Days[folder]) !== undefined || hasAny(state.lifecycle[folder]);
+    const isOfS3 = (versioned ?? lifecycle ?? state.s3Days[folder]) !== undefined || isConfigured(folder);
     if (!isOfS3) state.rules[folder] = {};
   }
 }

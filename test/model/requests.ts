@@ -1,5 +1,6 @@
 /** Translates each step into an S3 or HTTP API request. */
 import { createHash } from "node:crypto";
+import { type DatedRule, withDate } from "./filtered-rules.ts";
 import type { Model } from "./model.ts";
 import { ageKinds } from "./periods.ts";
 import type { Request } from "./server.ts";
@@ -39,6 +40,21 @@ export function http(method: string, path: string, json?: object): Request {
 /** `xml("A/B", "c")` is `<A><B>c</B></A>`. */
 export function xml(path: string, ...content: readonly (string | number)[]): string {
   return path.split("/").reduceRight((inner, tag) => `<${tag}>${inner}</${tag}>`, content.join(""));
+}
+
+function filteredRuleXml({ folder, deletes, days, date, keeps, tag, larger, smaller }: DatedRule): string {
+  const elements = (fields: Fields) => Object.entries(present(fields)).map(([name, value]) => xml(name, value));
+  const filter = elements({
+    Prefix: folder.replace(/^.*?\//, ""),
+    Tag: tag && xml("Key", "tag") + xml("Value", tag),
+    ObjectSizeGreaterThan: larger,
+    ObjectSizeLessThan: smaller,
+  });
+  const action =
+    deletes === "files"
+      ? xml("Expiration", ...elements({ Days: days, Date: date && iso(date) }))
+      : xml("NoncurrentVersionExpiration", ...elements({ NoncurrentDays: days, NewerNoncurrentVersions: keeps }));
+  return xml("Rule", xml("Filter/And", ...filter), xml("Status", "Enabled"), action);
 }
 
 /** `lifecycle` is the configuration that `lifecycleAgain` has read. */
@@ -165,7 +181,8 @@ export function requestFor(
         const prefix = rule.folder.slice(step.bucket.length + 1);
         return xml("Rule", xml("Filter/Prefix", prefix), xml("Status", "Enabled"), ...actions);
       });
-      return s3("PUT", `${step.bucket}?lifecycle`, {}, xml("LifecycleConfiguration", ...rules));
+      const filtered = (step.filtered ?? []).map((rule) => filteredRuleXml(withDate(rule, model.now)));
+      return s3("PUT", `${step.bucket}?lifecycle`, {}, xml("LifecycleConfiguration", ...rules, ...filtered));
     }
     case "lifecycleAgain":
       return s3("PUT", `${step.bucket}?lifecycle`, {}, lifecycle);

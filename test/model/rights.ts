@@ -32,6 +32,11 @@ export function authorize(store: Store, step: Step, by: Actor): void {
   if ("bucket" in step) return authorizeForBucket(store, step, by);
   // To a key for folders, anything outside them appears not to exist.
   refuseIf(step.operation === "revertFile" && !canAccess(by, step.name), "idle");
+  if ((step.operation === "revertFolder" || step.operation === "purgeFolder") && !canAccess(by, step.folder))
+    refuseIf(
+      keyFolders[by]?.every((folder) => !folder.startsWith(step.folder)),
+      "rights",
+    );
   const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
   refuseIf(by === "anonymous" || !isFileOperation, "rights");
   // A request about a folder that is wholly outside the key's is not answered as done.

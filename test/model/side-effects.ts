@@ -133,7 +133,9 @@ export class SideEffects {
 
   async #checkLosses(change: Change): Promise<void> {
     const { step, asked, before, after, gone, now } = change;
+    const { buckets: configured = [] } = await this.#json<AllRules>("rules");
     const isDue = (item: Stored, at = now) =>
+      isDueByFilter(configured, change, item, at) ||
       (item.kind !== "version" && asked.operation === "rule" && asked.accept === true) ||
       (item.kind === "upload" && step.operation === "wait" && item.since + idleUploadsDays * dayMs <= at) ||
       change.periods.some(({ folder, [periodKinds[item.kind]]: days }) => {
@@ -172,7 +174,8 @@ export class SideEffects {
       const { text: rules } = await this.#server.send({ api: "s3", method: "GET", path: `/${bucket}?lifecycle` });
       const announces = (rule: string) =>
         name.startsWith(`${bucket}/${text(rule, "Prefix") ?? ""}`) &&
-        Number(text(rule, "NoncurrentDays")) <= Math.max(1, days);
+        Number(text(rule, "NoncurrentDays") ?? (rule.includes("<NewerNoncurrent") ? 0 : undefined)) <=
+          Math.max(1, days);
       if (!rules.split("<Rule>").some(announces)) unreported.push({ id: `${name} after ${days} days` });
     }
     requireNone("lets S3 versions expire without a rule that S3 reports", step, unreported);
@@ -258,6 +261,23 @@ interface Change {
   readonly now: number;
   /** The periods that the step sets or, for a wait, all that the server lists. */
   readonly periods: ReturnType<typeof periodsSetBy>;
+}
+
+/** Whether a filtered rule that the server reports explains the loss. These checks do not see tags. */
+function isDueByFilter(configured: AllRules["folders"], { asked, now }: Change, item: Stored, at: number): boolean {
+  const isPast = (day: string | undefined) => Date.parse(String(day)) <= now;
+  const mayReachVersion = asked.operation === "lifecycle" || (asked.operation === "tag" && asked.name === item.name);
+  return configured.some(({ folder, filtered = [] }) =>
+    filtered.some(({ deletes, afterDays = 0, onDate, largerThanBytes = -1, smallerThanBytes = Infinity }) => {
+      if (item.kind === "upload" || item.size <= largerThanBytes || item.size >= smallerThanBytes) return false;
+      // What a step brings under a date that has passed is deleted at once.
+      if (isPast(onDate) && (restores(asked) || (asked.operation === "move" && asked.to.startsWith(folder))))
+        return true;
+      const isOld = onDate === undefined ? item.since + afterDays * dayMs <= at : isPast(onDate);
+      const isReached = deletes === "files" ? item.kind === "file" : item.kind === "version" && mayReachVersion;
+      return isOld && isReached && item.name.startsWith(folder);
+    }),
+  );
 }
 
 /** As in S3, a write takes the place of its name's file and of its `null` version. A revert destroys neither. */

@@ -61,6 +61,19 @@ export interface Ages {
   readonly endUploadsAfterDays?: number | null | undefined;
 }
 
+/** A lifecycle rule that is more than a folder's period. */
+export interface Filtered {
+  readonly folder: Folder;
+  readonly deletes: "files" | "versions";
+  readonly days?: number | undefined;
+  /** Its date is this many days after the midnight that follows its step. */
+  readonly inDays?: number | undefined;
+  readonly keeps?: number | undefined;
+  readonly tag?: string | undefined;
+  readonly larger?: number | undefined;
+  readonly smaller?: number | undefined;
+}
+
 export interface Rules extends Ages {
   readonly replicas?: number | null;
   readonly later?: { readonly afterDays: number; readonly replicas: number } | null;
@@ -108,7 +121,11 @@ interface Operations {
   policy: { bucket: BucketName; pattern?: (typeof patterns)[number] };
   /** Without `blocks` or `rules`, the setting is deleted. */
   block: { bucket: BucketName; blocks?: readonly Block[] };
-  lifecycle: { bucket: BucketName; rules?: readonly (Ages & { readonly folder: Folder })[] };
+  lifecycle: {
+    bucket: BucketName;
+    rules?: readonly (Ages & { readonly folder: Folder })[];
+    filtered?: readonly Filtered[];
+  };
   /** Reads the lifecycle configuration, and puts it back. */
   lifecycleAgain: { bucket: BucketName };
   /** Creates a bucket with a trash, as the console does. */
@@ -178,6 +195,28 @@ const lifecycleRule = (prefix: Folder) =>
     .filter((rule) => (rule.deleteAfterDays ?? rule.keepVersionsDays ?? rule.endUploadsAfterDays) !== undefined);
 const lifecycleRules = (...choices: readonly (readonly Folder[])[]) =>
   fc.oneof(one(undefined), ...choices.map((prefixes) => fc.tuple(...prefixes.map(lifecycleRule))));
+const conditions = [{ tag: "red" }, { larger: 2000 }, { smaller: 3000 }, { tag: "red", larger: 1000 }];
+const filteredRule = fc
+  .tuple(
+    fc.record({ folder: one("alpha/", "alpha/", "alpha/d/") }),
+    fc.oneof(
+      fc.tuple(fc.record({ deletes: one("files", "versions"), days: one(1, 2) }), one(...conditions)),
+      fc.tuple(fc.record({ deletes: one("files"), inDays: one(0, 1) }), one({}, ...conditions)),
+      {
+        weight: 2,
+        arbitrary: fc.tuple(
+          fc.record({ deletes: one("versions"), keeps: one(1, 2), days: sometimes(3, one(1)) }),
+          one({}, {}, {}, ...conditions),
+        ),
+      },
+    ),
+  )
+  .map(([place, [action, condition]]) => ({ ...place, ...action, ...condition }));
+const filteredLifecycle = {
+  bucket: one("alpha"),
+  rules: fc.array(lifecycleRule("alpha/d/"), { maxLength: 1 }),
+  filtered: fc.array(filteredRule, { minLength: 1, maxLength: 3 }),
+};
 const remoteRuleChoices = [
   { arbitrary: fc.record({ remote: one(null, remoteName, remoteName, "none") }), weight: 6 },
   { arbitrary: fc.record({ remote: one(remoteName), later: one({ afterDays: 1, replicas: 1 }) }), weight: 2 },
@@ -242,6 +281,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
       { bucket: one("alpha"), rules: lifecycleRules(["alpha/"], ["alpha/d/"], ["alpha/", "alpha/d/"]) },
       { bucket: one("alpha"), rules: lifecycleRules(["alpha/"]) },
       { bucket: one("beta"), rules: lifecycleRules(["beta/"]) },
+      filteredLifecycle,
     ],
     lifecycleAgain: [2, "rules", { bucket }],
     trash: [3, "history", { bucket, days: one(1, 2, 30) }],
@@ -341,6 +381,7 @@ export function sequence(
       ...(has("quota") ? [{ operation: one("bucketQuota"), bucket, bytes: one(undefined, 6000, 9000) }] : []),
       ...(hasRemote ? [{ operation: one("rule"), folder, rules: one({ remote: remoteName }) }] : []),
       ...(has("rules") && !has("quota") ? exemption : []),
+      ...(has("rules") && has("quota") ? [{ operation: one("lifecycle"), ...filteredLifecycle }] : []),
     ].map((fields) => fc.record<Record<string, unknown>>(fields));
     const rest = fc.array(fc.oneof(...choices), { minLength: length, maxLength: length });
     const sequels = fc.array(sequel, { minLength: length, maxLength: length });

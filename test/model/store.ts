@@ -3,6 +3,7 @@
  * docs/, and imports no product code.
  */
 
+import { type DatedRule, matching } from "./filtered-rules.ts";
 import { type Aging, keepMs, ruleFor } from "./periods.ts";
 import type { Period, PublicFolder, Rules } from "./steps.ts";
 import {
@@ -87,6 +88,7 @@ export interface Bucket {
   blocks?: readonly Block[] | undefined;
   /** The lifecycle configuration as it was put, or `changed` once a folder's rule has replaced one of its actions. */
   lifecycle?: Step<"lifecycle">["rules"] | "changed";
+  filtered?: readonly DatedRule[] | undefined;
 }
 
 export interface MultipartUpload {
@@ -244,8 +246,8 @@ export class Store {
     return requestedReplicas && Math.min(requestedReplicas, this.maxReplicas(to));
   }
 
-  keepMs(entry: Aging): number {
-    return keepMs(this.state, entry);
+  keepMs(entry: Aging, newer = 0): number {
+    return keepMs(this.state, entry, newer);
   }
 
   keepsUndo(name: Name): boolean {
@@ -434,15 +436,30 @@ export class Store {
       const activeAt = this.uploadsActiveAt.get(upload.id) ?? upload.since;
       if (activeAt + idleUploadsDays * dayMs <= this.now) upload.outcome = "aborted";
     }
+    const newer = new Map(names.flatMap((name) => this.#countNewer(name)));
     for (const entry of this.state.entries.toReversed()) {
-      if (entry.endedAt === undefined || entry.endedAt + this.keepMs(entry) > this.now) continue;
-      if (entry.kind === "version" && this.isLocked(entry)) continue;
+      if (!this.#isExpired(entry, newer.get(entry))) continue;
       if (entry.kind !== "marker" || this.s3Entries(entry.name).at(-1) === entry) this.destroy(entry);
     }
     for (const name of names) this.#expireLoneMarker(name);
     const undo = this.versions().filter(({ s3 }) => s3 === undefined);
     undo.sort((a, b) => Number(a.endedAt) - Number(b.endedAt) || +isKept(a) - +isKept(b) || a.size - b.size);
     for (const version of undo) if (this.usedBytes(true) > this.state.quota) this.destroy(version);
+  }
+
+  #isExpired(entry: Entry, newer: number | undefined): boolean {
+    if (entry.kind === "version" && this.isLocked(entry)) return false;
+    return entry.endedAt !== undefined && entry.endedAt + this.keepMs(entry, newer) <= this.now;
+  }
+
+  /** How many newer noncurrent entries each has. As at MinIO, delete markers count, and versions that expire do not. */
+  #countNewer(name: Name): (readonly [Entry, number])[] {
+    let listed = 0;
+    return this.s3Entries(name).map((entry) => {
+      const newer = Math.max(0, listed - 1);
+      if (entry.kind === "marker" || !this.#isExpired(entry, newer)) listed += 1;
+      return [entry, newer];
+    });
   }
 
   /** As at Amazon, a rule that deletes files by age also deletes a marker that is the only entry of its name. */
@@ -462,7 +479,8 @@ export class Store {
     if (file === undefined) return;
     const isOlder = (days: number) => this.#isOlder(Math.max(file.depositedAt, file.modifiedAt), days);
     const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
-    if (days > 0 && isOlder(days)) return this.remove(name);
+    const isDue = (rule: DatedRule) => (rule.date === undefined ? isOlder(Number(rule.days)) : rule.date <= this.now);
+    if ((days > 0 && isOlder(days)) || matching(this.state, "files", file).some(isDue)) return this.remove(name);
     const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
     if (wanted === undefined || file.requestedReplicas !== undefined) return;
     if (wanted > file.replicas || !this.isLocked(file)) file.replicas = wanted;

@@ -39,8 +39,12 @@ const renewIntervalMs = 3_600_000;
  * Resets the age of a file that is deposited again. This matters to age-based rules, including rules that are added
  * later.
  */
-export function withRenewedAge({ removeAfterMs = 0, later }: Rules, at: WallMs, record: FileRecord): FileRecord {
-  const hasAgeRule = removeAfterMs > 0 || later !== undefined;
+export function withRenewedAge(
+  { removeAfterMs = 0, later, filtered }: Rules,
+  at: WallMs,
+  record: FileRecord,
+): FileRecord {
+  const hasAgeRule = removeAfterMs > 0 || (later ?? filtered) !== undefined;
   return at > ageStartOf(record) + (hasAgeRule ? 0 : renewIntervalMs) ? { ...record, renewedAt: at } : record;
 }
 

@@ -305,6 +305,8 @@ export type Command =
       readonly isEviction?: true | undefined;
       /** The removal is refused unless the period of this noncurrent version or multipart upload has ended. */
       readonly isExpiry?: true | undefined;
+      /** With `isExpiry`: newer entries of the name, for a rule that keeps only the newest (`versions/newer-entries.ts`). */
+      readonly newer?: readonly EntryRef[] | undefined;
       /** As in `deposit`, for the delete marker. */
       readonly imported?: Imported | undefined;
       /** As in `deposit`. */

@@ -32,6 +32,7 @@ import type { EditRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
+import { requireRetagging } from "../request/retagging.ts";
 import {
   metadataForLevel,
   proposeChange,
@@ -180,6 +181,7 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
 function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): PlannedEdit {
   const { replication } = options;
   const record = readRecord(replication.catalog, request.grant, request.name, "put");
+  requireRetagging(replication.catalog, request.grant, record, request.metadata.attributes ?? {});
   const count = requestedCount(options, request);
   const refusal =
     refuseByRecord(request.preconditions, record, readLevel(replication.catalog)) ??

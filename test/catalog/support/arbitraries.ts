@@ -317,10 +317,25 @@ const anyKeptPeriod = record({
   periodMs: anyInteger,
   upTo: anyInteger.map(logIndex),
 });
+const anyFilteredRule = record({
+  id: anyText,
+  deletes: fc.constantFrom("files" as const, "versions" as const),
+  afterMs: anyInteger,
+  onDate: fc.option(anyInteger, { nil: undefined }),
+  keepsNewest: fc.option(anyInteger, { nil: undefined }),
+  tags: fc.option(fc.array(record({ key: anyText, value: anyText }), { maxLength: 2 }), { nil: undefined }),
+  largerThanBytes: fc.option(anyInteger, { nil: undefined }),
+  smallerThanBytes: fc.option(anyInteger, { nil: undefined }),
+});
 const anyFolderRules = fc.array(
   withOptional<Pick<FolderRules, "folder">, Rules>(
     { folder: anyText },
-    { ...anyRules, own: anyOwnRules, trashMs: fc.oneof(anyInteger, fc.constant("inherited" as const)) },
+    {
+      ...anyRules,
+      own: anyOwnRules,
+      filtered: fc.array(anyFilteredRule, { maxLength: 2 }),
+      trashMs: fc.oneof(anyInteger, fc.constant("inherited" as const)),
+    },
   ),
   {
     maxLength: 3,
@@ -690,6 +705,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isRevert: anyTrue,
       isEviction: anyTrue,
       isExpiry: anyTrue,
+      newer: fc.array(anyEntry, { maxLength: 3 }),
       imported: anyImported,
       expiryAt: anyInteger,
       blobId: anyBlobId,
