@@ -26,13 +26,15 @@ export interface UploadExpiryOptions {
   readonly clock: AgeClock;
 }
 
-/** A pass is frequent while it is cheap, since a user who has shortened a period may be waiting. */
-const pauses = { minMs: 10_000, maxMs: 3_600_000, timesDuration: 100 };
+/** A pass is frequent while it reads few rows, since a user who has shortened a period may be waiting. */
+const pauses = { minMs: 10_000, maxMs: 3_600_000, perRowMs: 10 };
 const partsPerRead = 64;
 
 export class UploadExpiry {
   readonly #options: UploadExpiryOptions;
   readonly step: ScanStep;
+  /** The clients and uploads that the current pass has read. */
+  #rows = 0;
 
   constructor(options: UploadExpiryOptions) {
     const { clock } = options;
@@ -42,9 +44,10 @@ export class UploadExpiry {
   }
 
   async *#runPass(pause: { ms: number }): AsyncGenerator<void, void> {
-    const { cluster, clock } = this.#options;
-    const startMs = clock.monotonicMs();
+    const { cluster } = this.#options;
+    this.#rows = 0;
     for await (const rows of rangePages(cluster, clientRange(undefined))) {
+      this.#rows += rows.length;
       for (const { clientId, files } of rows.map(clientOfRow)) {
         if (files === 0) continue;
         yield* this.#removeExpiredUploads(clientId);
@@ -52,14 +55,14 @@ export class UploadExpiry {
       }
       yield;
     }
-    const durationMs = clock.monotonicMs() - startMs;
-    pause.ms = Math.min(pauses.maxMs, Math.max(pauses.minMs, pauses.timesDuration * durationMs));
+    pause.ms = Math.min(pauses.maxMs, Math.max(pauses.minMs, pauses.perRowMs * this.#rows));
   }
 
   async *#removeExpiredUploads(clientId: ClientId): AsyncGenerator<void, void> {
     const { cluster, clock } = this.#options;
     for await (const rows of rangePages(cluster, fileRange(clientId, allUploadsPrefix, undefined))) {
       if (rows.length === 0) return;
+      this.#rows += rows.length;
       const nowMs = clock.wallMs();
       const expired: FileRecord[] = [];
       for (const upload of rows.map((row) => listedFile(clientId, row))) {

@@ -149,6 +149,16 @@ test("Abandoned uploads: the next leader removes the parts that an interrupted e
   assert.deepEqual([await expire(), await countHidden()], [["one/alive"], 71]);
 });
 
+test("Abandoned uploads: a small store is checked every 10 s, however long other scans have held up a pass", async () => {
+  const { cluster, replication, begin } = await open();
+  await begin("one/file");
+  const job = new UploadExpiry({ cluster: replication, clock: cluster.clock });
+  while (await job.step()) cluster.clock.advance(minuteMs);
+  assert.equal(await job.step(), false);
+  cluster.clock.advance(10_000);
+  assert.equal(await job.step(), true);
+});
+
 test("Abandoned uploads: the status counts them apart from files", async () => {
   const { api, begin, requestOk } = await open();
   const headers = { authorization: `Bearer ${operatorToken}` };
