@@ -97,6 +97,9 @@ const attachment = ({ credentials }: Context) => ({ user: credentials.clientId, 
 
 export const adminOperations = {
   adminInfo: plain("GET", "info"),
+  adminUsage: plain("GET", "datausageinfo"),
+  adminQuota: refused(({ bucket }) => admin("GET", `get-bucket-quota?bucket=${bucket}`)),
+  adminSetQuota: refused(({ bucket }) => admin("PUT", `set-bucket-quota?bucket=${bucket}`, { size: 1e9 })),
   adminAddUser: sealed("PUT", "add-user?accessKey=eve", () => ({ secretKey: "a password" })),
   adminUser: plain("GET", "user-info?accessKey=OTHER"),
   adminUsers: plain("GET", "list-users"),
