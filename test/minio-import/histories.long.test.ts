@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { seededRandom } from "../support/seeded-random.ts";
-import { afterImport, betweenRuns, unexplained } from "./support/differences.ts";
+import { continueHistory } from "./support/continue-history.ts";
+import { afterImport, betweenRuns, goingOn, unexplained } from "./support/differences.ts";
 import { ImportingServer } from "./support/importing-server.ts";
 import { lacks, startRealMinio } from "./support/real-minio.ts";
 import { type Responses, recordResponses } from "./support/record-responses.ts";
@@ -46,7 +47,7 @@ function assertNone(differences: readonly string[]): void {
 
 for (let seed = firstSeed; seed <= lastSeed; seed++) {
   const diskCount = seed % 2 === 1 ? 1 : 4;
-  const title = `MinIO import: history ${seed} on ${diskCount === 1 ? "one disk" : "four disks"} gets MinIO's responses, although the import is killed`;
+  const title = `MinIO import: history ${seed} on ${diskCount === 1 ? "one disk" : "four disks"} gets MinIO's responses, although the import is killed, and goes on as in MinIO`;
 
   test(title, { skip }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "deposito-histories-"));
@@ -83,12 +84,19 @@ for (let seed = firstSeed; seed <= lastSeed; seed++) {
     t.diagnostic(`${ofMinio.size} responses; unfinished imports were killed at ${interrupted.join(" %, ")} %`);
     assert.ok(interrupted.length > 0, "every kill came after the import");
 
-    const ofDeposito = await server.serve(() => recordResponses(server.s3, history));
+    const [ofDeposito, laterOfDeposito] = await server.serve(
+      async () => [await recordResponses(server.s3, history), await continueHistory(server.s3, history, seed)] as const,
+    );
     assertNone(unexplained(ofMinio, ofDeposito, afterImport));
 
     assert.deepEqual(fingerprint(directories), files);
     const restarted = await startRealMinio(t, directories, historyVariables);
     assertNone(unexplained(ofMinio, await recordResponses(restarted.s3, history), betweenRuns));
+    // MinIO's files are as they were before the import, so both servers go on from the same state.
+    const laterOfMinio = await continueHistory(restarted.s3, history, seed);
     await restarted.stop();
+    const accepted = [...laterOfMinio.values()].filter(({ status }) => Number(status) < 300);
+    t.diagnostic(`${laterOfMinio.size} further requests, of which MinIO accepted ${accepted.length}`);
+    assertNone(unexplained(laterOfMinio, laterOfDeposito, goingOn));
   });
 }

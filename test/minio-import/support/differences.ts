@@ -2,6 +2,7 @@
 
 import { minioRelease } from "./real-minio.ts";
 import type { Fields, Responses } from "./record-responses.ts";
+import { root } from "./s3-port.ts";
 import { innerKey, outerKey } from "./write-history.ts";
 
 /** One field of one response. */
@@ -125,6 +126,34 @@ export const afterImport: Allowed = {
     ((d.minio === undefined && /^(cache-control|expires)$/.test(d.field) && d.ofMinio["status"] === "304") ||
       (d.minio === undefined && d.field.startsWith("x-amz-checksum-") && /-\d+$/.test(d.deposito ?? "")) ||
       (d.field.startsWith("/Checksum") && d.ofMinio["/Checksum"] === "")),
+};
+
+const mayDoAll = [root.clientId, "of-root", "anna"];
+
+/** For the requests that go on after the import. */
+export const goingOn: Allowed = {
+  "refuses DeleteObjects whole if the caller may delete nothing in the bucket": (d) =>
+    d.request.includes("?delete=") && d.ofMinio["/Error/Code"] === "AccessDenied" && d.deposito === "403",
+
+  "needs ListBucketVersions to list versions, as Amazon S3 does": (d) =>
+    d.request.includes("?versions=") &&
+    !mayDoAll.some((id) => d.request.endsWith(` as ${id}`)) &&
+    d.minio === "200" &&
+    d.deposito === "403",
+
+  "has the ETag of a copy or a completed upload only in the body, as Amazon S3 does": (d) =>
+    d.field === "etag" && d.deposito === undefined && d.ofDeposito["/ETag"] !== undefined,
+
+  "gives the copy of a multipart upload that upload's ETag": (d) =>
+    /etag$/i.test(d.field) && /^"\w+"$/.test(d.minio ?? "") && /-\d+"$/.test(d.deposito ?? ""),
+
+  "says that a deletion has added a marker, also while versioning is suspended": (d) =>
+    d.request.includes("DELETE /suspended/") && d.field === "x-amz-delete-marker" && d.minio === undefined,
+
+  "shows anonymous readers no user metadata": (d) =>
+    d.request.endsWith(" as anonymous") && d.field.startsWith("x-amz-meta-") && d.deposito === undefined,
+
+  "leaves out a delete marker's empty ETag": (d) => d.field.startsWith("/DeleteMarker[") && d.minio === "",
 };
 
 function isObject(fields: Fields): boolean {

@@ -136,7 +136,7 @@ function nextPage(fields: Fields, markers: Readonly<Record<string, string>>): st
     .join("");
 }
 
-function fieldsOf({ status, headers, bytes }: S3Response): Fields {
+export function fieldsOf({ status, headers, bytes }: S3Response): Fields {
   const head = {
     status: String(status),
     ...Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
