@@ -703,10 +703,13 @@ export const clusterStatus = z
       }),
     }),
     formerVersions,
-    unfinishedUploads: z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
-      description:
-        "Unfinished S3 multipart uploads, and the size of their parts. Omitted by older nodes, and until this node has counted the files; `files.total` then includes each upload and each part",
-    }),
+    unfinishedUploads: z
+      .object({ count: nonNegativeInt, parts: nonNegativeInt, bytes: nonNegativeInt })
+      .optional()
+      .meta({
+        description:
+          "Unfinished S3 multipart uploads, and the number and size of their parts. Each upload and each part has replicas. Omitted by older nodes, and until this node has counted the files; `files.total` then includes each upload and each part",
+      }),
     settings: storeSettings.optional(),
     files: z.object({
       total: nonNegativeInt.meta({

@@ -69,9 +69,11 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
 }
 
 /** With one replica of each file, "fully replicated" would promise a spare copy that does not exist. */
-function allIsWell({ files, formerVersions, replicas }: ClusterStatusJson, { health }: Text): string {
+function allIsWell(status: ClusterStatusJson, { health }: Text): string {
+  const { files, formerVersions, unfinishedUploads: uploads, replicas } = status;
   if (files.total === 0) return health.empty;
-  const hasSpares = replicas.wanted > files.total + (formerVersions?.count ?? 0);
+  const hiddenFiles = (formerVersions?.count ?? 0) + (uploads === undefined ? 0 : uploads.count + uploads.parts);
+  const hasSpares = replicas.wanted > files.total + hiddenFiles;
   return hasSpares ? health.fullyReplicated(files.total) : health.storedOnce(files.total);
 }
 

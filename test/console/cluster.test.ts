@@ -89,3 +89,18 @@ test("Console: the Cluster page tells what a restore has set aside, and the next
   } as unknown as ClusterStatusJson;
   assert.match(healthOf(status, text.value).details.join(" "), /on n1: 2 blobs \(100 B\).* deposito node prune n1/);
 });
+
+test("Console: the replicas of unfinished uploads do not pass for spare copies of the files", async () => {
+  await FakePage.open();
+  const { healthOf } = await import("../../console/cluster/health.ts");
+  const { text } = await import("../../console/text/text.ts");
+  const status = {
+    leader: "n1",
+    trouble: null,
+    nodes: [{ id: "n1", state: "up", condition: "up" }],
+    files: { total: 2, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
+    unfinishedUploads: { count: 1, parts: 3, bytes: 30 },
+    replicas: { wanted: 6, missing: 0, unplaced: 0 },
+  } as unknown as ClusterStatusJson;
+  assert.equal(healthOf(status, text.value).headline, text.value.health.storedOnce(2));
+});

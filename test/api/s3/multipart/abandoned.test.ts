@@ -169,9 +169,9 @@ test("Abandoned uploads: the status counts them apart from files", async () => {
   await requestOk("PUT", "/one/file");
   const [upload] = [await begin("one/a"), await begin("two/b")];
   await upload.putPart();
-  assert.deepEqual(await counts(), [1, { count: 2, bytes: 5 }, { idleUploadsDays: 7 }]);
+  assert.deepEqual(await counts(), [1, { count: 2, parts: 1, bytes: 5 }, { idleUploadsDays: 7 }]);
   await upload.complete();
-  assert.deepEqual(await counts(), [2, { count: 1, bytes: 0 }, { idleUploadsDays: 7 }]);
+  assert.deepEqual(await counts(), [2, { count: 1, parts: 0, bytes: 0 }, { idleUploadsDays: 7 }]);
 });
 
 test("Uploads: neither a new upload nor the listing of a key or of a page reads all the others", async (t) => {

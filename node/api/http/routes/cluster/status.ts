@@ -96,7 +96,7 @@ function clusterStatusJson(
     replicas,
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
     files: { total: files, short, colocated, atRisk, unreadable, lost, isExact },
-    ...(uploads && { unfinishedUploads: { count: uploads.uploads, bytes: uploads.bytes } }),
+    ...(uploads && { unfinishedUploads: { count: uploads.uploads, parts: uploads.parts, bytes: uploads.bytes } }),
     settings: storeSettingsJson(settings),
     writes: writesJson(quorums),
     failureCost: failureCostJson(failureCost, nameOf),
