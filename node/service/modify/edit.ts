@@ -162,7 +162,7 @@ export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, giv
 }
 
 function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): EditPlan {
-  const { replicas, copyTo, freeOn, sizeBytes } = prepareEdit(options, ledger, request);
+  const { replicas, copyTo, freeOn, sizeBytes } = prepareEdit(options, ledger, request, { isDryRun: true });
   ledger.require({ nodes: copyTo, sizeBytes, grant: request.grant });
   const after = (changeBytes: number) => (node: CountChange["copyTo"][number]) => {
     const availableBytes = ledger.availableBytes(node);
@@ -178,7 +178,12 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
 }
 
 /** Checks and plans an edit before any work starts. The catalog's `decide` repeats the checks in log order. */
-function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): PlannedEdit {
+function prepareEdit(
+  options: ServiceOptions,
+  ledger: SpaceLedger,
+  request: EditRequest,
+  { isDryRun = false } = {},
+): PlannedEdit {
   const { replication } = options;
   const record = readRecord(replication.catalog, request.grant, request.name, "put");
   requireRetagging(replication.catalog, request.grant, record, request.metadata.attributes ?? {});
@@ -193,12 +198,15 @@ function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: Edit
   const { grant, newName } = request;
   if (newName === undefined || newName === record.name)
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
-  if (fileToCopy(replication.catalog, grant, request, at) === undefined)
-    return planMovedCount(options, ledger, record, { newName, count: stored });
-  const context = { index: replication.applied, actor: grant.actorFor(newName) };
-  const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
-  const refused = refuseMove(replication.catalog, writeTarget, record, { isCopied: true });
-  if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));
+  const isCopied = fileToCopy(replication.catalog, grant, request, at) !== undefined;
+  // A move without a copy may start from a stale catalog, and so leaves these checks to the log.
+  if (isCopied || (isDryRun && hasFolderAndVersionRows(readLevel(replication.catalog)))) {
+    const context = { index: replication.applied, actor: grant.actorFor(newName) };
+    const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
+    const refused = refuseMove(replication.catalog, writeTarget, record, { isCopied });
+    if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));
+  }
+  if (!isCopied) return planMovedCount(options, ledger, record, { newName, count: stored });
   const plan = planCopy(options, request, record, replicas);
   return {
     ...unchangedCount(record),

@@ -112,3 +112,11 @@ test("Bucket usage: below level 6, mc gets a refusal that it does not retry, and
   const { buckets, objects, usage } = JSON.parse((await old.request("GET", "/minio/admin/v3/info")).text);
   assert.deepEqual([buckets, objects, usage], [{ count: 1 }, { count: 1 }, { size: 3 }]);
 });
+
+test("Bucket quota: the dry run of a move into the bucket gets the refusal of the move", async () => {
+  await bucketWithQuota("narrow", 2);
+  await client.put("wide/a", "123");
+  const refusal = { slug: "not-enough-space", detail: /bucket set narrow/ };
+  await assert.rejects(client.planEdit("wide/a", { name: "narrow/a" }), refusal);
+  await assert.rejects(client.edit("wide/a", { name: "narrow/a" }), refusal);
+});
