@@ -92,11 +92,12 @@ function createScans(options: SupervisorOptions): Scans {
       ["placement", () => placement.step()],
       ["count-growth", new CountGrowth(withClusterClock).step],
       ["migration", migration.step],
-      ["bucket-count", bucketCount(options)],
       ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
       ["remote-assignment", new RemoteAssignment(options).step],
       ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],
       ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],
+      // Last, because it reads every file, and writes may be waiting for an eviction.
+      ["bucket-count", bucketCount(options)],
     ],
   };
 }

@@ -111,6 +111,10 @@ class SupervisorHarness {
     return blobId;
   }
 
+  async deleteOldFiles(): Promise<void> {
+    await this.replication.propose({ type: "set-rules", clientId: this.#clientId, folder: "", removeAfterMs: 1 });
+  }
+
   async setReplicas(name: string, replicas: number): Promise<void> {
     const outcome = await this.replication.propose({
       type: "edit",
@@ -293,6 +297,19 @@ describe("membership supervisor", () => {
     await cluster.pass(10);
     assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "count-files"]);
     assert.equal(readLevel(cluster.replication.catalog), currentLevel);
+    await cluster.supervisor.stop();
+  });
+
+  test("the count of the buckets, which reads every file, does not hold up the scans that free space", async () => {
+    const cluster = new SupervisorHarness((founding) => foundingWrites({ ...founding, level: 5 }));
+    await cluster.deposit(n1);
+    await cluster.deleteOldFiles();
+    await cluster.replication.propose({ type: "raise-level", level: currentLevel });
+    const wallMs = cluster.clock.wallMs();
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { wallMs }), lastSeenWallMs: 0, alive: true });
+    cluster.supervisor.start();
+    await cluster.pass(2);
+    assert.deepEqual(cluster.proposed.slice(4), ["batch", "count-files"]);
     await cluster.supervisor.stop();
   });
 
