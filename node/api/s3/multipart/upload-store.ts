@@ -109,13 +109,11 @@ export async function writeUpload(uploads: ClientUploads, plainId: string, uploa
 
 /** The refusal is not `SlowDown`, which SDKs would retry in vain. */
 async function requireRoomForUnsorted(uploads: ClientUploads): Promise<void> {
-  const { anonymous, tag } = uploads.context.grant;
   // The owner's limit counts everybody's uploads.
-  const limit = anonymous === undefined ? maxUnsortedUploads : maxUnsortedUploads / 10;
-  if ((await listHidden(uploads, unsortedUploadsFolder + tag)).length >= limit)
+  if ((await listHidden(uploads, unsortedUploadsFolder + uploads.context.grant.tag)).length >= maxUnsortedUploads)
     throw new S3Error(
       "InvalidRequest",
-      `${limit} multipart uploads are unfinished, which is the limit until all nodes are upgraded: abort some (aws s3api list-multipart-uploads --bucket all-files lists them), or finish the upgrade`,
+      `${maxUnsortedUploads} multipart uploads are unfinished, which is the limit until all nodes are upgraded: abort some (aws s3api list-multipart-uploads --bucket all-files lists them), or finish the upgrade`,
     );
 }
 
