@@ -26,7 +26,8 @@ const rules = {
       "How many days a replaced or deleted file can still be restored; 0 keeps no versions. While S3 versioning is enabled, this is the period of noncurrent S3 versions, and otherwise that of the trash. Null removes both",
   }),
   endUploadsAfterDays: days.meta({
-    description: "Abort S3 multipart uploads that are still unfinished after this many days; 0 means never",
+    description:
+      "Abort S3 multipart uploads that are still unfinished after this many days; 0 sets no such age. The bucket's `idleUploadsDays` applies in any case",
   }),
   remote: z.string().regex(remoteNamePattern, remoteNameRule).meta({
     description:

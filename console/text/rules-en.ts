@@ -86,7 +86,7 @@ export const rulesEn = {
     },
     endUploadsAfterDays: {
       title: "Unfinished uploads",
-      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded.",
+      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded. The bucket's period for idle uploads may discard them earlier.",
       set: "Discard them after",
     },
     lock: {
@@ -98,7 +98,7 @@ export const rulesEn = {
   values: {
     keepVersionsDays: { off: "Not kept", on: (period: string) => `Kept for ${period}` },
     deleteAfterDays: { off: "Never", on: (period: string) => `Deleted after ${period}` },
-    endUploadsAfterDays: { off: "Never discarded", on: (period: string) => `Discarded after ${period}` },
+    endUploadsAfterDays: { off: "No age limit", on: (period: string) => `Discarded after ${period}` },
     replicas: (replicas: number) => counted(replicas, "replica"),
     clusterDefault: "The cluster's default",
     later: {

@@ -87,7 +87,7 @@ export const rulesPt: RulesText = {
     },
     endUploadsAfterDays: {
       title: "Envios inacabados",
-      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas.",
+      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas. O prazo do bucket para envios parados pode descartá-las antes.",
       set: "Descartá-los após",
     },
     lock: {
@@ -99,7 +99,7 @@ export const rulesPt: RulesText = {
   values: {
     keepVersionsDays: { off: "Não mantido", on: (period) => `Mantido por ${period}` },
     deleteAfterDays: { off: "Nunca", on: (period) => `Excluídos após ${period}` },
-    endUploadsAfterDays: { off: "Nunca descartados", on: (period) => `Descartados após ${period}` },
+    endUploadsAfterDays: { off: "Sem limite de idade", on: (period) => `Descartados após ${period}` },
     replicas: (replicas) => counted(replicas, "réplica"),
     clusterDefault: "O padrão do cluster",
     later: { off: "Sem mudança", on: (replicas, period) => `${counted(replicas, "réplica")} após ${period}` },

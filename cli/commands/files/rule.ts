@@ -90,7 +90,7 @@ export function addRule(program: Command): void {
       )
       .option(
         "--uploads <time>",
-        "abort unfinished S3 multipart uploads after this time; 0 means never",
+        "abort unfinished S3 multipart uploads at this age; 0 sets no age. Idle ones still end as deposito bucket show says",
         validateDuration,
       )
       .option(
