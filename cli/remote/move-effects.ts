@@ -52,14 +52,18 @@ export function earlierDeletionWarner(
   const named = new Set<string>();
   const unmentioned = new Set(filteredRulesIn(rules).filter(({ deletes }) => deletes === "files"));
   return (name, to) => {
+    const [before, after] = [name, to].map((each) => ruleFor(rules, each, "deleteAfterDays"));
     for (const rule of unmentioned) {
-      if (!to.startsWith(rule.folder) || name.startsWith(rule.folder)) continue;
+      // A subfolder's own period keeps the rule out. The node does not say which periods are a folder's own.
+      const [wasInner, isInner] = [before, after].map((period) => (period?.folder.length ?? 0) > rule.folder.length);
+      const leavesPeriod = wasInner && !(isInner && after?.value === before?.value);
+      const isNew = !name.startsWith(rule.folder) || leavesPeriod;
+      if (!to.startsWith(rule.folder) || !isNew) continue;
       unmentioned.delete(rule);
       const { locale } = output.texts;
       const message = filteredRuleLabels(locale).atDestination(describeFilteredRule(rule, locale));
       output.warning({ warning: "filteredRule", folder: rule.folder, id: rule.id }, message);
     }
-    const [before, after] = [name, to].map((each) => ruleFor(rules, each, "deleteAfterDays"));
     if (!after?.value || after.value >= (before?.value || Number.POSITIVE_INFINITY) || named.has(after.folder)) return;
     const { folder, value: days } = after;
     named.add(folder);
