@@ -41,6 +41,9 @@ export const fileVersion = z
       description:
         "Set if a lifecycle rule counts versions. This one then stays beyond `keptUntil` while it is among so many newest noncurrent versions and delete markers of its name",
     }),
+    keptAtMostUntil: time.optional().meta({
+      description: "With `whileAmongNewest`: when another rule deletes this version, even if it is among the newest",
+    }),
     lockedUntil: lockedUntil.optional(),
     movedFrom,
   })

@@ -18,6 +18,7 @@ const en = {
   keepsNewest: (count: number) => `except the newest ${count} of each name`,
   whileAmongNewest: (count: number) => `while among the newest ${count}`,
   keptAmongNewest: (count: number) => `but kept while among the newest ${count}`,
+  atMostUntil: "at most until",
   atDestination: (rule: string) => `a lifecycle rule applies at the new name: ${rule}`,
 };
 
@@ -35,6 +36,7 @@ const pt: typeof en = {
   whileAmongNewest: (count) =>
     `enquanto ${count === 1 ? "for a mais recente" : `estiver entre as ${count} mais recentes`}`,
   keptAmongNewest: (count) => `mas mantida ${pt.whileAmongNewest(count)}`,
+  atMostUntil: "no máximo até",
   atDestination: (rule) => `uma regra de ciclo de vida vale para o novo nome: ${rule}`,
 };
 

@@ -16,7 +16,7 @@ import { bytes, dateTime } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
 import { lockEndMs } from "../state/files/lock-end.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
-import { fileCount, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
+import { fileCount, keptAmongNewest, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
 import { locale } from "../state/preferences.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
@@ -111,11 +111,17 @@ function columns(): readonly Column<TrashRow>[] {
       title: strings.expires,
       kind: "state",
       cell: ({ expiresMs, files: versions }) => {
-        const count = versions.find((each) => each.whileAmongNewest !== undefined)?.whileAmongNewest;
+        const kept = keptAmongNewest(versions);
+        const labels = filteredRuleLabels(locale.value);
         return (
           <>
             {Number.isFinite(expiresMs) ? <Time at={expiresMs} /> : strings.never}
-            {count !== undefined && <em>, {filteredRuleLabels(locale.value).keptAmongNewest(count)}</em>}
+            {kept !== undefined && <em>, {labels.keptAmongNewest(kept.count)}</em>}
+            {kept !== undefined && Number.isFinite(kept.atMostMs) && (
+              <em>
+                , {labels.atMostUntil} <Time at={kept.atMostMs} />
+              </em>
+            )}
             {versions.some((each) => lockEndMs(each) > Date.now()) && <em>, {strings.locked}</em>}
           </>
         );

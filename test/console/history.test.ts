@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { FileVersion, PastFile } from "../../client/index.ts";
 import { beforeLastChange } from "../../console/state/history/last-change.ts";
 import { folderRows, isRestorable, localTimeValue, tallyOf } from "../../console/state/history/past.ts";
-import { trashRows } from "../../console/state/history/trash.ts";
+import { keptAmongNewest, trashRows } from "../../console/state/history/trash.ts";
 
 const dayMs = 86_400_000;
 const day = (number: number) => new Date(number * dayMs).toISOString();
@@ -46,6 +46,15 @@ test("Trash: a lock postpones the expiry, and a legal hold has none", () => {
     trashRows(files, "", "").map(({ expiresMs }) => expiresMs / dayMs),
     [30, 8, Number.POSITIVE_INFINITY, 36_501],
   );
+});
+
+test("Trash: a row stays while among the newest only if all its files do, and only until another rule acts", () => {
+  const counted = [
+    deleted("a", 1, { whileAmongNewest: 2 }),
+    deleted("b", 1, { whileAmongNewest: 3, keptAtMostUntil: day(31) }),
+  ];
+  assert.deepEqual(keptAmongNewest(counted), { count: 2, atMostMs: 31 * dayMs });
+  assert.equal(keptAmongNewest([...counted, deleted("c", 1)]), undefined);
 });
 
 test("Time travel: a folder's rows include what was added since, and a move counts once", () => {

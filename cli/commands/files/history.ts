@@ -71,18 +71,24 @@ function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boo
 }
 
 function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
-  const { version, since, size, ended, endedAt, keptUntil, whileAmongNewest } = entry;
+  const { version, since, size, ended, endedAt, keptUntil } = entry;
   const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
   const formatTime = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
-  const counted = whileAmongNewest && filteredRuleLabels(texts.locale).whileAmongNewest(whileAmongNewest);
   const until = ended === null ? texts.now : `${names[ended]} ${formatTime(endedAt)}`;
   return [
     version,
     formatTime(since),
     sizeText(size, texts.locale),
     until,
-    lockText(entry, texts) ?? (counted || formatTime(keptUntil)),
+    lockText(entry, texts) ?? countText(entry, texts) ?? formatTime(keptUntil),
   ];
+}
+
+function countText({ whileAmongNewest, keptAtMostUntil }: FileVersion, { locale }: Texts): string | undefined {
+  if (whileAmongNewest === undefined) return undefined;
+  const labels = filteredRuleLabels(locale);
+  const limit = keptAtMostUntil === undefined ? "" : `, ${labels.atMostUntil} ${timeWithSeconds(keptAtMostUntil)}`;
+  return labels.whileAmongNewest(whileAmongNewest) + limit;
 }
 
 /** A deletion shows no version, because it cannot be read or reverted to. */

@@ -28,6 +28,21 @@ function expiryMs(file: FileVersion): number {
 }
 
 /**
+ * What holds for all of `files` beyond their expiry: they stay while among the `count` newest of their names, until
+ * `atMostMs`, which may be infinite. Undefined if one of them has no such rule.
+ */
+export function keptAmongNewest(files: readonly FileVersion[]): { count: number; atMostMs: number } | undefined {
+  let [count, atMostMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
+  for (const file of files) {
+    if (file.whileAmongNewest === undefined) return undefined;
+    count = Math.min(count, file.whileAmongNewest);
+    if (file.keptAtMostUntil !== undefined)
+      atMostMs = Math.min(atMostMs, Math.max(Date.parse(file.keptAtMostUntil), lockEndMs(file)));
+  }
+  return { count, atMostMs };
+}
+
+/**
  * Returns the rows of `folder`, most recently deleted first. With a search, the rows are the files at any depth whose
  * paths match all its words.
  */

@@ -9,7 +9,7 @@ import { originalName } from "../model/names.ts";
 import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
 import { matchingRules, maxKeptNewest } from "../tables/filtered-rules.ts";
 import { readClient } from "../tables/read-rows.ts";
-import { type FolderRules, rulesFor } from "../tables/rules.ts";
+import { type FolderRules, foreverMs, rulesFor } from "../tables/rules.ts";
 import { type HistoryEvent, historyRetentionMs, isS3Version } from "./history-entries.ts";
 
 type Noncurrent = FileRecord | HistoryEvent;
@@ -29,21 +29,22 @@ export function periodOf(view: CatalogView, entry: Noncurrent, newerCount = 0): 
   return periodUnder(periodsAround(view, entry), entry, newerCount);
 }
 
-/**
- * The period that the version gets however many newer ones arrive. `whileAmongNewest` is set if it stays longer as long
- * as it is among so many.
- */
-export function assuredPeriodOf(
-  view: CatalogView,
-  version: FileRecord,
-): { readonly periodMs: number; readonly whileAmongNewest: number | undefined } {
+interface AssuredPeriod {
+  /** What the version gets however many newer ones arrive. */
+  readonly periodMs: number;
+  /** It stays longer while it is among this many newest, unless another rule's period, `atMostMs`, ends first. */
+  readonly amongNewest?: { readonly count: number; readonly atMostMs: number | undefined };
+}
+
+export function assuredPeriodOf(view: CatalogView, version: FileRecord): AssuredPeriod {
   const periods = periodsAround(view, version);
   const periodMs = periodUnder(periods, version, maxKeptNewest);
   const longestMs = periodUnder(periods, version);
-  if (periodMs === longestMs) return { periodMs, whileAmongNewest: undefined };
+  if (periodMs === longestMs) return { periodMs };
   const { filtered } = rulesFor(periods.rules, originalName(version.name) ?? version.name);
   const counts = matchingRules(filtered, "versions", version).flatMap(({ keepsNewest }) => keepsNewest ?? []);
-  return { periodMs, whileAmongNewest: Math.min(...counts) };
+  const atMostMs = longestMs < foreverMs ? longestMs : undefined;
+  return { periodMs, amongNewest: { count: Math.min(...counts), atMostMs } };
 }
 
 function periodsAround(view: CatalogView, entry: Noncurrent): Periods {

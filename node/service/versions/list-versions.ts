@@ -47,6 +47,8 @@ export interface ListedVersion {
   readonly keptUntil: WallMs | undefined;
   /** It stays beyond `keptUntil` while it is among this many newest noncurrent entries of its name. */
   readonly whileAmongNewest?: number | undefined;
+  /** With `whileAmongNewest`: when another rule deletes it even so. */
+  readonly keptAtMostUntil?: WallMs | undefined;
 }
 export interface VersionsPage {
   readonly versions: readonly ListedVersion[];
@@ -148,6 +150,8 @@ function scopeOf(
 
 function toListedVersion(view: CatalogView, { record }: Extract<HistoryEntry, { type: "version" }>): ListedVersion {
   if (record.ended === undefined) return { record, keptUntil: undefined };
-  const { periodMs, whileAmongNewest } = assuredPeriodOf(view, record);
-  return { record, keptUntil: record.ended.at + periodMs, whileAmongNewest };
+  const { at } = record.ended;
+  const { periodMs, amongNewest } = assuredPeriodOf(view, record);
+  const keptAtMostUntil = amongNewest?.atMostMs === undefined ? undefined : at + amongNewest.atMostMs;
+  return { record, keptUntil: at + periodMs, whileAmongNewest: amongNewest?.count, keptAtMostUntil };
 }

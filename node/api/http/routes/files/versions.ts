@@ -365,7 +365,7 @@ function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
   return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.may("list", to) && { to }) };
 }
 
-function versionJson({ record, keptUntil, whileAmongNewest }: ListedVersion): FileVersion {
+function versionJson({ record, keptUntil, whileAmongNewest, keptAtMostUntil }: ListedVersion): FileVersion {
   const { blob, contentType, ended } = record;
   return {
     ...versionRefOf(record),
@@ -377,6 +377,7 @@ function versionJson({ record, keptUntil, whileAmongNewest }: ListedVersion): Fi
     endedAt: ended === undefined ? null : isoTime(ended.at),
     keptUntil: keptUntil === undefined ? null : isoTime(keptUntil),
     ...(whileAmongNewest !== undefined && { whileAmongNewest }),
+    ...(keptAtMostUntil !== undefined && { keptAtMostUntil: isoTime(keptAtMostUntil) }),
     ...lockJson(record),
   };
 }
