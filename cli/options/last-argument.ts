@@ -7,7 +7,7 @@ import { existsSync, lstatSync, statSync } from "node:fs";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { isGlob } from "../fs/local-files.ts";
-import { unlessNotFound } from "../remote/resolve-name.ts";
+import { isForbidden, unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
 
 /** No name in the cluster begins with `/`, or has a `.` or `..` segment. */
@@ -23,7 +23,7 @@ const quoted = (paths: readonly string[]) => paths.map((path) => shellQuote(path
 export function putDestination(paths: readonly string[]): string | undefined {
   const [sources, last = ""] = [paths.slice(0, -1), paths.at(-1)];
   if (sources.length === 0 || paths.includes("-") || isGlob(last)) return undefined;
-  if (exists(last.replace(/(?<=.)\/$/, ""))) return undefined;
+  if (isSource(last)) return undefined;
   const name = last.replace(/^s3:\/\//, "");
   const isName = name !== "" && !onlyLocal.test(name);
   // A list of folders is more likely a backup, which must not succeed elsewhere because one of them is missing.
@@ -40,10 +40,12 @@ export function putDestination(paths: readonly string[]): string | undefined {
   );
 }
 
-/** A link to nothing exists too, and so does a path that may not be read: both are sources that will be reported. */
-function exists(path: string): boolean {
+/** A link to nothing is one, and so is a path that may not be read: both will be reported. `app/` is not the file `app`. */
+function isSource(path: string): boolean {
+  const bare = path.replace(/(?<=.)\/$/, "");
   try {
-    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+    if (lstatSync(bare, { throwIfNoEntry: false }) === undefined) return false;
+    return bare === path || statSync(bare).isDirectory();
   } catch {
     return true;
   }
@@ -59,8 +61,11 @@ export async function getDestination(session: Session, names: readonly string[])
   const isFolder = last.endsWith("/") || isLocalFolder(last);
   // That includes `.`, which selects all files, and so is no source beside others.
   const isLocal = onlyLocal.test(last);
-  if (!isLocal && (last === "/" || !isFolder || (await isStored(session, last)))) return undefined;
-  if (isFolder && (isLocal || !sources.some((name) => name.endsWith("/")))) return last.replace(/\/?$/, "/");
+  const hasFolder = sources.some((name) => name.endsWith("/"));
+  // What the key may not see cannot be retrieved. In a list of folders it stays a source, and its refusal is reported.
+  const ifForbidden = (error: unknown) => (isForbidden(error) ? hasFolder : Promise.reject(error));
+  if (!isLocal && (last === "/" || !isFolder || (await isStored(session, last).catch(ifForbidden)))) return undefined;
+  if (isFolder && (isLocal || !hasFolder)) return last.replace(/\/?$/, "/");
   throw new CommandError(
     "notFound",
     `${last} does not exist in the cluster, so nothing was retrieved`,

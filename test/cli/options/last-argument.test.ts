@@ -3,10 +3,11 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { runCommand } from "../../support/run-deposito.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
 async function setUp(t: TestContext, localFiles: readonly string[]) {
-  const { client, run } = await startCliUser();
+  const { client, environment, run } = await startCliUser();
   const folder = mkdtempSync(join(tmpdir(), "deposito-last-argument-"));
   t.after(() => rmSync(folder, { recursive: true }));
   for (const path of localFiles) {
@@ -16,16 +17,22 @@ async function setUp(t: TestContext, localFiles: readonly string[]) {
   return {
     client,
     run: (line: string) => run(line.split(" "), { folder }),
+    async runAsReaderOf(prefix: string, line: string) {
+      const { stdout } = await run(["key", "add", "reader", "--can", "read", "--folder", prefix]);
+      const [id = "", secret = ""] = stdout.trim().split("\n");
+      const asReader = { ...environment, DEPOSITO_CLIENT_ID: id, DEPOSITO_CLIENT_SECRET: secret };
+      return await runCommand(line.split(" "), asReader, { folder });
+    },
     stored: () => Array.fromAsync(client.list(), ({ name }) => name),
     local: () => readdirSync(folder, { recursive: true, encoding: "utf8" }).toSorted(),
   };
 }
 
 test("put: a last path that ends with / is the destination, unless it exists here", async (t) => {
-  const { run, stored } = await setUp(t, ["a.md", "b.md", "here/c.md"]);
-  for (const line of ["put a.md b.md docs/", "put a.md s3://bucket/in/", "put b.md here/"])
+  const { run, stored } = await setUp(t, ["a.md", "b.md", "here/c.md", "app"]);
+  for (const line of ["put a.md app/", "put a.md b.md docs/", "put a.md s3://bucket/in/", "put b.md here/"])
     assert.equal((await run(line)).code, 0, line);
-  assert.deepEqual(await stored(), ["b.md", "bucket/in/a.md", "docs/a.md", "docs/b.md", "here/c.md"]);
+  assert.deepEqual(await stored(), ["app/a.md", "b.md", "bucket/in/a.md", "docs/a.md", "docs/b.md", "here/c.md"]);
 });
 
 test("put: if a missing last path may be a source or a destination, nothing is stored", async (t) => {
@@ -55,4 +62,11 @@ test("get: a last name that is a folder only on this machine is the destination"
   assert.deepEqual(local(), ["a", "new", "new/a", "old", "old/a", "old/b", "old/keep"]);
   await run("get docs/b other/");
   assert.ok(["b", "other/c"].every((path) => local().includes(path)));
+});
+
+test("get: a last folder that the key may not list is the destination of files", async (t) => {
+  const { client, runAsReaderOf, local } = await setUp(t, []);
+  await client.put("docs/a", "a");
+  const { code, stderr } = await runAsReaderOf("docs/", "get docs/a new/");
+  assert.deepEqual([code, local()], [0, ["new", "new/a"]], stderr);
 });
