@@ -20,6 +20,7 @@ function setting(subresource: string, get: Name, put: Name, remove: Name = put):
 }
 
 export const listBucketsActions: Declaration = needs("ListAllMyBuckets");
+export const listUploadsActions: Declaration = needs("ListBucketMultipartUploads");
 export const uploadActions: Declaration = needs("PutObject", "PutObjectAcl");
 
 export const bucketActions: Declarations = {
@@ -27,7 +28,7 @@ export const bucketActions: Declarations = {
   "GET list-type": needs("ListBucket"),
   "GET versions": needs("ListBucketVersions"),
   "GET location": needs("GetBucketLocation"),
-  "GET uploads": needs("ListBucketMultipartUploads"),
+  "GET uploads": listUploadsActions,
   "GET policyStatus": needs("GetBucketPolicyStatus"),
   "HEAD ": { ...needs("ListBucket"), or: "s3:HeadBucket" },
   "PUT ": needs("CreateBucket"),

@@ -9,6 +9,7 @@ import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
+import { admitAction } from "../auth/admit-action.ts";
 import { checksumType, parseAlgorithm } from "../body/checksums.ts";
 import { declaredType, requireType } from "../body/declared-checksum.ts";
 import { S3Error } from "../errors.ts";
@@ -17,7 +18,9 @@ import { parseObjectMetadata } from "../object/attributes.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
+import { resolveKey } from "../request/resolve-key.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
+import { listUploadsActions } from "../route-actions.ts";
 import type { XmlFields } from "../xml/writer.ts";
 import {
   abortAndRemove,
@@ -112,9 +115,12 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const maxUploads = Math.min(parseNumberParam(query, "max-uploads", maxUploadsPerPage), maxUploadsPerPage);
   const uploads = clientUploads(options, exchange);
   const folder = prefixOf(bucket);
-  const keyOf = ({ target }: UploadEntry) => encode(target.slice(folder.length));
-  const after = keyMarker === "" ? undefined : { target: folder + keyMarker, id: idMarker || undefined };
-  const page = await pageOfUploads(uploads, { prefix: folder + prefix, delimiter, after, limit: maxUploads });
+  const resolved = resolvePrefix(options, exchange, prefix);
+  const slashes = prefix.slice(0, prefix.length - resolved.length);
+  const keyOf = ({ target }: UploadEntry) => encode(slashes + target.slice(folder.length));
+  const afterKey = keyMarker.startsWith(slashes) ? keyMarker.slice(slashes.length) : keyMarker;
+  const after = keyMarker === "" ? undefined : { target: folder + afterKey, id: idMarker || undefined };
+  const page = await pageOfUploads(uploads, { prefix: folder + resolved, delimiter, after, limit: maxUploads });
   const last = page.isTruncated ? page.entries.at(-1) : undefined;
   const described: XmlFields[] = [];
   for (const { id, target } of page.entries) {
@@ -135,6 +141,18 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
     Upload: described,
     CommonPrefixes: page.entries.filter(({ id }) => id === undefined).map((group) => ({ Prefix: keyOf(group) })),
   });
+}
+
+/**
+ * To MinIO, this listing's prefix is a key. Its SDKs resume or abort the upload whose listed key is the one they gave.
+ * @throws {DepositoError} `forbidden` if a policy refuses the prefix that is reached
+ */
+function resolvePrefix(options: S3Options, exchange: S3Exchange, prefix: string): string {
+  const resolved = /[^/]/.test(prefix) ? resolveKey(options, { ...exchange, key: prefix }) : prefix;
+  if (resolved === prefix) return prefix;
+  const query = new Map(exchange.query).set("prefix", resolved);
+  admitAction({ ...exchange, query }, listUploadsActions, exchange.request.headers);
+  return resolved;
 }
 
 function describeUpload(

@@ -2,7 +2,7 @@
  * Decides which object the key of a request names. Call it after the signature is verified, which covers the key as it
  * was sent, and before access is decided, so that a policy judges the object that is reached.
  *
- * The prefixes and markers of listings are not keys. They are literal in MinIO too, where `/` matches nothing.
+ * The prefixes and markers of listings of objects are not keys. They are literal in MinIO too, where `/` matches nothing.
  */
 
 import { S3Error } from "../errors.ts";

@@ -62,6 +62,27 @@ test("MinIO's keys: every spelling of a key reaches the same multipart upload", 
   assert.deepEqual([elements(begun.text, "Key"), await keys()], [["big"], ["big"]]);
 });
 
+test("MinIO's keys: a program finds its upload under the key that it gave, unless a policy denies that key", async () => {
+  const { owner, user, allow, keys } = await setUp();
+  const first = uploadIdOf(await owner("POST /app//big?uploads"));
+  await owner("POST /app/bigger?uploads");
+  assert.deepEqual(await keys("/app?uploads&prefix=/big"), ["/big", "/bigger"]);
+  assert.deepEqual(await keys(`/app?uploads&prefix=/big&key-marker=/big&upload-id-marker=${first}`), ["/bigger"]);
+  assert.deepEqual(await keys("/app?uploads&prefix=/"), []);
+
+  await allow({ "app/": ["list", "put"] });
+  assert.equal((await user("GET /app?uploads&prefix=/big")).status, 200);
+  const denial = {
+    Effect: "Deny",
+    Principal: "*",
+    Action: "s3:ListBucketMultipartUploads",
+    Resource: "arn:aws:s3:::app",
+  };
+  const Statement = [{ ...denial, Condition: { StringLike: { "s3:prefix": "big*" } } }];
+  await owner("PUT /app?policy", { body: JSON.stringify({ Version: "2012-10-17", Statement }) });
+  assert.equal((await user("GET /app?uploads&prefix=/big")).status, 403);
+});
+
 test("MinIO's keys: a key of only slashes does not address the bucket, and a listing's prefix is literal", async () => {
   const { owner, s3, keys } = await setUp();
   assert.equal(codeOf(await s3.request("DELETE", "/app//")), "InvalidArgument");
