@@ -23,6 +23,9 @@ const ofDocument: readonly ChecksumHeader[] = ["value", "algorithm"];
 const ofUpload: readonly ChecksumHeader[] = ["value", "algorithm", "type", "mode"];
 const withoutBytes: readonly ChecksumHeader[] = ["algorithm", "type", "mode"];
 
+/** Version 2 of Amazon's SDK for JavaScript moves these headers into the query of an upload link. */
+export const linkedHeaders = ["Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language"];
+
 const version = { parameters: ["versionId"] };
 const overrides = ["Content-Type", ...Object.values(storedHeaders)].map((name) => `response-${name.toLowerCase()}`);
 const read: Inputs = { parameters: ["versionId", "partNumber", ...overrides], checksums: ["mode"] };
@@ -60,9 +63,9 @@ export const objectInputs: Table = {
   "GET ": read,
   "HEAD ": read,
   // The manuals of MinIO's clients sign upload links with an override, although the response has no body.
-  "PUT ": { parameters: overrides, checksums: ofUpload, checksumsOfCopy: ["algorithm", "mode"] },
+  "PUT ": { parameters: [...overrides, ...linkedHeaders], checksums: ofUpload, checksumsOfCopy: ["algorithm", "mode"] },
   "DELETE ": version,
-  "POST uploads": { checksums: withoutBytes },
+  "POST uploads": { parameters: linkedHeaders, checksums: withoutBytes },
   "PUT uploadId": { parameters: ["partNumber", ...overrides], checksums: ofUpload, checksumsOfCopy: withoutBytes },
   "POST uploadId": { checksums: ofUpload },
   // Amazon's common runtime repeats the upload's headers with these two.

@@ -48,6 +48,7 @@ import {
   putTagging,
 } from "./operations/tagging.ts";
 import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unsupported.ts";
+import { adoptLinkedHeaders } from "./request/presigned-headers.ts";
 import { findSubresource } from "./request/subresource.ts";
 import { type DeclaredOperation, dropEmptyHeaders, refuseUnreadInputs } from "./request/unread-inputs.ts";
 import { bucketActions, listBucketsActions, objectActions } from "./route-actions.ts";
@@ -195,6 +196,7 @@ function admitted(declaration: Declaration, reads: DeclaredOperation, operation:
     const versionId = exchange.key === "" ? undefined : requestedVersionId(options, exchange);
     admitAction(exchange, declaration, exchange.request.headers, versionId);
     refuseUnreadInputs(exchange, reads);
+    adoptLinkedHeaders(exchange);
     return operation(options, exchange);
   };
 }

@@ -145,8 +145,11 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const pageSize = Math.min(parseNumberParam(query, "max-parts", maxPartsPerPage), maxPartsPerPage);
   const after = (await listParts(uploads, uploadFileOf(exchange, id))).filter((part) => partNumberOf(part) > marker);
   const page = after.slice(0, pageSize);
-  // Paginators go on for as long as they get a marker.
-  const last = after.length > page.length ? page.at(-1) : undefined;
+  const last = page.at(-1);
+  const isTruncated = last !== undefined && after.length > page.length;
+  // Amazon's paginator for JavaScript goes on for as long as it gets a marker. MinIO's SDK for Java fails without one.
+  const hasMarker = isTruncated || /\bminio-java\//.test(exchange.request.headers["user-agent"] ?? "");
+  const nextMarker = last === undefined ? marker : partNumberOf(last);
   const { encode, encodingType } = parseEncodingType(query);
   sendXml(exchange, "ListPartsResult", {
     Bucket: bucket,
@@ -156,9 +159,9 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
     ...(grant.anonymous === undefined && { Initiator: ownerOf(grant), Owner: ownerOf(grant) }),
     StorageClass: storageClassOf({ replicas }, options.defaultReplicas),
     PartNumberMarker: marker,
-    NextPartNumberMarker: last && partNumberOf(last),
+    NextPartNumberMarker: hasMarker ? nextMarker : undefined,
     MaxParts: pageSize,
-    IsTruncated: last !== undefined,
+    IsTruncated: isTruncated,
     ChecksumAlgorithm: checksum?.algorithm.toUpperCase(),
     ChecksumType: checksum && checksumType(checksum.of),
     Part: page.map(describePart),

@@ -1,7 +1,9 @@
 /** The headers that SDKs move into the query of a presigned URL. */
 
 import { isChecksumOfNothing } from "../body/checksums.ts";
-import { toHeaders } from "../object/attributes.ts";
+import type { S3Exchange } from "../exchange.ts";
+import { toHeaders, toHeaderValue } from "../object/attributes.ts";
+import { linkedHeaders } from "../route-inputs.ts";
 
 const headerPattern =
   /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|sdk-.*)$)/i;
@@ -19,4 +21,12 @@ export function presignedHeaders(query: ReadonlyMap<string, string>): Readonly<R
     return isBySdk || isChecksumOfNothing(algorithm, query.get(name) ?? "");
   };
   return toHeaders(query, { test: (name) => headerPattern.test(name) && !isAutomatic(name) });
+}
+
+/** Gives a request the standard headers of its query that it does not send itself. @throws as `toHeaderValue` does */
+export function adoptLinkedHeaders({ request, query }: Pick<S3Exchange, "request" | "query">): void {
+  for (const name of linkedHeaders) {
+    const value = query.get(name);
+    if (value) request.headers[name.toLowerCase()] ??= toHeaderValue(name, value);
+  }
 }

@@ -141,3 +141,20 @@ test("S3: only a page of parts that has a successor has a marker", async () => {
   for (const query of ["part-number-marker=2", "part-number-marker=3", "max-parts=0"])
     assert.deepEqual(await markerOf(query), [], query);
 });
+
+test("S3: MinIO's Java SDK, which cannot parse a page of parts without a marker, always gets one", async () => {
+  const upload = await begin("resumed");
+  const headers = { "user-agent": "MinIO (Linux; amd64) minio-java/8.5.17" };
+  const marker = async () => elements((await s3.request("GET", upload, { headers })).text, "NextPartNumberMarker");
+  assert.deepEqual(await marker(), ["0"]);
+  await withPart(upload);
+  assert.deepEqual(await marker(), ["1"]);
+});
+
+test("S3: an upload takes the standard headers that an SDK has moved into its link, unless it sends them", async () => {
+  const link = "/docs/linked?Cache-Control=max-age%3D5&Content-Disposition=inline";
+  await s3.request("PUT", link, { body: "a", headers: { "content-disposition": "attachment" } });
+  const { headers } = await s3.request("HEAD", "/docs/linked");
+  assert.deepEqual([headers["cache-control"], headers["content-disposition"]], ["max-age=5", "attachment"]);
+  assert.equal(codeOf(await s3.request("DELETE", link)), "InvalidArgument");
+});
