@@ -25,6 +25,10 @@ import type { Variables } from "../settings/variables.ts";
 
 export const stateFolder = ".deposito";
 
+/** The small entries above, and what a crash leaves of them. A disk that is mounted at `.deposito` may have others. */
+export const smallStateEntry =
+  /^(?:(?:secrets\.env|last-start\.json|join-attempt|new-buckets)|(?:secrets\.env|last-start\.json|server\.json)\.\w+\.partial)$/;
+
 export type ServerLayout = Readonly<
   Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data" | "mountNote", string>
 >;

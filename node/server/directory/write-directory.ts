@@ -21,6 +21,7 @@ import {
   type ServerDirectory,
   type ServerLayout,
   type ServerManifest,
+  smallStateEntry,
 } from "./server-directory.ts";
 
 /**
@@ -116,15 +117,16 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
 
 /** A mount point cannot be renamed. The manifest goes last, so that an interrupted reset can be repeated. */
 async function emptyState(layout: ServerLayout): Promise<void> {
-  const discarded = join(layout.state, "discarded");
+  const discarded = `${layout.data}-discarded`;
   const lock = await lockServerDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
     // In one step, so that no node starts on a part of its data.
     if (existsSync(layout.data)) await rename(layout.data, discarded);
     await syncFolder(layout.state);
-    for (const path of stateEntries(layout).map((name) => join(layout.state, name)))
-      if (path !== layout.manifest && path !== layout.lock) await rm(path, { recursive: true });
+    await rm(discarded, { recursive: true, force: true });
+    for (const name of stateEntries(layout))
+      if (smallStateEntry.test(name)) await rm(join(layout.state, name), { recursive: true });
     clearMountNote(layout);
     await rm(layout.manifest);
     await syncFolder(layout.state);
