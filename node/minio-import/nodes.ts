@@ -89,15 +89,18 @@ export class Nodes implements AsyncDisposable {
       await serviceOf(initial.manifest.nodeId);
     }
     for (const path of directories) await updateManifest(path, (manifest) => withDisks(manifest, this.#known));
-    return await this.until(async () => {
+    await this.until(async () => {
       const { nodes } = await service.clusterStatus();
       const joined = nodes.filter(({ member, condition, status }) => {
         const isSettled = status !== undefined && (status.takesBytes || status.freeBytes < config.limits.minFreeBytes);
         return services.has(member.id) && !member.isStarting && condition === "up" && isSettled;
       });
-      if (joined.length === directories.length) return service;
-      throw new DepositoError("not-enough-nodes", `${joined.length} of ${directories.length} disks have joined`);
+      if (joined.length < directories.length)
+        throw new DepositoError("not-enough-nodes", `${joined.length} of ${directories.length} disks have joined`);
+      // An earlier release may have begun the import, at a level that lacks some of what is imported now.
+      await service.raiseLevel();
     });
+    return service;
   }
 
   /** Repeats `step` while the cluster is not ready for it. @throws the reason of `signal`, and any other error */

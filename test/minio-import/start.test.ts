@@ -20,10 +20,12 @@ import {
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { currentLevel } from "../../node/catalog/model/level.ts";
 import { dryRun } from "../../node/minio-import/dry-run.ts";
 import { openJob } from "../../node/minio-import/job.ts";
 import { Progress } from "../../node/minio-import/progress.ts";
 import { importMinio } from "../../node/minio-import/run.ts";
+import { scanMinio } from "../../node/minio-import/scan.ts";
 import { openWaitingPorts } from "../../node/minio-import/waiting-ports.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
 import { findServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
@@ -204,6 +206,30 @@ test("Import: a resumed one copies again if a kind is no longer skipped, or if i
     assert.equal(await minio.read("/photos/rotten"), "in a file");
     await server.stop();
   }
+});
+
+test("Import: one that release 0.5.0 began goes on at once, and its buckets get MinIO's keys", async (t) => {
+  const server = await InProcessServer.create(t);
+  server.environment = { ...server.environment, level: 5 };
+  await server.start();
+  await server.s3("PUT", "/photos");
+  await server.stop();
+  new FakeVolume([server.directory]).put("photos", "a", [{ body: "first" }]);
+  const settings = server.settings(rootVariables());
+  const control = { print: () => undefined, stop: t.signal, die: assert.ifError };
+  await updateManifest(server.directory, (manifest) => ({
+    ...manifest,
+    minioImport: { isFinished: false, digest: "" },
+  }));
+  using job = await openJob(settings, control);
+  const minioImport = { isFinished: false, digest: (await scanMinio(job, () => undefined)).digest };
+  await updateManifest(server.directory, (manifest) => ({ ...manifest, minioImport }));
+
+  await importMinio(settings, silentLogger, control);
+
+  server.environment = { ...server.environment, level: currentLevel };
+  await server.start();
+  assert.equal(await (await server.s3("GET", "/photos//a")).text(), "first");
 });
 
 test("Import: a finished disk does not vouch for a copy of another from the middle of the import", async (t) => {
@@ -394,8 +420,9 @@ test("Import: a store on another disk is not imported again without that disk, u
   symlinkSync(disk, state);
   assert.equal(await minio.state(), undefined);
 
+  for (const name of ["notes.txt", "secrets.env.0a1b2c3d.partial"]) writeFileSync(join(disk, name), "");
   await resetDirectory(findServerDirectory(server.directory)!);
-  assert.deepEqual([readdirSync(disk), await minio.state()], [["lost+found"], "unimported"]);
+  assert.deepEqual([readdirSync(disk).sort(), await minio.state()], [["lost+found", "notes.txt"], "unimported"]);
 });
 
 test("Import: MinIO's data goes only into a new store, and no other command takes its directory", async (t) => {

@@ -51,6 +51,9 @@ export async function createBuckets({ service, grant }: Context, { buckets }: Se
   for (const { name, createdAt, tags, s3Versions, hasLocks } of buckets) {
     const settings = { ...minioBehaviour, ...(tags && { tags }) };
     await service.buckets.create(grant, prefixOf(name), { createdAt, settings });
+    // An earlier release may have begun the import, and made the bucket without these.
+    if (service.buckets.settings(grant, prefixOf(name)).hasMinioKeys !== true)
+      await service.buckets.set(grant, prefixOf(name), minioBehaviour);
     if (s3Versions !== undefined)
       await service.rules.set(grant, prefixOf(name), { s3Versions, ...(hasLocks && { hasLocks }) });
   }
