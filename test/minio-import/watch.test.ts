@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, rmSync, symlinkSync, utimesSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ClusterStatusJson } from "../../client/wire.ts";
@@ -14,12 +14,13 @@ import { FakeVolume } from "./support/fake-volume.ts";
 const startMs = Date.UTC(2100, 0, 1);
 
 /** Watches a volume with `photos/a/b`. Every folder takes the search a full turn. */
-async function watched(t: TestContext) {
+async function watched(t: TestContext, { isBare = false } = {}) {
   const volume = FakeVolume.create(t);
   const [root = ""] = volume.disks;
   volume.put("photos", "a/b", [{ body: "first" }]);
   mkdirSync(join(root, ".minio.sys/tmp"));
   mkdirSync(join(root, ".minio.sys/buckets/photos"), { recursive: true });
+  if (isBare) rmSync(join(root, ".minio.sys/format.json"));
   let [nowMs, writes, pauses] = [0, 0, 0];
   let polls: (() => void)[] = [];
   let onIdle = Promise.withResolvers<void>();
@@ -82,6 +83,14 @@ test("Import watch: a write to an object, a bucket's settings or a user is logge
     assert.deepEqual(logged, [watch.alert]);
     assert.match(watch.alert ?? "", new RegExp(`"${folder}".* --import-skip changes`));
   }
+});
+
+test("Import watch: it notices a MinIO that starts on buckets which were imported without .minio.sys", async (t) => {
+  const { root, watch, write } = await watched(t, { isBare: true });
+  await write();
+  writeFileSync(join(root, ".minio.sys/format.json"), "");
+  await write("photos");
+  assert.match(watch.alert ?? "", /"photos"/);
 });
 
 test("Import watch: the removal of MinIO's files ends the alert", async (t) => {

@@ -59,17 +59,19 @@ export class MinioWatch implements AsyncDisposable {
     const { root, logger } = this.#options;
     let searched = this.#options.stamp;
     let written: string | undefined;
-    // A finding counts only after another look at the stamp, because the removal of MinIO's files changes them too.
-    for (let stamp = await minioStamp(root); stamp !== undefined; stamp = await minioStamp(root)) {
+    for (;;) {
+      // Without a stamp, MinIO's files are removed, or were imported without `.minio.sys`. It may still start on them.
+      const stamp = await minioStamp(root);
+      if (stamp === undefined) [written, this.#alert] = [undefined, undefined];
+      // A finding counts only after this look at the stamp, because the removal of MinIO's files changes them too.
       if (written !== undefined && this.#alert === undefined) {
         this.#alert = alertOf(root, written);
         logger.error(this.#alert);
       }
-      if (stamp !== searched && this.#alert === undefined) written = await this.#search(depth);
+      if (stamp !== undefined && stamp !== searched && this.#alert === undefined) written = await this.#search(depth);
       searched = stamp;
       await this.#pause(pollMs);
     }
-    this.#alert = undefined;
   }
 
   async #search(depth: number): Promise<string | undefined> {
