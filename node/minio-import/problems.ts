@@ -43,6 +43,7 @@ export const problemKinds = {
   "user-file": "the users and service accounts in these files are left out",
   "policy-file": "the policies, groups and attachments in these files are left out",
   "user-policy": "these policies are narrowed or left out, so whoever has one may do less",
+  "own-accounts": "users with these policies can make service accounts, with at most their own rights",
   group: "these groups are left out",
   "user-rights": "these users may do less than in MinIO",
 

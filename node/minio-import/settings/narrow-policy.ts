@@ -5,7 +5,9 @@
 
 import { z } from "zod";
 import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
+import { PatternSet } from "../../base/pattern-set.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
+import { metricsAction } from "../../service/policy/actions.ts";
 import { storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Problem, ReportProblem } from "../problems.ts";
 import { attempt } from "./system-files.ts";
@@ -38,8 +40,7 @@ export async function importedPolicy(
   const { data: document } = documentSchema.safeParse(json);
   const Statement: object[] = [];
   for (const written of document?.Statement ?? []) {
-    // Only the root key administers, so these neither allow nor deny anything.
-    const Action = written.Action?.filter((action) => !/^(?:admin|kms|sts):/.test(action));
+    const Action = written.Action?.flatMap(keptActions);
     if (Action?.length === 0 && written["NotAction"] === undefined) continue;
     const statement = { ...written, Action };
     if ((await tryCompile({ ...document, Statement: [statement] })) !== undefined) Statement.push(statement);
@@ -48,6 +49,25 @@ export async function importedPolicy(
   const mayDeny = document === undefined || !onlyAllows({ Statement });
   const fallback = { Version: "2012-10-17", Statement: [mayDeny ? denyAll : allowNothing] };
   return (await tryCompile({ ...document, Statement })) ?? compile(fallback);
+}
+
+/** Whether the policy keeps its users from making service accounts, which no policy of deposito can. */
+export function deniesOwnAccounts(json: unknown): boolean {
+  return (documentSchema.safeParse(json).data?.Statement ?? []).some(
+    ({ Effect, Action = [] }) =>
+      Effect !== "Allow" &&
+      Action.some((each) => each.startsWith("admin:") && covers(each, "admin:CreateServiceAccount")),
+  );
+}
+
+/** Of the actions that are not about files, a policy of deposito decides only the one that reads the metrics. */
+function keptActions(pattern: string): readonly string[] {
+  if (!/^(?:admin|kms|sts):/.test(pattern)) return [pattern];
+  return covers(pattern, metricsAction) ? [metricsAction] : [];
+}
+
+function covers(pattern: string, action: string): boolean {
+  return new PatternSet([pattern]).matches(action);
 }
 
 function compile(json: unknown): string {

@@ -69,6 +69,27 @@ test("Import: a refused policy keeps what deposito knows of it, and its refused 
   ]);
 });
 
+test("Import: a refused policy still decides who reads the metrics, and a lost ban on service accounts is reported", async (t) => {
+  const admin = (name: string, Effect: string, ...Action: readonly string[]): Files => ({
+    [`config/iam/policies/${name}/policy.json`]: { Policy: { Version: "2012-10-17", Statement: [{ Effect, Action }] } },
+  });
+  const { service, reported } = await importSettings(
+    t,
+    volumeOf(
+      admin("no-admin", "Deny", "admin:*"),
+      admin("monitor", "Allow", "admin:Prometheus", "admin:ServerInfo"),
+      user("anna", "consoleAdmin,no-admin"),
+      user("bob", "monitor"),
+    ),
+  );
+  const scrapes = async (clientId: string) =>
+    (await service.authenticate({ clientId, secret })).access.reach("any", "", { action: "admin:Prometheus" });
+  assert.deepEqual(
+    [await scrapes("anna"), await scrapes("bob"), reported],
+    ["none", "all", ["user-policy: policy monitor", "user-policy: policy no-admin", "own-accounts: policy no-admin"]],
+  );
+});
+
 test("Import: a job that adds the users and attaches their policies again gives none of them more", async (t) => {
   const { service, grant, rightsOf, reported } = await importSettings(
     t,
