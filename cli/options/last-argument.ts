@@ -29,6 +29,8 @@ export function putDestination(paths: readonly string[]): string | undefined {
   // A list of folders is more likely a backup, which must not succeed elsewhere because one of them is missing.
   const hasFolder = sources.some(isLocalFolder);
   if (isName && name.endsWith("/") && !hasFolder) return name;
+  // Such a backup still stores the others, and then fails.
+  if (hasFolder && (!isName || (sources.length > 1 && !name.endsWith("/")))) return undefined;
   const isNewName = sources.length === 1 && !hasFolder && /\.[^/]+$/.test(name);
   const option = isNewName ? `--name ${shellQuote(name)}` : `--prefix ${shellQuote(name.replace(/\/?$/, "/"))}`;
   throw new CommandError(

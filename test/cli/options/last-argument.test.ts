@@ -51,6 +51,12 @@ test("put: if a missing last path may be a source or a destination, nothing is s
   assert.deepEqual([(await run("put gone a.md")).code, await stored()], [3, ["a.md"]]);
 });
 
+test("put: a backup whose last folder is missing stores the others", async (t) => {
+  const { run, stored } = await setUp(t, ["etc/a", "home/b", "srv/c"]);
+  for (const line of ["put etc ./gone/", "put home srv gone"]) assert.equal((await run(line)).code, 3, line);
+  assert.deepEqual(await stored(), ["etc/a", "home/b", "srv/c"]);
+});
+
 test("get: a last name that is a folder only on this machine is the destination", async (t) => {
   const { client, run, local } = await setUp(t, ["old/keep"]);
   for (const name of ["docs/a", "docs/b", "other/c"]) await client.put(name, name);
