@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { cpSync, existsSync, globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { beginRemoval } from "../../node/minio-import/remove/minio-files.ts";
@@ -73,6 +73,18 @@ test("deposito import: on four disks, it reports, and later removes all of MinIO
   await machine.stop();
   await machine.start("d{1...4}");
   assert.equal(await machine.s3("GET", "/plain/small"), "small");
+});
+
+test("deposito import --remove-minio: it names the objects that stay on a disk without a format", {
+  skip,
+}, async (t) => {
+  const { machine, run } = await machineAfterMinio(t, ["d1", "d2"]);
+  rmSync(machine.path("d2/.minio.sys"), { recursive: true });
+  await machine.start("d{1...2}");
+  await machine.settled(["d1", "d2"], 1);
+  const { code, text } = await run("d{1...2} --remove-minio --force");
+  assert.match(text, /d2 still has objects of MinIO/);
+  assert.deepEqual([code, readdirSync(machine.path("d1"))], [1, [".deposito"]]);
 });
 
 test("deposito import --remove-minio: what only MinIO's files have stops it until accepted", { skip }, async (t) => {

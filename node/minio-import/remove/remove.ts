@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync } from "node:fs";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { minioFolder, minioStamp } from "../../server/directory/minio-state.ts";
+import { hasBareBuckets, minioFolder, minioStamp } from "../../server/directory/minio-state.ts";
 import { type LocalServer, readServerDirectory, serverLayout } from "../../server/directory/server-directory.ts";
 import { expandDirectories } from "../../server/disks/ellipsis.ts";
 import { healthcheck } from "../../server/healthcheck.ts";
@@ -74,7 +74,14 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
     },
   });
   print([`Deleted ${count.toLocaleString("en")} files of MinIO.`]);
-  return isComplete;
+  // A stale disk may have a deleted bucket, and one that has lost its format was not read at all.
+  const leftOver: string[] = [];
+  for (const directory of directories) if (await hasBareBuckets(directory)) leftOver.push(directory);
+  for (const path of leftOver)
+    print([
+      `${path} still has objects of MinIO, which were neither imported nor compared. Delete their folders yourself`,
+    ]);
+  return isComplete && leftOver.length === 0;
 }
 
 /** Returns the buckets, if they may be deleted. */
