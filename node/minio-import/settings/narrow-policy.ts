@@ -14,9 +14,10 @@ import { attempt } from "./system-files.ts";
 
 const statementSchema = z.looseObject({ Effect: z.unknown(), Action: z.array(z.string()).optional() });
 const documentSchema = z.looseObject({ Statement: z.array(statementSchema).nullish() });
+// `s3:*` would leave out the action that reads the metrics.
 const standIn = { Sid: "NotImported", Resource: ["*"] };
-const denyAll = { ...standIn, Effect: "Deny", Action: ["s3:*"] };
-const allowNothing = { ...standIn, Effect: "Allow", NotAction: ["s3:*"] };
+const denyAll = { ...standIn, Effect: "Deny", Action: ["*"] };
+const allowNothing = { ...standIn, Effect: "Allow", NotAction: ["*"] };
 
 /** Whether leaving the policy out gives nobody more. */
 export function onlyAllows(json: unknown): boolean {

@@ -90,6 +90,22 @@ test("Import: a refused policy still decides who reads the metrics, and a lost b
   );
 });
 
+test("Import: what stands in for a refused statement lets nobody read the metrics", async (t) => {
+  const { service } = await importSettings(
+    t,
+    volumeOf(
+      policy("allow", "docs/*", unknownCondition),
+      policy("deny", "*", { Effect: "Deny", Action: ["admin:*"], ...unknownCondition }),
+      user("anna", "allow"),
+      user("bob", "consoleAdmin,deny"),
+      account("of-root", root.clientId, { own: documentOf("docs/*", unknownCondition) }),
+    ),
+  );
+  const scrapes = async (clientId: string) =>
+    (await service.authenticate({ clientId, secret })).access.reach("any", "", { action: "admin:Prometheus" });
+  assert.deepEqual(await Promise.all(["anna", "bob", "of-root"].map(scrapes)), ["none", "none", "none"]);
+});
+
 test("Import: a job that adds the users and attaches their policies again gives none of them more", async (t) => {
   const { service, grant, rightsOf, reported } = await importSettings(
     t,
