@@ -4,6 +4,7 @@
  */
 
 export type { CheckOptions } from "./check-config.ts";
+export { findsMinioFiles } from "./directory/minio-state.ts";
 export { findServerDirectory, type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
 export { movedToken } from "./join/moved-token.ts";
 export { operatorLine, readLoan } from "./lend/loan.ts";

@@ -1,7 +1,6 @@
 /** `deposito reset`: empties the directories of a stopped server. `rm -r DIR/*` would leave its hidden folder. */
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -41,7 +40,7 @@ async function reset(
 ): Promise<void> {
   const { output } = session;
   const texts = output.texts.joining;
-  const { findServerDirectory, resetDirectory } = await import("../../../node/server/server.ts");
+  const { findServerDirectory, findsMinioFiles, resetDirectory } = await import("../../../node/server/server.ts");
   const found = directories.flatMap((directory) => {
     if (!existsSync(directory)) throw new CommandError("usage", texts.noDirectory(directory));
     const server = findServerDirectory(directory);
@@ -65,6 +64,6 @@ async function reset(
   for (const server of servers) {
     await resetDirectory(server);
     output.note(texts.wasReset(server.layout.root));
-    if (existsSync(join(server.layout.root, ".minio.sys"))) output.note(texts.hasMinioFiles);
+    if (await findsMinioFiles(server.layout.root, undefined)) output.note(texts.hasMinioFiles);
   }
 }
