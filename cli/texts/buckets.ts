@@ -18,6 +18,7 @@ export const englishBuckets = {
   idleUploadsEnd: (time: string) =>
     `Unfinished uploads that have already been idle for ${time} are aborted too, and their parts are deleted.`,
   noQuota: "none",
+  usedOfQuota: (size: string) => `, of which files and S3 versions use ${size}`,
   fileCount: (files: number) => (files === 1 ? "1 file" : `${files.toLocaleString("en")} files`),
   notInS3: "(not in S3)",
   rename: (folder: string, command: string) =>
@@ -41,6 +42,7 @@ export const portugueseBuckets: typeof englishBuckets = {
   idleUploadsEnd: (time) =>
     `Envios inacabados que já estão parados há ${time} também são cancelados, e suas partes são apagadas.`,
   noQuota: "nenhuma",
+  usedOfQuota: (size: string) => `, dos quais arquivos e versões S3 usam ${size}`,
   fileCount: (files) => (files === 1 ? "1 arquivo" : `${files.toLocaleString("pt-BR")} arquivos`),
   notInS3: "(fora do S3)",
   rename: (folder, command) => `${folder} não é um nome de bucket válido, então o S3 a omite. Renomeie-a: ${command}`,

@@ -107,7 +107,8 @@ async function set(session: Session, name: string, { keys, idleUploads, quota }:
 
 function printBucket({ output }: Session, bucket: BucketDetails): void {
   const { buckets: texts, locale } = output.texts;
-  const { minioKeys, idleUploadsDays, quotaBytes, trashDays } = bucket;
+  const { minioKeys, idleUploadsDays, quotaBytes, trashDays, usage } = bucket;
+  const used = usage && texts.usedOfQuota(sizeText(usage.bytes + usage.s3Versions.bytes, locale));
   const { labels } = texts;
   const rows = [
     [labels.trash, trashDays > 0 ? texts.withTrash(ageText(trashDays * 86_400)) : texts.noTrash],
@@ -116,7 +117,7 @@ function printBucket({ output }: Session, bucket: BucketDetails): void {
       labels.idleUploads,
       idleUploadsDays > 0 ? texts.abortedAfter(ageText(idleUploadsDays * 86_400)) : texts.neverAborted,
     ],
-    [labels.quota, quotaBytes === null ? texts.noQuota : sizeText(quotaBytes, locale)],
+    [labels.quota, quotaBytes === null ? texts.noQuota : `${sizeText(quotaBytes, locale)}${used ?? ""}`],
   ] as const;
   const width = Math.max(...rows.map(([label]) => label.length));
   const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);

@@ -60,7 +60,10 @@ test("bucket: set changes what it is given, says what a period destroys, and sho
   assert.equal((await run(["bucket", "set", "app"])).code, 2);
   const { stderr } = await run(["bucket", "set", "app", "--keys", "minio", "--idle-uploads", "36h", "--quota", "2GiB"]);
   assert.match(stderr, /already been idle for 36 h are aborted/);
-  assert.match((await run(["bucket", "show", "s3://app"])).stdout, /keys +minio.*\n.*after 36 h.*\n +quota +2.0 GiB$/m);
+  assert.match(
+    (await run(["bucket", "show", "s3://app"])).stdout,
+    /keys +minio.*\n.*after 36 h.*\n +quota +2.0 GiB, of which .* use 0 B$/m,
+  );
   await run(["bucket", "set", "app/", "--idle-uploads", "0", "--quota", "none"]);
   const { minioKeys, idleUploadsDays, quotaBytes } = JSON.parse(
     (await run(["bucket", "show", "app", "--json"])).stdout,
