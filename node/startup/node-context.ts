@@ -54,6 +54,8 @@ export interface NodeOptions {
   /** Peer addresses to which members have moved. */
   readonly contacts?: readonly Address[] | undefined;
   readonly succession?: SuccessionOptions | undefined;
+  /** The hosts of all machines, if the server was started with a list of its peers. */
+  readonly listedHosts?: readonly string[] | undefined;
 }
 
 /** What a node's directory does not tell about its store, for when it meets another (`store-meetings.ts`). */
