@@ -4,9 +4,10 @@
  */
 
 import { styleText } from "node:util";
-import { Command } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
 import type { CheckOptions, ServeOptions } from "../node/server/server.ts";
+import type { HealthcheckOptions } from "./node/commands.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
 import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
@@ -50,16 +51,23 @@ function addNodeCommands(program: Command): void {
   declareLendCommand(program.command("lend")).action((directory: string, flags: LendFlags) =>
     runOrExit(async () => (await import("./node/commands.ts")).lend(directory, flags)),
   );
-  program
-    .command("healthcheck [dir]")
-    .summary("check that the server on this machine is ready")
-    .description(
-      "Exits with 0 if the server on dir is ready, and otherwise prints the reason and exits with 1, within 5 seconds. " +
-        "Without dir, checks every server that this user runs on this machine or in this container (Linux only).",
-    )
-    .action((directory: string | undefined) =>
-      runOrExit(async () => (await import("./node/commands.ts")).healthcheck(directory)),
-    );
+  withOptionRules(
+    program
+      .command("healthcheck [dir]")
+      .summary("check that the server on this machine is ready")
+      .description(
+        "Exits with 0 if the server on dir is ready, and otherwise prints the reason and exits with 1, within 5 seconds. " +
+          "Without dir, checks every server that this user runs on this machine or in this container (Linux only).",
+      )
+      .option(
+        "--wait-until-stoppable <seconds>",
+        "instead, wait until the cluster can do without this server, or waiting cannot help; exit with 1 after this time",
+        parseSeconds,
+      ),
+    { "--wait-until-stoppable": "always" },
+  ).action((directory: string | undefined, options: HealthcheckOptions) =>
+    runOrExit(async () => (await import("./node/commands.ts")).healthcheck(directory, options)),
+  );
   withOptionRules(
     program
       .command("serve")
@@ -89,6 +97,11 @@ function addNodeCommands(program: Command): void {
   );
   addRecoveryCommands(program);
   addImportCommand(program);
+}
+
+function parseSeconds(text: string): number {
+  if (/^\d{1,6}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("Give a whole number of seconds, such as 300.");
 }
 
 async function runOrExit(action: () => Promise<void>): Promise<void> {

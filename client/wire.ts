@@ -920,3 +920,13 @@ export const readiness = z
   .object({ ready: z.boolean(), reasons: z.array(z.string()).meta({ description: "Why the node is not ready" }) })
   .meta({ id: "Readiness" });
 export type Readiness = z.infer<typeof readiness>;
+
+/** The response to `GET /stopz`. The status is 200 if the server can stop without harm, and 412 otherwise. */
+export const stoppability = z
+  .object({
+    stoppable: z.boolean(),
+    reasons: z.array(z.string()).meta({ description: "What stopping would cost, and what the cluster waits for" }),
+    waitingMayHelp: z.boolean().meta({ description: "Whether a node is down, or a repair or change is under way" }),
+  })
+  .meta({ id: "Stoppability" });
+export type Stoppability = z.infer<typeof stoppability>;

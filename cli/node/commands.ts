@@ -37,8 +37,16 @@ export function serve(selection: node.ServeOptions): Promise<void> {
   return node.serve(selection, terminal);
 }
 
-export async function healthcheck(directory: string | undefined): Promise<void> {
-  print(await node.healthcheck(directory));
+export interface HealthcheckOptions {
+  /** In seconds. */
+  readonly waitUntilStoppable?: number;
+}
+
+export async function healthcheck(directory: string | undefined, options: HealthcheckOptions): Promise<void> {
+  const seconds = options.waitUntilStoppable;
+  print(
+    await (seconds === undefined ? node.healthcheck(directory) : node.waitUntilStoppable(directory, seconds * 1000)),
+  );
 }
 
 export async function check(options: node.CheckOptions): Promise<void> {

@@ -1,15 +1,18 @@
 /**
  * `deposito healthcheck [DIR]`: asks a server on this machine whether it is ready, at the addresses that it really uses.
+ * With `--wait-until-stoppable`, it waits until the cluster can do without that server.
  * Container engines run it every few seconds, so it loads neither the node nor the client library.
  */
 
 import type { IncomingMessage } from "node:http";
+import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
 import { baseUrlOf, isWildcardAddress } from "../base/addresses.ts";
+import { asExpectedError } from "../base/errors.ts";
 import { parseJson } from "../base/json.ts";
 import { listenAddress } from "../config/port-settings.ts";
 import { readEnvironmentFile } from "../config/settings-file.ts";
-import { readServerDirectory } from "./directory/server-directory.ts";
+import { findLastStart, readServerDirectory, serverLayout } from "./directory/server-directory.ts";
 import { refusal } from "./refusal.ts";
 import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
 
@@ -17,6 +20,7 @@ import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
 const defaultTimeoutMs = 5000;
 /** Far more than a probe's response; another program on the port may send any amount. */
 const maxBodyLength = 65_536;
+const pollIntervalMs = 500;
 
 /** Where a server answers. */
 interface Target {
@@ -35,12 +39,43 @@ export async function healthcheck(
   directory: string | undefined,
   timeoutMs = defaultTimeoutMs,
 ): Promise<readonly string[]> {
-  const nodes = directory === undefined ? findRunningNodes() : [{ type: "directory", directory } as const];
+  const nodes = nodesAt(directory);
   if (nodes.length === 0)
     throw refusal("found no running server of this user: start one, or name its directory: deposito healthcheck DIR");
   const targets = await targetsOf(nodes);
   const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
   return await Promise.all(targets.map((target) => checkTarget(target, deadline)));
+}
+
+/**
+ * Waits until the servers that `healthcheck` would check can stop without harm, or until waiting cannot help.
+ * @returns a line for each server
+ * @throws {DepositoError} with the reason, after `limitMs`
+ */
+export async function waitUntilStoppable(
+  directory: string | undefined,
+  limitMs: number,
+  timeoutMs = defaultTimeoutMs,
+): Promise<readonly string[]> {
+  const limitAtMs = performance.now() + limitMs;
+  const nodes = nodesAt(directory).filter(
+    (node) => node.type === "file" || findLastStart(serverLayout(node.directory)) !== undefined,
+  );
+  if (nodes.length === 0) return ["not waiting: no server has started"];
+  const targets = await targetsOf(nodes);
+  for (;;) {
+    const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
+    const answers = await Promise.all(targets.map((target) => askToStop(target, deadline)));
+    const obstacle = answers.find(({ shouldWait }) => shouldWait);
+    if (obstacle === undefined) return answers.map(({ text }) => text);
+    const leftMs = limitAtMs - performance.now();
+    if (leftMs <= 0) throw refusal(`not stoppable after ${limitMs / 1000} s: ${obstacle.text}`);
+    await setTimeout(Math.min(pollIntervalMs, leftMs));
+  }
+}
+
+function nodesAt(directory: string | undefined): readonly RunningNode[] {
+  return directory === undefined ? findRunningNodes() : [{ type: "directory", directory }];
 }
 
 /** The disks of one server share its addresses, and it serves while some of them cannot be read. */
@@ -80,8 +115,32 @@ interface Deadline {
 
 const liveness = z.object({ node: z.string() });
 const readiness = z.object({ reasons: z.array(z.string()) });
+const stoppability = z.object({ stoppable: z.boolean(), reasons: z.array(z.string()), waitingMayHelp: z.boolean() });
 
-async function checkTarget({ apiUrl, s3Url, nodeIds }: Target, deadline: Deadline): Promise<string> {
+async function askToStop(
+  target: Target,
+  deadline: Deadline,
+): Promise<{ readonly shouldWait: boolean; readonly text: string }> {
+  const { apiUrl } = target;
+  try {
+    await requireReady(target, deadline);
+    const { status, json } = await probe(apiUrl, "/stopz", deadline);
+    const answer = stoppability.safeParse(json).data;
+    if (answer === undefined) return { shouldWait: true, text: `${apiUrl}/stopz answers with status ${status}` };
+    if (answer.stoppable) return { shouldWait: false, text: `stoppable: ${apiUrl}` };
+    const reasons = answer.reasons.join("; ");
+    return answer.waitingMayHelp
+      ? { shouldWait: true, text: `${reasons}. See deposito status` }
+      : { shouldWait: false, text: `waiting cannot help: ${reasons}` };
+  } catch (error) {
+    const { message } = asExpectedError(error);
+    // A server that is slow to answer may still be needed.
+    const shouldWait = deadline.signal.aborted;
+    return { shouldWait, text: shouldWait ? message : `not waiting: ${message}` };
+  }
+}
+
+async function requireReady({ apiUrl, nodeIds }: Target, deadline: Deadline): Promise<void> {
   // The server may have stopped, and another program may have taken its port.
   const { node } = liveness.safeParse((await probe(apiUrl, "/livez", deadline)).json).data ?? {};
   if (node === undefined || !nodeIds.includes(node))
@@ -91,6 +150,11 @@ async function checkTarget({ apiUrl, s3Url, nodeIds }: Target, deadline: Deadlin
     throw refusal(
       `${apiUrl} is not ready: ${readiness.safeParse(json).data?.reasons.join("; ") ?? `status ${status}`}`,
     );
+}
+
+async function checkTarget(target: Target, deadline: Deadline): Promise<string> {
+  const { apiUrl, s3Url } = target;
+  await requireReady(target, deadline);
   if (s3Url === undefined) return `ready: ${apiUrl}`;
   const s3 = await probe(s3Url, "/minio/health/ready", deadline);
   if (s3.status !== 200) throw refusal(`S3 at ${s3Url} is not ready: status ${s3.status}`);

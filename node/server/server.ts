@@ -24,6 +24,7 @@ export const server = onDemand(async () => (await import("./start-server.ts")).s
 export const lend = onDemand(async () => (await import("./lend/lend.ts")).lend);
 export const serve = onDemand(async () => (await import("./serve.ts")).serve);
 export const healthcheck = onDemand(async () => (await import("./healthcheck.ts")).healthcheck);
+export const waitUntilStoppable = onDemand(async () => (await import("./healthcheck.ts")).waitUntilStoppable);
 export const s3Codecs = onDemand(async () => (await import("./s3-codecs.ts")).s3Codecs);
 export const checkConfig = onDemand(async () => (await import("./check-config.ts")).checkConfig);
 export const backup = onDemand(async () => (await import("./recovery/recover.ts")).backup);

@@ -50,6 +50,7 @@ import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
 import { fileEvents } from "./health/file-events.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
+import { forecastStop } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
 import { verify } from "./health/verify.ts";
 import { whatIf } from "./health/what-if.ts";
@@ -173,6 +174,10 @@ export function createService(node: ServiceOptions): RunningService {
     clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
     whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),
+    forecastStop: async () => {
+      await riskCounter.waitUntilExact();
+      return await forecastStop(status(), options.self, riskCounter);
+    },
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),
     fileEvents: (grant, listener) => fileEvents(options, grant, listener),

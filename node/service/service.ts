@@ -30,6 +30,7 @@ import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts"
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
+import type { StopForecast } from "./health/server-stop.ts";
 import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { MultipartOperations } from "./multipart/operations.ts";
@@ -157,6 +158,8 @@ export interface Service extends KeyOperations, BatchOperations {
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
   /** See `health/what-if.ts`. */
   whatIf(request: WhatIfRequest): Promise<WhatIf>;
+  /** See `health/server-stop.ts`. */
+  forecastStop(): Promise<StopForecast>;
   /**
    * Lists the files that block the draining of a node until an operator acts.
    * @throws as `list`, and `node-not-found`

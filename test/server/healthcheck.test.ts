@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { type TestContext, test } from "node:test";
 import { serverLayout } from "../../node/server/directory/server-directory.ts";
-import { healthcheck } from "../../node/server/healthcheck.ts";
+import { healthcheck, waitUntilStoppable } from "../../node/server/healthcheck.ts";
 import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { runDeposito } from "../support/run-deposito.ts";
@@ -84,4 +84,45 @@ test("healthcheck: the command exits with 1 and the reason for a directory witho
   const { code, stdout, stderr } = await runDeposito(["healthcheck", temporaryFolder(t)], {});
   assert.deepEqual([code, stdout], [1, ""]);
   assert.match(stderr, /^deposito: no server has started on /);
+});
+
+const stoppable: Responses = { "/stopz": [200, { stoppable: true, reasons: [], waitingMayHelp: false }] };
+const needed = (waitingMayHelp: boolean): Responses => ({
+  "/stopz": [412, { stoppable: false, reasons: ["a", "b"], waitingMayHelp }],
+});
+
+test("healthcheck: waits until the server is stoppable", async (t) => {
+  let asked = 0;
+  const { directory } = await serverDirectory(t, (request, response) => {
+    if (request.url === "/stopz") asked += 1;
+    answering(asked < 2 ? needed(true) : stoppable)(request, response);
+  });
+  assert.match((await waitUntilStoppable(directory, hangTimeoutMs)).join(), /^stoppable: http/);
+  assert.equal(asked, 2);
+});
+
+test("healthcheck: does not wait for a stop if that cannot help", async (t) => {
+  const outcome = async (directory: string) => (await waitUntilStoppable(directory, 0, hangTimeoutMs)).join();
+  const { directory, server } = await serverDirectory(t, answering(needed(false)));
+  assert.equal(await outcome(directory), "waiting cannot help: a; b");
+  await once(server.close(), "close");
+  assert.match(await outcome(directory), /^not waiting: nothing listens/);
+  const unready = await serverDirectory(t, answering({ ...needed(true), "/readyz": [503, { reasons: ["c"] }] }));
+  assert.match(await outcome(unready.directory), /^not waiting: \S+ is not ready: c$/);
+  assert.equal(await outcome(temporaryFolder(t)), "not waiting: no server has started");
+});
+
+test("healthcheck: a server that gives no answer about a stop is not stoppable", async (t) => {
+  const silent = await serverDirectory(t, () => undefined);
+  await assert.rejects(waitUntilStoppable(silent.directory, 0, 100), /not stoppable after 0 s: \S+ did not answer/);
+  const older = await serverDirectory(t, answering({}));
+  await assert.rejects(waitUntilStoppable(older.directory, 0, hangTimeoutMs), /stopz answers with status 404/);
+});
+
+test("healthcheck: the command exits with 1 and the reason when the time to wait for a stop is over", async (t) => {
+  const { directory } = await serverDirectory(t, answering(needed(true)));
+  const run = (seconds: string) => runDeposito(["healthcheck", directory, "--wait-until-stoppable", seconds], {});
+  const [late, wrong] = await Promise.all([run("0"), run("5m")]);
+  assert.deepEqual([late.code, wrong.code], [1, 2]);
+  assert.match(late.stderr, /^deposito: not stoppable after 0 s: a; b\. See deposito status/);
 });

@@ -54,7 +54,7 @@ import { versionRoutes } from "./routes/files/versions.ts";
 import { apiDocsRoutes } from "./routes/system/api-docs.ts";
 import { consoleRoutes } from "./routes/system/console.ts";
 import { metricsRoute } from "./routes/system/metrics.ts";
-import { livezRoute, readyzRoute } from "./routes/system/probes.ts";
+import { livezRoute, readyzRoute, stopzRoute } from "./routes/system/probes.ts";
 import { problemPageRoutes } from "./routes/system/problem-pages.ts";
 import { withUnmodifiedSince } from "./unmodified-since.ts";
 
@@ -128,6 +128,7 @@ export function apiRoutes(
     backupRoute(options),
     livezRoute(options),
     readyzRoute(options),
+    stopzRoute(options),
     metricsRoute(options, authenticator),
     ...problemPageRoutes,
     ...consoleRoutes(options),

@@ -19,7 +19,7 @@ export interface HttpProtocolOptions extends ClusterEndpoints {
   readonly noRoute: () => DepositoError;
 }
 
-const healthPath = /^\/(?:livez|readyz|metrics)$/;
+const healthPath = /^\/(?:livez|readyz|stopz|metrics)$/;
 
 export function httpProtocol(options: HttpProtocolOptions): Protocol {
   const { app, authenticator, config, problems, noRoute } = options;

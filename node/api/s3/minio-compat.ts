@@ -6,9 +6,9 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { formatAddress } from "../../base/addresses.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
-import { machineOf } from "../../catalog/placement/machines.ts";
 import { majority } from "../../raft/quorum.ts";
 import { availabilityOf } from "../../service/health/availability.ts";
+import { nodesOfServer } from "../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import type { S3Error } from "./errors.ts";
@@ -46,18 +46,10 @@ export async function handleHealthProbe(
   if (!isReady || leader === undefined || !availabilityOf(quorums).hasMajority)
     return sendEmpty(exchange, 503, headers);
   const isMaintenance = query === maintenanceQuery;
-  const ownServers = nodes.filter(({ member }) => member.id === self).map(serverOf);
-  const stopped = isMaintenance ? nodes.filter((node) => ownServers.includes(serverOf(node))) : [];
-  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (id) =>
-    stopped.some(({ member }) => member.id === id),
-  );
+  const stopped = nodesOfServer({ nodes }, self);
+  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (id) => isMaintenance && stopped.has(id));
   const isServed = path.endsWith("/read") ? hasMajority : acceptsWrites;
   sendEmpty(exchange, isServed ? 200 : isMaintenance ? 412 : 503, headers);
-}
-
-/** The nodes of a server with several disks share an API address, and stop together. */
-export function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
-  return `${machineOf(member)} ${formatAddress(status?.api ?? member.api)}`;
 }
 
 /** The name of a server for MinIO's tools, which also probe it. It is the S3 address, where that is known. */

@@ -100,6 +100,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/cluster/backup", "operator"],
   ["get", "/livez", "none"],
   ["get", "/readyz", "none"],
+  ["get", "/stopz", "none"],
   ["get", "/metrics", "none"],
   ["get", "/problems/{code}", "none"],
   ["get", "/problems", "none"],

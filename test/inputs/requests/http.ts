@@ -446,7 +446,7 @@ const cluster = [
 ];
 
 const pages = [
-  ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/", "/console/"].map((path) =>
+  ...["/livez", "/readyz", "/stopz", "/metrics", "/problems", "/openapi.json", "/docs", "/", "/console/"].map((path) =>
     route(`GET ${path}`),
   ),
   route("GET /problems/{code}", () => ({ params: { code: "file-not-found" } })),

@@ -95,6 +95,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/cluster/backup": "readBackup",
   "get /livez": "readLiveness",
   "get /readyz": "readReadiness",
+  "get /stopz": "readStoppability",
   "get /metrics": "readMetrics",
   "get /problems/{code}": "readProblemPage",
   "get /problems": "readProblemsPage",

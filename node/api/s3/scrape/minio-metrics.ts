@@ -8,9 +8,10 @@ import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
 import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
+import { serverOf } from "../../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../../service/types.ts";
 import { largestBuckets } from "../../observability/bucket-metrics.ts";
-import { endpointOf, serverOf } from "../minio-compat.ts";
+import { endpointOf } from "../minio-compat.ts";
 
 export interface Figures {
   readonly self: NodeId;

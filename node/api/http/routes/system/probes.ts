@@ -1,6 +1,13 @@
-/** The liveness and readiness probes, for load balancers and orchestrators. They need no credentials. */
+/** The probes for load balancers and orchestrators. They need no credentials. */
 
-import { type Liveness, liveness, type Readiness, readiness } from "../../../../../client/wire.ts";
+import {
+  type Liveness,
+  liveness,
+  type Readiness,
+  readiness,
+  type Stoppability,
+  stoppability,
+} from "../../../../../client/wire.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
@@ -45,6 +52,30 @@ export function readyzRoute({
       const json: Readiness = { ready, reasons: [...reasons] };
       if (ready) sendJson(exchange, 200, json);
       else sendJson(exchange, 503, json, { "Retry-After": "1" });
+    },
+  };
+}
+
+/** `GET /stopz`: whether the cluster can do without this server and all its disks. */
+export function stopzRoute({ service }: Pick<ApiOptions, "service">): Route {
+  return {
+    method: "get",
+    path: "/stopz",
+    auth: "none",
+    doc: {
+      summary: "Check whether this server can stop without harm",
+      responses: {
+        200: jsonResponse(
+          "The majority and default writes would remain, and no file would become unreadable",
+          stoppability,
+        ),
+        412: jsonResponse("Stopping would do harm; `reasons` explains which", stoppability),
+      },
+    },
+    async handle(exchange) {
+      const { reasons, waitingMayHelp } = await service.forecastStop();
+      const json: Stoppability = { stoppable: reasons.length === 0, reasons: [...reasons], waitingMayHelp };
+      sendJson(exchange, json.stoppable ? 200 : 412, json);
     },
   };
 }

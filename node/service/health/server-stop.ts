@@ -1,0 +1,71 @@
+/** Decides whether this server, with all its disks, can stop now without harm, and if not, whether waiting may help. */
+
+import { formatAddress } from "../../base/addresses.ts";
+import type { NodeId } from "../../base/ids.ts";
+import { machineOf } from "../../catalog/placement/machines.ts";
+import { nodesInTransition } from "../../catalog/placement/members.ts";
+import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
+import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
+import type { ClusterStatus } from "../types.ts";
+import { availabilityOf } from "./availability.ts";
+
+export interface StopForecast {
+  /** What stopping now would cost; empty if nothing. Anybody may read it, so it has no figures about files. */
+  readonly reasons: readonly string[];
+  readonly waitingMayHelp: boolean;
+}
+
+/** The nodes of a server with several disks share an API address, and stop together. */
+export function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
+  return `${machineOf(member)} ${formatAddress(status?.api ?? member.api)}`;
+}
+
+/** The members that stop when `self` does. Empty if it is no member. */
+export function nodesOfServer({ nodes }: Pick<ClusterStatus, "nodes">, self: NodeId): ReadonlySet<NodeId> {
+  const own = nodes.filter(({ member }) => member.id === self).map(serverOf);
+  return new Set(nodes.filter((node) => own.includes(serverOf(node))).map(({ member }) => member.id));
+}
+
+/** @throws {DepositoError} `no-quorum` while this node stops */
+export async function forecastStop(
+  status: ClusterStatus,
+  self: NodeId,
+  riskCounter: Pick<RiskCounter, "assumingDown">,
+): Promise<StopForecast> {
+  const stopped = nodesOfServer(status, self);
+  const cost = await costOfStop(status, stopped, riskCounter);
+  if (cost === undefined) return { reasons: [], waitingMayHelp: false };
+  const others = status.nodes.filter(({ member }) => !stopped.has(member.id));
+  const isOneOfSeveral = stopped.size > 0 && others.length > 0;
+  const awaited = isOneOfSeveral && availabilityOf(status.quorums).hasMajority ? awaitedChange(status) : undefined;
+  return { reasons: awaited === undefined ? [cost] : [cost, awaited], waitingMayHelp: awaited !== undefined };
+}
+
+async function costOfStop(
+  { quorums, failureCost }: ClusterStatus,
+  stopped: ReadonlySet<NodeId>,
+  riskCounter: Pick<RiskCounter, "assumingDown">,
+): Promise<string | undefined> {
+  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (node) => stopped.has(node));
+  if (!hasMajority) return "without this server, no majority of the voters is up";
+  if (!acceptsWrites) return "without this server, too few nodes can take a write";
+  if (!failureCost.isExact) return "some files may be readable only on this server";
+  const [now, then] = await Promise.all([riskCounter.assumingDown(new Set()), riskCounter.assumingDown(stopped)]);
+  return then.unreadable > now.unreadable ? "some files are readable only on this server" : undefined;
+}
+
+/** What is under way, or may end by itself. Undefined if the cluster will stay as it is. */
+function awaitedChange({ nodes, quorums, totals, failureCost }: ClusterStatus): string | undefined {
+  const members = nodes.map(({ member }) => member);
+  const down = members.filter(({ id, away }) => away || !quorums.up.includes(id)).map(({ id }) => id);
+  if (down.length > 0) return `down: ${down.join(", ")}`;
+  const { configuration } = quorums;
+  const { voters } = configuration;
+  const dueVoters = chooseVoters(members, { voters, leader: undefined, isActive: () => true, isCaughtUp: () => true });
+  if (nodesInTransition(members, configuration).length > 0 || dueVoters.some((node) => !voters.includes(node)))
+    return "the members or their votes are changing";
+  const isDraining = nodes.some(({ member, replicas }) => member.state === "draining" && replicas.present > 0);
+  if (totals.missing > 0 || isDraining || countFilesToRaise(totals, members) > 0) return "replicas are being copied";
+  return failureCost.isExact ? undefined : "the files are being counted";
+}

@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+async function forecast(cluster: InProcessCluster, at = 0): Promise<readonly [reasons: string, mayHelp: boolean]> {
+  const { reasons, waitingMayHelp } = await cluster.node(at).service.forecastStop();
+  return [reasons.join("; "), waitingMayHelp];
+}
+
+const noMajority = "without this server, no majority of the voters is up";
+const onlyHere = "some files are readable only on this server";
+
+test("Server stop: is worth a wait while another voter is down, but not once the majority is lost", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  await cluster.deposit(0, "a", Buffer.from("a"));
+  assert.deepEqual(await forecast(cluster), ["", false]);
+  cluster.takeDown(2);
+  assert.deepEqual(await forecast(cluster), [`${noMajority}; down: n3`, true]);
+  cluster.takeDown(1);
+  assert.deepEqual(await forecast(cluster), [noMajority, false]);
+});
+
+test("Server stop: no wait helps the only server, or one that a settled cluster needs for writes", async (t) => {
+  const alone = await InProcessCluster.start({ nodes: 3, hosts: ["a", "a", "a"] }, t);
+  for (const id of alone.ids) alone.statusOverrides.set(id, { api: { host: "0.0.0.0", port: 9001 } });
+  alone.takeDown(2);
+  assert.deepEqual(await forecast(alone), [noMajority, false]);
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  cluster.freeBytes.set(cluster.node(2).id, 0);
+  assert.deepEqual(await forecast(cluster), ["without this server, too few nodes can take a write", false]);
+});
+
+test("Server stop: a file's only replica is worth a wait while it is being copied", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  await cluster.deposit(0, "a", Buffer.from("a"), { replicas: 1 });
+  const { holders } = await cluster.record(0, "a");
+  const at = cluster.ids.findIndex((id) => id === holders[0]?.node);
+  assert.deepEqual(await forecast(cluster, at), [onlyHere, false]);
+  assert.deepEqual(await forecast(cluster, (at + 1) % 3), ["", false]);
+  await cluster.setReplicas("a", 2);
+  assert.deepEqual(await forecast(cluster, at), [`${onlyHere}; replicas are being copied`, true]);
+});
+
+test("Server stop: is worth a wait while a member is being removed", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 2 }, t);
+  await cluster.node(0).service.removeMember(cluster.node(1).id, { acceptLoss: false });
+  assert.deepEqual(await forecast(cluster), [`${noMajority}; the members or their votes are changing`, true]);
+});
