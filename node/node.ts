@@ -38,6 +38,7 @@ import { endpointOf } from "./service/cluster/node-endpoint.ts";
 import { RequestLatencies } from "./service/cluster/request-latencies.ts";
 import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
+import { findInquirer } from "./startup/answer-inquiries.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
 import { findOriginal } from "./startup/find-original.ts";
 import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
@@ -213,6 +214,7 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
+    void cluster.replicated.caughtUp.then(context.onCaughtUp);
     remembered.follow(cluster.replicated, members);
     await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited });
     logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
@@ -296,6 +298,7 @@ function openPeerClient(context: NodeContext, directory: MemberDirectory): PeerC
 async function openPeerPort(context: NodeContext, directory: MemberDirectory): Promise<void> {
   const { config, nodeConfig, logger, environment, late, fatal, resources } = context;
   const { clock, network } = environment;
+  const findBlank = findInquirer(context);
   const close = await network.openPeerPort(listenAddress(nodeConfig.peer), {
     directory,
     ...secretsOf(config),
@@ -305,7 +308,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
     },
     services: () => late.services,
     invitationKeys: new InvitationKeys(config),
-    findNoticeSender: (identity) => late.findCaller?.(identity),
+    findGuest: (identity) => findBlank(identity) ?? late.findCaller?.(identity),
     unavailableError: () =>
       late.initialCatalogPull === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
@@ -452,6 +455,7 @@ async function openApis(
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
   const joining = createJoinServices(context, { ...cluster, service, audit });
+  late.inviter = { service, invitations: joining.invitations };
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,

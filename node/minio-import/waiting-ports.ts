@@ -2,13 +2,11 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { defaultApiLimits as limits } from "../api/options.ts";
 import { xmlDocumentWithoutNamespace } from "../api/s3/xml/writer.ts";
 import { systemClock as clock } from "../base/clock.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
-import { createMetrics } from "../base/telemetry/metrics.ts";
-import { CertificateWatcher } from "../config/certificate-watcher.ts";
 import { listenAddress } from "../config/port-settings.ts";
+import { openWaitingPort } from "../server/peer-list/waiting-port.ts";
 import { closeServer, listen, portNames } from "../startup/listen.ts";
 import { systemNetwork } from "../startup/network.ts";
 import type { Job } from "./job.ts";
@@ -22,12 +20,8 @@ export async function openWaitingPorts(
   onFatal: (error: unknown) => void,
 ): Promise<AsyncDisposable> {
   await using ports = new AsyncDisposableStack();
-  const certificate = config.tls && new CertificateWatcher({ files: config.tls, clock, logger });
-  ports.defer(() => certificate?.close());
-  const options = { self: self.id, config, metrics: createMetrics(), logger, clock, limits, onFatal, certificate };
-  const reasons = () => [progress.text];
-  const closeApi = await systemNetwork.openStartupServer(listenAddress(self.api), { ...options, reasons });
-  ports.defer(() => closeApi(drainMs));
+  const options = { environment: { clock, network: systemNetwork }, logger, die: onFatal };
+  const { certificate } = ports.use(await openWaitingPort({ config, self }, () => progress.text, options));
   const respond = ({ url }: IncomingMessage, response: ServerResponse): void => {
     if (url === "/minio/health/live") return void response.writeHead(200, { Connection: "close" }).end();
     response.writeHead(503, { "Content-Type": "application/xml", "Retry-After": "5", Connection: "close" });

@@ -44,8 +44,8 @@ export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   readonly services: () => PeerPortServices | undefined;
   /** Without it, no invitation is accepted. */
   readonly invitationKeys?: InvitationKeys;
-  /** Recognizes the notices of a cluster that expects one of its members at this address. */
-  readonly findNoticeSender?: ((identity: string) => Guest | undefined) | undefined;
+  /** Recognizes a blank machine's inquiry, and the notice of a cluster that expects a member at this address. */
+  readonly findGuest?: ((identity: string) => Guest | undefined) | undefined;
   /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
@@ -120,7 +120,7 @@ function findInvited(options: PeerPortOptions, identity: string): Guest | undefi
  * Creates the peer server; the caller starts listening. `close` closes every connection.
  *
  *   socket ─► TLS or plain, by the first byte ─► handshake ─► the peer's calls, or its stream
- *             TLS with a guest's key ───────────► one request to redeem an invitation, or one notice
+ *             TLS with a guest's key ───────────► one request to redeem an invitation, inquiry or notice
  */
 export function createPeerPort(options: PeerPortOptions): {
   readonly server: Server;
@@ -149,7 +149,7 @@ export function createPeerPort(options: PeerPortOptions): {
     },
     clock,
     handshakeMs,
-    (identity) => findInvited(options, identity) ?? options.findNoticeSender?.(identity),
+    (identity) => findInvited(options, identity) ?? options.findGuest?.(identity),
   );
 
   const handleSocket = async (socket: Socket) => {

@@ -18,7 +18,7 @@ import type { ServerSettings } from "./settings/server-settings.ts";
 /** The id of the node that founds a cluster. */
 export const founderId = "n1";
 
-const peerPortOffset = 10_000;
+export const peerPortOffset = 10_000;
 const fallbackPeerPort = 19_000;
 const requiredSecrets = ["DEPOSITO_SECRET", "DEPOSITO_ADMIN_TOKEN"] as const;
 

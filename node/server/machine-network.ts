@@ -25,7 +25,7 @@ export async function findFreePort(host: string, first: number, reserved: readon
   return first;
 }
 
-function canBind(host: string, port: number): Promise<boolean> {
+export function canBind(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy()).once("error", () => resolve(false));
     server.listen({ host, port }, () => server.close(() => resolve(true)));

@@ -28,7 +28,7 @@ import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
 import { type RootKey, replacementRootUser } from "./settings/root-key.ts";
 
-export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord"> {
+export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord" | "onCaughtUp"> {
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
@@ -64,6 +64,8 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
         await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, mayFound: false }));
         start.readCatalog(catalog);
       },
+      listedHosts: settings.peerList?.machines.map(({ host }) => host),
+      listSecret: settings.peerList?.secret,
       requestedSettings: { zone: settings.zone, machine: settings.machine },
       prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
       onServing: () => start.announce(),

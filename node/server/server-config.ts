@@ -66,6 +66,7 @@ export function serverConfig(
   // Of another node, a node reads only the id and the peer address.
   const others = new Map([...(manifest.joined ?? []), ...disks].map(({ id, peer }) => [id, peer]));
   const nodes = [...others].flatMap(([text, peer]) => {
+    if (text === undefined) return [];
     const id = parseNodeId(text);
     if (id === undefined) throw refusal(`${layout.manifest} is damaged: ${text} is not a node id`);
     return id === self.id ? [] : [{ ...self, id, peer }];

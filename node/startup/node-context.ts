@@ -17,6 +17,7 @@ import type { Hello } from "../peers/calls/hello.ts";
 import type { PeerPortOptions } from "../peers/peer-port.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
 import type { Remotes } from "../remote/remotes.ts";
+import type { Invitations } from "../service/cluster/invitations.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
@@ -56,6 +57,17 @@ export interface NodeOptions {
   readonly succession?: SuccessionOptions | undefined;
   /** The hosts of all machines, if the server was started with a list of its peers. */
   readonly listedHosts?: readonly string[] | undefined;
+  /** With it, the node invites the blank machines that have it too. */
+  readonly listSecret?: ListSecret | undefined;
+  /** Called when the node has reached the cluster as a member, and has caught up. */
+  readonly onCaughtUp?: (() => void) | undefined;
+}
+
+/** What the machines of a list share before they have a cluster secret (`peers/invitations/inquiry.ts`). */
+export interface ListSecret {
+  readonly text: string;
+  /** The root key from which `text` was made, if it was. */
+  readonly rootKey?: { readonly id: string; readonly secret: string };
 }
 
 /** What a node's directory does not tell about its store, for when it meets another (`store-meetings.ts`). */
@@ -99,7 +111,9 @@ export interface LateBindings {
   /** The scrub's progress. Undefined until the service exists. */
   scrub: (() => ScrubProgress) | undefined;
   /** Absent while this node has no catalog. */
-  findCaller?: PeerPortOptions["findNoticeSender"];
+  findCaller?: PeerPortOptions["findGuest"];
+  /** Absent until the service exists. */
+  inviter?: { readonly service: Pick<Service, "signer">; readonly invitations: Pick<Invitations, "issue"> };
   /** Absent until the service exists. */
   remotes?: Pick<Remotes, "states">;
   /** Absent until the service exists. */

@@ -5,11 +5,12 @@
 
 import { once } from "node:events";
 import type { Socket } from "node:net";
+import { createServer, type Server } from "node:tls";
 import { formatAddress } from "../../base/addresses.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import { connectWithKey, isKeyMismatchError, type PresharedKey } from "../transport/encryption.ts";
+import { connectWithKey, isKeyMismatchError, type PresharedKey, tlsProtocol } from "../transport/encryption.ts";
 import { readExactly, unreachableError } from "../transport/handshake.ts";
 
 /** A caller of the peer port that has another key than the cluster's. */
@@ -21,6 +22,7 @@ export interface Guest {
 
 const maxMessageBytes = 1 << 20;
 const connectMs = 5000;
+const maxGuests = 512;
 
 /** @throws {DepositoError} `not-a-member` if the other side does not have the key; `peer-unreachable` */
 export async function connect(to: Address, key: PresharedKey, clock: Clock): Promise<Socket> {
@@ -36,6 +38,31 @@ export async function connect(to: Address, key: PresharedKey, clock: Clock): Pro
   } finally {
     cancel();
   }
+}
+
+export interface GuestServer {
+  readonly server: Server;
+  readonly close: () => Promise<void>;
+}
+
+/** Holds the peer port of a machine that has no node yet. The caller starts listening. */
+export function createGuestServer(findGuest: (identity: string) => Guest | undefined): GuestServer {
+  const sockets = new Set<Socket>();
+  const guests = new WeakMap<Socket, Guest | undefined>();
+  const pskCallback = (socket: Socket, identity: string) =>
+    guests.set(socket, findGuest(identity)).get(socket)?.psk ?? null;
+  const server = createServer({ ...tlsProtocol, pskCallback, handshakeTimeout: connectMs }, (socket) => {
+    void guests.get(socket)?.serve(socket);
+  });
+  server.maxConnections = maxGuests;
+  server.on("tlsClientError", (_error, socket) => socket.destroy());
+  server.on("connection", (socket: Socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));
+  const close = async () => {
+    const closed = new Promise<void>((resolve) => void server.close(() => resolve()));
+    for (const socket of sockets) socket.destroy();
+    await closed;
+  };
+  return { server, close };
 }
 
 export function encode(message: object): Buffer {

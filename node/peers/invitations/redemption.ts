@@ -9,16 +9,14 @@
  */
 
 import type { Socket } from "node:net";
-import { createServer, type Server } from "node:tls";
 import { z } from "zod";
 import { formatAddress } from "../../base/addresses.ts";
 import type { Clock } from "../../base/clock.ts";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import { tlsProtocol } from "../transport/encryption.ts";
 import { unreachableError } from "../transport/handshake.ts";
 import { type Refusal, refusalOf, refusalSchema } from "../transport/refusal.ts";
-import { connect, encode, receive } from "./guest-messages.ts";
+import { connect, createGuestServer, encode, type GuestServer, receive } from "./guest-messages.ts";
 import { callbackKeyOf, type Invitation, presharedKeyOf } from "./token.ts";
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
@@ -108,19 +106,8 @@ export async function callBack(invitation: Invitation, { joiner, peer }: RedeemR
 }
 
 /** The server that answers `callBack` until the joiner's node takes over the port. The caller starts listening. */
-export function createCallbackServer(
-  invitation: Invitation,
-  joiner: string,
-): { readonly server: Server; readonly close: () => Promise<void> } {
-  const key = callbackKeyOf(invitation, joiner);
-  const sockets = new Set<Socket>();
-  const pskCallback = (_socket: Socket, identity: string) => (identity === key.identity ? key.psk : null);
-  const server = createServer({ ...tlsProtocol, pskCallback }, (socket) => socket.on("error", () => undefined).end());
-  server.on("connection", (socket: Socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));
-  const close = async () => {
-    const closed = new Promise<void>((resolve) => void server.close(() => resolve()));
-    for (const socket of sockets) socket.destroy();
-    await closed;
-  };
-  return { server, close };
+export function createCallbackServer(invitation: Invitation, joiner: string): GuestServer {
+  const { identity, psk } = callbackKeyOf(invitation, joiner);
+  const guest = { psk, serve: async (socket: Socket) => void socket.on("error", () => undefined).end() };
+  return createGuestServer((offered) => (offered === identity ? guest : undefined));
 }

@@ -9,6 +9,7 @@
  *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
  *   DIR/.deposito/lock/            held by the process that uses the directory
  *   DIR/.deposito/new-buckets/     empty folders that root has moved here (`bucket-folders.ts`)
+ *   DIR/.deposito/removed-ID/      the data directory of an earlier node (`peer-list/rejoin.ts`)
  *   DIR/.deposito/data/            the node's data directory
  *   DIR/.deposito-mounted          says that `.deposito` is on another disk (`mounted-state.ts`)
  *   DIR/<name>/                    an empty folder that asks for a bucket
@@ -69,13 +70,15 @@ const manifestSchema = z.looseObject({
   formerMember: z.object({ cluster: z.string(), node: z.string(), hasMajority: z.boolean() }).optional(),
   /** The id of an unused invitation that a start has refused. Its expiry must not let a clone in. */
   refusedInvitation: z.string().optional(),
+  /** The removed node whose data has yet to be put aside (`peer-list/rejoin.ts`). */
+  removedNodeId: z.string().optional(),
   /** The last `--advertise`. */
   advertise: z.string().optional(),
   peerPort: z.int(),
   /** Set from the creation of a cluster until its root key has been chosen or shown. */
   needsRootKey: z.boolean().default(false),
-  /** The members that this node asks to add it. Absent if it founded the cluster. */
-  joined: z.array(z.object({ id: z.string(), peer: address })).optional(),
+  /** The members that this node asks to add it. Absent if it founded the cluster. A list of peers gives no ids. */
+  joined: z.array(z.object({ id: z.string().optional(), peer: address })).optional(),
   /** The cluster id in the invitation with which this machine joined. */
   joinedClusterId: z.string().optional(),
   /** The cluster's settings when this machine joined. `--config` overrides them. */

@@ -5,7 +5,7 @@
 
 import { stat } from "node:fs/promises";
 import type { Socket } from "node:net";
-import { systemClock } from "../../base/clock.ts";
+import { repeatEvery, systemClock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -15,13 +15,15 @@ import { exitCodes } from "../../process/exit-codes.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
-import { inspectDirectory } from "../directory/inspect-directory.ts";
+import { type Inspection, inspectDirectory } from "../directory/inspect-directory.ts";
 import { serverLayout } from "../directory/server-directory.ts";
 import { updateManifest } from "../directory/write-directory.ts";
-import { openServer } from "../open-server.ts";
+import { type OpenServer, openServer } from "../open-server.ts";
+import { openWithPeers } from "../peer-list/find-cluster.ts";
+import { runWithPeers } from "../peer-list/rejoin.ts";
+import type { WaitOptions } from "../peer-list/waiting-port.ts";
 import { refusal } from "../refusal.ts";
 import { type ProcessControl, runNodeProcess, serverLogger, type Terminal } from "../run-process.ts";
-import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { inspectDisk } from "./inspect-disk.ts";
 import {
@@ -120,20 +122,24 @@ class DiskNode {
     void send({ type: "started" });
     const run = await this.#inspectUntilRun(inspectSettings, control.stop);
     if (run === undefined) return;
-    const inspection = await inspectDirectory(this.#path, run.settings);
-    // Without this, a member that was unmounted just now would found a cluster of its own.
-    if (inspection.stored?.manifest.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
-    const opened = await openServer(run.settings, inspection, async (planned) => {
-      const directory = { ...planned, ...run.initial };
-      return { ...directory, manifest: withDisks(directory.manifest, run.disks) };
-    });
-    void send({ type: "opened", directory: opened.directory });
-    releaseMemoryWhenIdle(systemClock);
-    this.#watch(control.stop).catch(reportAndExit);
-    await runServer(opened, {
-      ...control,
-      logger: logger.child({ node: opened.self.id }),
-      environment: { ...systemEnvironment, network: this.#ports.network },
+    const options = { ...control, logger, environment: { ...systemEnvironment, network: this.#ports.network } };
+    let isOpen = false;
+    const open = async (): Promise<OpenServer> => {
+      const inspection = await inspectDirectory(this.#path, run.settings);
+      // Without this, a member that was unmounted just now would found a cluster of its own.
+      if (isOpen ? inspection.stored === undefined : inspection.stored?.manifest.nodeId !== run.nodeId)
+        throw refusal("it changed while its node was starting");
+      const opened = await this.#open(inspection, isOpen ? { settings: run.settings, disks: run.disks } : run, options);
+      void send({ type: "opened", directory: opened.directory });
+      if (!isOpen) {
+        releaseMemoryWhenIdle(systemClock);
+        this.#watch(control.stop).catch(reportAndExit);
+      }
+      isOpen = true;
+      return opened;
+    };
+    await runWithPeers(open, {
+      ...options,
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },
@@ -143,6 +149,23 @@ class DiskNode {
         this.#reportStatus();
       },
     });
+  }
+
+  async #open(
+    inspection: Inspection,
+    { settings, initial, disks }: Pick<RunMessage, "settings" | "initial" | "disks">,
+    options: WaitOptions,
+  ): Promise<OpenServer> {
+    const open = (found: ServerSettings) =>
+      openServer(found, inspection, async (planned) => {
+        const directory = { ...planned, ...initial };
+        return { ...directory, manifest: withDisks(directory.manifest, disks) };
+      });
+    if (initial !== undefined || inspection.stored !== undefined || settings.peerList === undefined)
+      return await open(settings);
+    // The wait for the other machines has no limit, and the supervisor kills a silent process.
+    const stopBeating = repeatEvery(systemClock, heartbeatMs, () => void send({ type: "heartbeat" }));
+    return await openWithPeers(settings, inspection, open, options).finally(stopBeating);
   }
 
   async #inspectUntilRun(settings: ServerSettings, stop: AbortSignal): Promise<RunMessage | undefined> {

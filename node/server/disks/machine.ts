@@ -139,8 +139,11 @@ export class Machine {
     if (state === undefined || disk.isRemoved) return;
     if ("reason" in state) return disk.report(state.reason);
     const accepted = this.#options.disks.filter((other) => other !== disk && other.isAccepted);
+    // With a list of peers, an empty disk takes its predecessor's place, as an empty machine does.
+    const isReplacement = this.#settings.peerList !== undefined && state.location.inode !== undefined;
     const problem =
-      findConflict(disk, accepted) ?? (state.type === "blank" ? whyNotInitialize(disk, this.#known) : undefined);
+      findConflict(disk, accepted) ??
+      (state.type === "blank" && !isReplacement ? whyNotInitialize(disk, this.#known) : undefined);
     if (problem !== undefined) return disk.report(problem);
     const manifest = manifestOf(disk);
     if (manifest === undefined) return await this.#initialize(disk);
@@ -148,12 +151,19 @@ export class Machine {
     disk.run({ settings: withPeerPort(this.#settings, manifest.peerPort), disks: this.#known });
   }
 
+  /** The leader removes a silent node at whose address another one runs, if that one has a list of peers. */
+  #vacatedPort({ path }: SupervisedDisk): number | undefined {
+    const port = this.#known.findLast((disk) => disk.path === path)?.peerPort;
+    const isTaken = this.#options.disks.some((disk) => manifestOf(disk)?.peerPort === port);
+    return this.#settings.peerList === undefined || isTaken ? undefined : port;
+  }
+
   async #initialize(disk: SupervisedDisk): Promise<void> {
     const sibling = this.readyDirectory;
     if (sibling === undefined) return;
     const { state } = disk;
     const reserved = [...this.#known.map(({ peerPort }) => peerPort), ...this.#assignedPorts];
-    const peerPort = await choosePeerPort(this.#settings, this.#options.network, reserved);
+    const peerPort = this.#vacatedPort(disk) ?? (await choosePeerPort(this.#settings, this.#options.network, reserved));
     if (disk.state !== state || disk.phase !== "idle") return;
     this.#assignedPorts.push(peerPort);
     const machine = { sibling, known: this.#known };

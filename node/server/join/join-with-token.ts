@@ -14,7 +14,7 @@ import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { formatAddress, isLoopback } from "../../base/addresses.ts";
 import { systemClock } from "../../base/clock.ts";
-import { asExpectedError } from "../../base/errors.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { silentLogger } from "../../base/telemetry/logger.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
 import { advertisedAddress, listenAddress } from "../../config/port-settings.ts";
@@ -36,6 +36,13 @@ import { refusal } from "../refusal.ts";
 import type { ServerConfig } from "../server-config.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { isMovedToken } from "./moved-token.ts";
+
+/** The cluster has refused this machine, or has not answered. */
+export class JoinError extends DepositoError {
+  constructor(cause: string) {
+    super("config-invalid", `cannot join: ${cause}`);
+  }
+}
 
 /** What is known before the cluster has been asked. `config` is derived from `planned`. */
 interface Start extends ServerConfig {
@@ -80,13 +87,13 @@ async function redeem({ planned, config, self }: Start, token: InvitationToken):
     const isSecure = config.tls !== undefined;
     const request = { joiner: attempt.id, peer: advertisedAddress(self.peer), level: currentLevel, isSecure };
     const dryRun = await askMembers(token, { ...request, isDryRun: true });
-    if (dryRun.refused !== undefined) throw refusal(`cannot join: ${dryRun.refused.detail}`);
+    if (dryRun.refused !== undefined) throw new JoinError(dryRun.refused.detail);
     await attempt.store();
     const { welcome, refused } = await askMembers(token, { ...request, isDryRun: false });
     if (welcome !== undefined) return welcome;
     // Only this refusal proves that no member has recorded the attempt, not even one whose response was lost.
     if (refused?.code === "forbidden") await attempt.withdraw();
-    throw refusal(`cannot join: ${refused?.detail ?? "the cluster sent no welcome"}`);
+    throw new JoinError(refused?.detail ?? "the cluster sent no welcome");
   } finally {
     await callback.close();
   }
@@ -124,12 +131,12 @@ async function askMembers(token: InvitationToken, request: RedeemRequest): Promi
   const isLocalOnly = token.addresses.every(({ host }) => isLoopback(host));
   const localNote = isLocalOnly ? ". This invitation works only on the cluster's own machine" : "";
   if (strangers === failures.length)
-    throw refusal(
-      `cannot join: the cluster that issued this invitation is not at ${token.addresses.map(formatAddress).join(", ")}. ` +
+    throw new JoinError(
+      `the cluster that issued this invitation is not at ${token.addresses.map(formatAddress).join(", ")}. ` +
         `Another cluster or program is there, or the cluster's secrets have changed: run deposito invite again${localNote}`,
     );
-  throw refusal(
-    `cannot join: the cluster does not answer (${failures.join("; ")}). Check that it is running and that no firewall ` +
+  throw new JoinError(
+    `the cluster does not answer (${failures.join("; ")}). Check that it is running and that no firewall ` +
       `blocks its peer port, and run this command again${localNote}`,
   );
 }

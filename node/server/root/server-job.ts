@@ -14,7 +14,7 @@ import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
 import { asUser, isImageRoot, runAs, testAs, type User } from "./users.ts";
 
-interface Start extends Partial<Pick<ServerSettings, "tls" | "node">>, Pick<Job, "isDryRun"> {
+interface Start extends Partial<Pick<ServerSettings, "tls" | "node" | "peerList">>, Pick<Job, "isDryRun"> {
   readonly command?: "server" | "lend" | "restore";
   /** Set if the command is going to refuse directories that are all blank. */
   readonly needsData?: boolean;
@@ -26,13 +26,23 @@ const searchTimeoutMs = 10_000;
 export async function dropRootForServer(
   settings: ServerSettings,
   directories: readonly string[],
-  { command = "server", needsData = settings.isExisting && settings.join === undefined, isDryRun = false }: Start = {},
+  {
+    command = "server",
+    needsData = settings.isExisting && (settings.join ?? settings.peerList) === undefined,
+    isDryRun = false,
+  }: Start = {},
 ): Promise<ServerSettings> {
   if (!isImageRoot()) return settings;
-  const { tls, node, s3, api, peer } = settings;
+  const { tls, node, s3, api, peer, peerList } = settings;
   // The certificate may be in root's home, where the user would not look.
   if (tls !== undefined) process.env["MINIO_CERTS_DIR"] ||= dirname(tls.certificate);
-  const job = directoryJob(directories, [tls?.certificate, tls?.key, node.file], { tls, node, command, needsData });
+  const job = directoryJob(directories, [tls?.certificate, tls?.key, node.file], {
+    tls,
+    node,
+    peerList,
+    command,
+    needsData,
+  });
   const warnings = await dropRoot({ ...job, isDryRun, ports: [s3.port, api.port, peer?.port] });
   return { ...settings, warnings: [...settings.warnings, ...warnings] };
 }
@@ -86,9 +96,11 @@ async function preparable(directories: readonly string[], start: Start, user: Us
   const results = await Promise.allSettled(directories.map((path) => inspectDirectory(path, start, start.command)));
   const all = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   const members = all.flatMap(({ stored }) => stored?.manifest ?? []);
-  // The mount point of a disk that is missing must stay as it is.
+  // The mount point of a disk that is missing must stay as it is, unless a list of peers lets it be replaced.
   const known = new Set(members.flatMap(({ disks }) => disks.map(({ path }) => path)));
-  if (members.length > 0) return all.filter(({ layout }) => existsSync(layout.state) || !known.has(layout.root));
+  const isReplaced = (root: string) => start.peerList !== undefined && existsSync(root);
+  if (members.length > 0)
+    return all.filter(({ layout }) => existsSync(layout.state) || !known.has(layout.root) || isReplaced(layout.root));
   // The import decides whether it can do without a disk.
   const isImport = all.some(({ minio }) => minio === "unimported");
   const failure = isImport ? undefined : results.find((result) => result.status === "rejected");

@@ -16,6 +16,8 @@ export interface RootKey {
 /** The id of a generated key that replaces one which no start could show. */
 export const replacementRootUser = "root";
 
+const defaultSecretsFolder = "/run/secrets";
+
 /** The variables for id and secret. The first pair that is set wins. */
 const pairs = [
   ["DEPOSITO_ROOT_USER", "DEPOSITO_ROOT_PASSWORD"],
@@ -35,7 +37,7 @@ interface Value {
  * Returns the chosen key, or undefined if none is chosen. A relative `_FILE` is looked up in `secretsFolder` first.
  * @throws {DepositoError} `config-invalid`
  */
-export function readRootKey(variables: Variables, secretsFolder = "/run/secrets"): RootKey | undefined {
+export function readRootKey(variables: Variables, secretsFolder = defaultSecretsFolder): RootKey | undefined {
   const fromFile = (name: string) => readFileVariable(variables, `${name}_FILE`, secretsFolder);
   const read = (name: string): Value | undefined => {
     const text = variables[name];
@@ -54,6 +56,11 @@ export function readRootKey(variables: Variables, secretsFolder = "/run/secrets"
       throw refusal(`${given.source} is set, but ${id ? secretName : idName} is not: set both, or neither`);
   }
   return undefined;
+}
+
+/** Reads another secret as those of the root key are read. @throws {DepositoError} `config-invalid` */
+export function readSecretVariable(variables: Variables, name: string): string | undefined {
+  return readFileVariable(variables, `${name}_FILE`, defaultSecretsFolder)?.text ?? variables[name]?.trim();
 }
 
 function readFileVariable(variables: Variables, source: string, secretsFolder: string): Value | undefined {

@@ -6,6 +6,7 @@
 import type { CertificateFiles } from "../../config/certificate.ts";
 import { secretVariables } from "../../config/config.ts";
 import type { ServerFlags } from "../flags.ts";
+import { type PeerList, readPeerList } from "../peer-list/peer-list.ts";
 import { refusal } from "../refusal.ts";
 import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from "./addresses.ts";
 import { readBucketList, type WantedBucket } from "./bucket-list.ts";
@@ -19,6 +20,8 @@ import { readVariables, type Variables } from "./variables.ts";
 export interface ServerSettings {
   /** As typed, with ranges such as `{1...4}` not expanded. At least one. */
   readonly directories: readonly string[];
+  /** Set if the arguments are URLs. `locateMachine` then puts in this machine's directories and addresses. */
+  readonly peerList: PeerList | undefined;
   readonly s3: BindAddress;
   readonly api: BindAddress;
   readonly peer: BindAddress | undefined;
@@ -55,16 +58,21 @@ export function readServerSettings(
   const { values, file } = readNodeSettings(flags.config);
   const { directories, warnings } = readDirectories(operands, variables);
   const tls = readTls(flags, variables, environment["HOME"]);
+  const s3 = readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000);
+  const peer = flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address");
+  const rootKey = readRootKey(variables);
+  const peerList = readPeerList(directories, { s3, peer, tls: tls.files, rootKey }, variables);
   return {
-    directories,
-    s3: readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000),
+    directories: peerList?.machines.find(({ port }) => port === s3.port)?.directories ?? directories,
+    peerList,
+    s3,
     api: readAddress(
       ["--console-address", flags.consoleAddress],
       variables,
       ["MINIO_CONSOLE_ADDRESS", "MINIO_CONSOLE_PORT_NUMBER"],
       9001,
     ),
-    peer: flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address"),
+    peer,
     advertise: flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise),
     machine: flags.machine,
     zone: flags.zone,
@@ -73,7 +81,7 @@ export function readServerSettings(
     isSeparate: flags.separate === true,
     importSkip: flags.importSkip ?? variables["DEPOSITO_IMPORT_SKIP"],
     tls: tls.files,
-    rootKey: readRootKey(variables),
+    rootKey,
     buckets: readBucketList(variables),
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
     node: { values: mergeSettings(values, minio.values), file },
@@ -114,12 +122,6 @@ function readDirectories(
   const directories = unquote(volumes ?? "").match(/\S+/g) ?? typed;
   if (directories.length === 0 || directories.includes(""))
     throw refusal("name the directory for the data, as in: deposito server /data");
-  const url = directories.find((text) => /^["']?https?:\/\//i.test(text));
-  if (url !== undefined)
-    throw refusal(
-      `${url} is a URL, and MinIO's distributed mode is not supported: start the first machine with deposito server DIR, ` +
-        "and run deposito invite there to get the command for each further machine",
-    );
   const used = directories.join(" ");
   const warnings = [
     ...(operands.length > 0 && operands.join(" ") !== used

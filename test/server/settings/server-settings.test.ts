@@ -66,7 +66,6 @@ test("Server settings: MINIO_VOLUMES overrides the arguments with a warning, and
   assert.match(warnings.join(), /MINIO_VOLUMES overrides/);
   assert.deepEqual(readServerSettings([], {}, { MINIO_DATA_DIR: "/bitnami" }).directories, ["/bitnami"]);
   assert.throws(() => readServerSettings([], {}, {}), /name the directory/);
-  assert.throws(() => readServerSettings(["http://minio{1...4}/data"], {}, {}), /deposito invite/);
 });
 
 test("Server settings: MINIO_CONFIG_ENV_FILE overrides the environment, however the file was saved", (t) => {

@@ -1,0 +1,24 @@
+/** How a node that was started with a list of peers answers a blank machine. It never answers that it is blank. */
+
+import { asExpectedError } from "../base/errors.ts";
+import type { Guest } from "../peers/invitations/guest-messages.ts";
+import { answerInquiries, type InquiryAnswer } from "../peers/invitations/inquiry.ts";
+import type { ListSecret, NodeContext } from "./node-context.ts";
+
+/** The machine redeems it at once. */
+const invitationMs = 120_000;
+
+export function findInquirer({ listSecret, late }: NodeContext): (identity: string) => Guest | undefined {
+  if (listSecret === undefined) return () => undefined;
+  return answerInquiries(listSecret.text, () =>
+    answer(listSecret, late).catch((error: unknown) => ({ type: "wait", reason: asExpectedError(error).message })),
+  );
+}
+
+async function answer({ rootKey }: ListSecret, { inviter }: NodeContext["late"]): Promise<InquiryAnswer> {
+  if (inviter === undefined) return { type: "wait", reason: "it has a store, and is starting" };
+  // A replaced password must admit nobody, even through a machine that has not been restarted since.
+  if (rootKey !== undefined && (await inviter.service.signer(rootKey.id))?.secret !== rootKey.secret)
+    return { type: "wait", reason: "its root key and this machine's are not the cluster's present one" };
+  return { type: "invitation", token: (await inviter.invitations.issue(invitationMs)).token };
+}
