@@ -12,6 +12,7 @@ test("Kubernetes: the manifests' configuration is valid without warnings, and li
   const secrets = { DEPOSITO_SECRET: "s".repeat(16), DEPOSITO_ADMIN_TOKEN: "t".repeat(16) };
   const { plan, warnings, problems } = checkConfig({ config: fileURLToPath(new URL("cluster.json", folder)) }, secrets);
   assert.deepEqual([warnings, problems], [[], []]);
+  assert.equal(plan.filter((line) => /^node \S+: auto /.test(line)).length, 3);
   const ids = plan.flatMap((line) => /^node (\S+):/.exec(line)?.[1] ?? []);
   const [, name, count] = /^ {2}name: (\S+)\n[^]*^ {2}replicas: (\d+)/m.exec(text("nodes.yaml", folder)) ?? [];
   assert.deepEqual(

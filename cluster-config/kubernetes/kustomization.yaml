@@ -1,7 +1,9 @@
-# Deploys a deposito cluster of three nodes on three machines. First create secrets.env next to this file:
+# For a new installation, use the chart in ../helm/, whose pods replace a lost volume and scale without an operator.
+# These manifests deploy a fixed cluster of three nodes on three machines. First create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_SECRET=%s\nDEPOSITO_ADMIN_TOKEN=%s\n' "$(openssl rand -hex 32)" "$(openssl rand -hex 32)" > secrets.env)
 #   kubectl apply -k .
-# Registering a client needs DEPOSITO_ADMIN_TOKEN from that file.
+# Registering a client needs DEPOSITO_ADMIN_TOKEN from that file. For a root key, add DEPOSITO_ROOT_USER and
+# DEPOSITO_ROOT_PASSWORD to it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -15,6 +15,8 @@ import { type CertificateFiles, readCertificate } from "../config/certificate.ts
 import { type Config, type NodeConfig, readConfig, secretVariables, startupWarnings } from "../config/config.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../config/port-settings.ts";
 import { readEnvironmentFile } from "../config/settings-file.ts";
+import { readRootKey } from "./settings/root-key.ts";
+import { readVariables } from "./settings/variables.ts";
 
 export interface CheckOptions {
   readonly config: string;
@@ -64,11 +66,23 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
     files.add(file);
     return `${setting}: found in ${file}`;
   });
+  const rootKey = describeRootKey({ ...fileSecrets, ...environment });
   return {
-    plan: [...describeCluster(config), ...certificate, ...sources, ...nodes.flatMap(describeNode)],
-    warnings: [...findWarnings(config), ...Array.from(files).flatMap(warnIfReadableByOthers)],
+    plan: [...describeCluster(config), ...certificate, ...sources, ...rootKey.plan, ...nodes.flatMap(describeNode)],
+    warnings: [...findWarnings(config), ...rootKey.warnings, ...Array.from(files).flatMap(warnIfReadableByOthers)],
     problems,
   };
+}
+
+/** Faulty variables are no problem, because the node starts without them. */
+function describeRootKey(environment: NodeJS.ProcessEnv): Omit<ConfigReport, "problems"> {
+  try {
+    const key = readRootKey(readVariables(environment));
+    return { plan: key === undefined ? [] : [`root key: ${key.id}`], warnings: [] };
+  } catch (error) {
+    if (!(error instanceof DepositoError)) throw error;
+    return { plan: [], warnings: [`root key: not applied, because ${error.message}`] };
+  }
 }
 
 function describeCluster({

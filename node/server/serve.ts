@@ -6,11 +6,15 @@ import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
 import { readEnvironmentFile } from "../config/settings-file.ts";
 import { runUntilStopped } from "../node.ts";
 import { systemEnvironment } from "../startup/environment.ts";
+import type { NodeOptions } from "../startup/node-context.ts";
 import { refuseForeignDirectory } from "../storage/data-directory.ts";
 import { makePrivate, privateUmask } from "../storage/system/private-folder.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
+import { applyRootKey } from "./apply-root-key.ts";
 import { configuredJob, dropRoot } from "./root/drop-root.ts";
 import { runNodeProcess, type Terminal } from "./run-process.ts";
+import { readRootKey } from "./settings/root-key.ts";
+import { readVariables } from "./settings/variables.ts";
 
 /** Selects a configuration file and one of its nodes. */
 export interface NodeSelection {
@@ -63,9 +67,35 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
       nodeId,
       logger,
       environment: systemEnvironment,
+      prepare: rootKeyPreparation({ ...fileSecrets(options.secrets), ...process.env }, logger),
       succession: { isSeparate: options.separate },
     });
   });
+}
+
+/**
+ * Returns the step that applies the root key's variables, if they are set. Earlier releases ignored them, so a node may
+ * have been starting with any text in them: a refusal is logged, and the node runs.
+ */
+function rootKeyPreparation(environment: NodeJS.ProcessEnv, logger: Logger): NodeOptions["prepare"] {
+  const logRefusal = (error: unknown): undefined => {
+    if (!hasCode(error, "config-invalid")) throw error;
+    logger.error(`the root key in the environment is not applied: ${error.message}`);
+  };
+  try {
+    const wanted = readRootKey(readVariables(environment));
+    if (wanted === undefined) return undefined;
+    return async (service, onChange) => {
+      const key = await applyRootKey({ service, onChange, logger }, { ...wanted, isPerNode: true }).catch(logRefusal);
+      if (key?.outcome === "created")
+        logger.warn(
+          { id: key.id },
+          "this start has made the key in the environment the root key, which is an operator",
+        );
+    };
+  } catch (error) {
+    return logRefusal(error);
+  }
 }
 
 /**

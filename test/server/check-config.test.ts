@@ -38,6 +38,16 @@ test("check-config: shows each node's addresses and data directory, and where ea
   assert.ok(!plan.some((line) => line.startsWith("node n1")));
 });
 
+test("check-config: names the root key, and warns of variables that give none", (t) => {
+  const config = saved(t, { cluster: "shop", registration: "admin", ...secrets, nodes: three });
+  const check = (password: string) =>
+    checkConfig({ config }, { MINIO_ROOT_USER: "ana", MINIO_ROOT_PASSWORD: password });
+  assert.ok(check("a long password").plan.includes("root key: ana"));
+  const { warnings, problems } = check("short");
+  assert.match(warnings.join(), /^root key: not applied, because MINIO_ROOT_PASSWORD /);
+  assert.deepEqual(problems, []);
+});
+
 test("check-config: reports all errors at once", (t) => {
   const config = saved(t, { cluster: "shop", colour: "blue", nodes: [three[0], three[0]] });
   const secretsFile = join(temporaryFolder(t), "absent.env");

@@ -1,5 +1,5 @@
 /**
- * Sets the root key at the start of `deposito server`. The root key belongs to the cluster's first client and also signs
+ * Sets the root key at the start of `deposito server` or `serve`. The root key belongs to the cluster's first client and also signs
  * in as operator. It can be replaced only here, and never removed.
  */
 
@@ -7,8 +7,10 @@ import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { hasSeveralMachines } from "../../catalog/placement/machines.ts";
 import { type AccessKey, publicIdOf, readRootKey } from "../../catalog/tables/access-keys.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { readReplacedRootKeys } from "../../catalog/tables/replaced-root-keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
@@ -20,6 +22,8 @@ import { checkChosen, type KeySecretOptions, secretFields } from "./new-key.ts";
 export interface RootCredentials {
   readonly id: string;
   readonly secret: string;
+  /** Set if each node has variables of its own, so that the nodes of one machine can disagree too. */
+  readonly isPerNode?: boolean;
 }
 
 export interface RootKey {
@@ -40,7 +44,7 @@ type Options = ServiceOptions & KeySecretOptions;
  * `wanted`, keeps the existing key, or generates one if there is none. If several nodes call this at once, they all get
  * the same client.
  * @throws {DepositoError} `invalid-body`: the id or secret is not valid; `name-taken`: another key has the id;
- * `no-quorum`, also below level 4: call again
+ * `config-invalid`: a key that `isPerNode`, at a level that forgets replaced keys; `no-quorum`, also below level 4: call again
  */
 export async function ensureRootKey(
   options: Options,
@@ -65,6 +69,7 @@ export async function ensureRootKey(
       if (wanted !== undefined) await options.signers.ensureSealed(previous, wanted.secret);
       return { ...describe(options, previous), outcome: "unchanged", generatedSecret: undefined };
     }
+    if (wanted?.isPerNode === true) requireKeyMemory(options);
     if (previous && wanted && (await wasReplaced(options, previous, wanted)))
       return { ...describe(options, previous), outcome: "superseded", generatedSecret: undefined };
     const ids = { keyId: newClientId(random), clientId: previous?.clientId ?? newClientId(random) };
@@ -88,10 +93,22 @@ export async function ensureRootKey(
   }
 }
 
-/** On one machine, the variables are all that ever sets the key, so they may go back to an earlier one. */
+/** Without it, nodes whose variables differ would replace each other's key at every restart. */
+function requireKeyMemory({ replication }: Options): void {
+  const level = readLevel(replication.catalog);
+  if (hasFeature(level, "replacedRootKeys")) return;
+  throw new DepositoError(
+    "config-invalid",
+    `at level ${level}, a cluster cannot keep an earlier root key from coming back: upgrade every node, run deposito ` +
+      "node raise-level, and restart this node",
+  );
+}
+
+/** Where one set of variables is all that ever sets the key, it may go back to an earlier one. */
 async function wasReplaced(options: Options, { clientId }: AccessKey, wanted: RootCredentials): Promise<boolean> {
   const { replication } = options;
-  const isShared = hasSeveralMachines(replication.members());
+  const members = replication.members();
+  const isShared = wanted.isPerNode === true ? members.length > 1 : hasSeveralMachines(members);
   for (const key of readReplacedRootKeys(replication.catalog))
     if ((isShared || key.wasShared) && (await isSameKey(options, { ...key, clientId }, wanted))) return true;
   return false;

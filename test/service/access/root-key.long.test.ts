@@ -102,3 +102,21 @@ test("Root key: with several machines, no earlier key comes back, and each repla
     ["second", admin.id].map((keyId) => ({ change: "set-root-key", keyId })),
   );
 });
+
+test("Root key: if each node has its own variables, no earlier key comes back on one machine either", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 2 }, t);
+  const apply = async (node: number, secret: string) =>
+    (await cluster.node(node).service.ensureRootKey({ id: admin.id, secret, isPerNode: true })).outcome;
+  assert.deepEqual(
+    [await apply(0, admin.secret), await apply(1, "second password"), await apply(0, admin.secret)],
+    ["created", "changed", "superseded"],
+  );
+});
+
+test("Root key: a node's own variables are refused at a level that would forget the key that they replace", async (t) => {
+  const { service } = (await InProcessCluster.start({ nodes: 1, level: 4 }, t)).node(0);
+  const own = { ...admin, isPerNode: true };
+  await assert.rejects(service.ensureRootKey(own), { code: "config-invalid", message: /node raise-level/ });
+  await service.ensureRootKey(admin);
+  assert.equal((await service.ensureRootKey(own)).outcome, "unchanged");
+});
