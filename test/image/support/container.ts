@@ -7,6 +7,7 @@ import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { hangTimeoutMs } from "../../support/cluster-options.ts";
 import { defaultPath, type Image } from "./image.ts";
+import type { Network } from "./network.ts";
 import { type Exit, type Mount, type Program, type Sandbox, startSandbox } from "./sandbox.ts";
 
 /** The keys of a compose service that decide how its container starts. */
@@ -26,12 +27,21 @@ export interface Service extends Pick<Program, "groups" | "dropsCapabilities"> {
   readonly healthcheck?: readonly string[];
 }
 
+export interface NetworkHost {
+  readonly network: Network;
+  readonly name: string;
+  /** The names of all containers of the network. */
+  readonly names: readonly string[];
+}
+
 export interface ContainerOptions {
   /** The volumes of an earlier container. */
   readonly volumes?: readonly Mount[];
   readonly mounts?: readonly Mount[];
   /** Further names of the container, besides `minio`. */
   readonly aliases?: readonly string[];
+  /** Its place in a network with other containers, whose names replace those above. */
+  readonly host?: NetworkHost | undefined;
 }
 
 export interface Container extends Pick<Sandbox, "exited" | "output"> {
@@ -51,7 +61,7 @@ export async function startContainer(
   t: TestContext,
   image: Image,
   service: Service,
-  { volumes = createVolumes(image, service), mounts = [], aliases = [] }: ContainerOptions = {},
+  { volumes = createVolumes(image, service), mounts = [], aliases = [], host }: ContainerOptions = {},
 ): Promise<Container> {
   const { entrypoint, command, groups, dropsCapabilities, user = image.user } = service;
   const argv = [...(entrypoint ?? image.entrypoint), ...(command ?? (entrypoint === undefined ? image.command : []))];
@@ -60,9 +70,14 @@ export async function startContainer(
   const program = { user, groups, dropsCapabilities, environment: variables };
   // Other services do not reach a container at 127.0.0.1, so its names have another address.
   const hosts = join(mkdtempSync(join(image.scratch, "etc-")), "hosts");
-  writeFileSync(hosts, `127.0.0.1 localhost\n::1 localhost\n127.0.0.2 ${["minio", ...aliases].join(" ")}\n`);
+  const addressOf = (name: string) => `172.18.0.${(host?.names.indexOf(name) ?? 0) + 2}`;
+  const names = host?.names.map((name) => `${addressOf(name)} ${name}`) ?? [
+    `127.0.0.2 ${["minio", ...aliases].join(" ")}`,
+  ];
+  writeFileSync(hosts, `127.0.0.1 localhost\n::1 localhost\n${names.join("\n")}\n`);
   const all = [...image.mounts, { source: hosts, target: "/etc/hosts" }, ...mounts, ...volumes];
-  const sandbox = await startSandbox({ ...program, argv, root: image.root, mounts: all });
+  const setup = host?.network.connect(host.name, addressOf(host.name));
+  const sandbox = await startSandbox({ ...program, argv, root: image.root, mounts: all, setup });
   t.after(async () => {
     sandbox.signal("SIGKILL");
     await sandbox.exited();

@@ -1,5 +1,5 @@
 /**
- * Starts a program as process 1 of new mount, network and process namespaces, with a folder as its root directory: the
+ * Starts a program as process 1 of new mount, network, process and host name namespaces, with a folder as its root directory: the
  * part of a container engine that the image's tests need. Ports and paths inside are private, so they can be literal.
  */
 
@@ -32,6 +32,8 @@ export interface SandboxOptions extends Program {
   readonly root: string;
   readonly isRootWritable?: boolean;
   readonly mounts: readonly Mount[];
+  /** Commands that run first in the new namespaces, with this machine's programs. */
+  readonly setup?: readonly string[] | undefined;
 }
 
 export interface Exit {
@@ -55,7 +57,7 @@ export interface Sandbox {
 const dockerCapabilities =
   "chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service net_raw sys_chroot mknod audit_write setfcap";
 
-const namespaces = ["--mount", "--net", "--pid"];
+const namespaces = ["--mount", "--net", "--pid", "--uts"];
 
 /** The skip reason for tests that need a sandbox; false if they can run. */
 export function whyNoSandbox(): string | false {
@@ -98,7 +100,7 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
 }
 
 /** Mounts everything, reports the process id that this machine sees on descriptor 3, and runs its arguments. */
-function setupScript({ root, mounts, isRootWritable }: SandboxOptions): string {
+function setupScript({ root, mounts, isRootWritable, setup = [] }: SandboxOptions): string {
   const inside = (path: string) => shellQuote(join(root, path));
   const bind = ({ source, target, isWritable }: Mount) => [
     `if [ -d ${shellQuote(source)} ]; then mkdir -p ${inside(target)}; else mkdir -p ${inside(join(target, ".."))}; touch ${inside(target)}; fi`,
@@ -108,6 +110,7 @@ function setupScript({ root, mounts, isRootWritable }: SandboxOptions): string {
     "umask 022",
     "read -r pid rest </proc/self/stat",
     "ip link set lo up",
+    ...setup,
     `mount --bind ${inside("/")} ${inside("/")}`,
     `mount -t proc proc ${inside("/proc")}`,
     `mount -t tmpfs tmpfs ${inside("/dev")}`,
