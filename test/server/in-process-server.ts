@@ -24,12 +24,15 @@ import { readyLines } from "../../node/server/announce.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
 import type { ServerFlags } from "../../node/server/flags.ts";
 import { type OpenServer, openServer } from "../../node/server/open-server.ts";
+import { openWithPeers } from "../../node/server/peer-list/find-cluster.ts";
+import { locateMachine } from "../../node/server/peer-list/locate-machine.ts";
+import { runWithPeers } from "../../node/server/peer-list/rejoin.ts";
 import { type RunOptions, runServer } from "../../node/server/run-server.ts";
 import type { RootKey } from "../../node/server/settings/root-key.ts";
 import { readServerSettings, type ServerSettings } from "../../node/server/settings/server-settings.ts";
 import { type Environment, systemEnvironment } from "../../node/startup/environment.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
-import { freePorts } from "../support/free-ports.ts";
+import { freePortRange } from "../support/free-ports.ts";
 
 export const root: RootKey = { id: "admin", secret: "first password" };
 
@@ -104,8 +107,9 @@ export class InProcessServer {
   }
 
   async changePorts(): Promise<void> {
-    const [s3 = 0, api = 0, peer = 0] = await freePorts(3);
-    this.ports = { s3, api, peer };
+    // In a list of peers, each machine's peer port is equally far from its S3 port.
+    const s3 = await freePortRange(3);
+    this.ports = { s3, api: s3 + 1, peer: s3 + 2 };
   }
 
   get apiUrl(): string {
@@ -147,6 +151,32 @@ export class InProcessServer {
           },
         }),
     );
+  }
+
+  /** This server's entry in a list of peers. */
+  get listedUrl(): string {
+    return `${this.s3Url}${this.directory}`;
+  }
+
+  /** Stops the server if it runs, and starts it with a list of peers. Does not wait for it. */
+  async launch(
+    list: readonly InProcessServer[],
+    environment = rootVariables(),
+    flags: ServerFlags = {},
+  ): Promise<void> {
+    await this.stop();
+    this.failure = undefined;
+    const options = { ...this.#newStart(), print: () => undefined };
+    const urls = list.map(({ listedUrl }) => listedUrl);
+    const clock = this.environment.clock;
+    const settings = await locateMachine(this.settings(environment, flags, urls), { clock, logger: options.logger });
+    const open = async () => {
+      const inspection = await inspectDirectory(this.directory, settings);
+      return await openWithPeers(settings, inspection, (found) => openServer(found, inspection), options);
+    };
+    this.#running = runWithPeers(open, options).catch((error: Error) => {
+      if (error !== options.stop.reason) this.failure = error.message;
+    });
   }
 
   /** Like `start`, with other steps. Resolves when `run` has called `onReady`. */

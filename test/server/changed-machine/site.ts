@@ -60,6 +60,24 @@ export class Site {
           await this.run(first, ["node", "set", nodeOf(this.machines[index] as Endpoint), "--role", role, "--wait"]);
   }
 
+  /** Adds machines to the list of peers, and starts them without waiting. The others keep the list that they have. */
+  async list(count: number): Promise<readonly InProcessServer[]> {
+    const added = await Promise.all(Array.from({ length: count }, () => this.newServer()));
+    this.machines.push(...added);
+    for (const server of added.toReversed()) await this.launch(server);
+    return added;
+  }
+
+  /** Starts with all machines as the list of peers, and does not wait. */
+  async launch(
+    server: InProcessServer,
+    flags: ServerFlags = {},
+    variables = rootVariables(this.rootKey),
+  ): Promise<void> {
+    const config = quickRepair(join(server.directory, ".."));
+    await server.launch(this.servers, variables, { machine: this.#names.get(server), config, ...flags });
+  }
+
   /** Starts as a unit file would. A refusal is left in `server.failure`. */
   async start(server: InProcessServer, flags: ServerFlags = {}, key = this.rootKey): Promise<void> {
     const config = quickRepair(join(server.directory, ".."));

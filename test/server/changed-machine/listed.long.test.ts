@@ -1,0 +1,175 @@
+/** The table of changed machines for servers that are started with a list of peers. Nobody runs a command to heal them. */
+
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
+import { type InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
+import { nodeOf, refusalOf, replaceDirectory, Site } from "./site.ts";
+
+useCheapScrypt();
+
+const newKey = { id: root.id, secret: "second password" };
+type Three = readonly [InProcessServer, InProcessServer, InProcessServer];
+
+/** The servers are in the order in which they have joined. */
+async function listedSite(t: TestContext) {
+  const site = new Site(t);
+  await site.list(3);
+  await site.healthy();
+  await site.deposit();
+  const servers = site.servers.toSorted((one, other) => nodeOf(one).localeCompare(nodeOf(other)));
+  return { site, servers: servers as unknown as Three };
+}
+
+/** Waits until the server is live, and not ready for this reason. */
+async function waitsWith(site: Site, server: InProcessServer, reason: RegExp): Promise<void> {
+  await until(`it says ${reason}`, async () => reason.test(await (await site.send("GET", server, "/readyz")).text()));
+  assert.equal((await site.send("GET", server, "/livez")).status, 200);
+}
+
+async function unmount(server: InProcessServer): Promise<void> {
+  await server.stop();
+  renameSync(server.directory, `${server.directory}.unmounted`);
+  replaceDirectory(server.directory);
+}
+
+async function mount(server: InProcessServer): Promise<void> {
+  await server.stop();
+  renameSync(server.directory, `${server.directory}.hidden`);
+  renameSync(`${server.directory}.unmounted`, server.directory);
+}
+
+const returns: Readonly<Record<string, (site: Site, server: InProcessServer) => Promise<void>>> = {
+  async "a blank disk"(site, server) {
+    await unmount(server);
+    await site.launch(server);
+  },
+
+  async "its volume, after another node has taken its place"(site, server) {
+    const node = nodeOf(server);
+    await unmount(server);
+    await site.launch(server);
+    await site.healthy();
+    await site.deposit(server);
+    await site.healthy();
+    await mount(server);
+    await site.launch(server);
+    await until("its old data is put aside", () => existsSync(join(server.directory, ".deposito", `removed-${node}`)));
+  },
+
+  async "its volume, which has the only replica of a file"(site, server) {
+    const node = nodeOf(server);
+    const path = "/v1/files/docs/single";
+    const isThere = async () => {
+      await site.send("DELETE", server, path);
+      const record = await (await site.send("PUT", server, `${path}?replicas=1`, { body: "single" })).text();
+      return record.includes(`"${node}"`);
+    };
+    await until("the file is on this machine", isThere);
+    await unmount(server);
+    await site.launch(server);
+    await until("the new node serves the other files", () => site.serves(server));
+    await site.reportsDown(server, node);
+    await mount(server);
+    await site.launch(server);
+    await site.healthy();
+    assert.deepEqual([nodeOf(server), await (await site.send("GET", server, path)).text()], [node, "single"]);
+  },
+
+  async "an older snapshot"(site, server) {
+    const snapshot = `${server.directory}.snapshot`;
+    await server.stop();
+    replaceDirectory(snapshot, server.directory);
+    await site.launch(server);
+    await site.deposit();
+    await site.healthy();
+    await server.stop();
+    await site.rollBack(server, snapshot);
+    await site.launch(server);
+    assert.match(await refusalOf(server), /is an older copy/);
+    await site.run(server, ["reset", server.directory, "--force"]);
+    await site.launch(server);
+  },
+
+  async "a blank disk and an old password"(site, server) {
+    const [changed] = site.servers.filter((each) => each !== server) as [InProcessServer];
+    site.rootKey = newKey;
+    await site.launch(changed);
+    await site.deposit(changed);
+    await unmount(server);
+    await site.launch(server, {}, rootVariables(root));
+    await waitsWith(site, server, /(?=.*has another root key)(?=.*not the cluster's present one)/);
+    await site.launch(server);
+  },
+};
+
+describe("List of peers", { concurrency: 2 }, () => {
+  for (const [what, comeBack] of Object.entries(returns))
+    for (const [who, index] of [
+      ["the founder", 0],
+      ["a joined machine", 2],
+    ] as const)
+      test(`${who} comes back with ${what}`, async (t) => {
+        const { site, servers } = await listedSite(t);
+        await comeBack(site, servers[index]);
+        await site.healthy();
+        await site.deposit(servers[index]);
+      });
+
+  test("blank machines found no store, and write nothing, while one machine is silent or has no majority", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const [first, second, kept] = site.servers.toSorted((one, other) =>
+      one.s3Url.localeCompare(other.s3Url),
+    ) as unknown as Three;
+    await kept.stop();
+    for (const server of [first, second]) await unmount(server);
+    for (const server of [first, second]) await site.launch(server);
+    await waitsWith(site, first, /waiting for the other machines \([^;]*ECONNREFUSED[^;]*\)/);
+    await site.launch(kept);
+    await waitsWith(site, first, /waiting for the other machines \([^;]*(?:leader|majority)[^;]*/);
+    assert.deepEqual([readdirSync(first.directory), readdirSync(second.directory)], [[], []]);
+    for (const server of [first, second]) await mount(server);
+    for (const server of [first, second]) await site.launch(server);
+    await site.healthy();
+    assert.deepEqual(servers.map(nodeOf), ["n1", "n2", "n3"]);
+  });
+
+  test("a machine that was started alone grows into a list, and can still invite", async (t) => {
+    const site = new Site(t);
+    await site.grow(1);
+    await site.deposit();
+    const [alone] = site.servers as [InProcessServer];
+    const [added] = (await site.list(2)) as [InProcessServer];
+    await waitsWith(site, added, /was started without a list/);
+    await site.launch(alone);
+    await site.healthy();
+    await site.grow(4);
+  });
+
+  test("with a shared secret, the root key admits no machine", async (t) => {
+    const site = new Site(t);
+    site.machines.push(await site.newServer(), await site.newServer());
+    const [one, other] = site.servers as [InProcessServer, InProcessServer];
+    const variables = { ...rootVariables(), DEPOSITO_JOIN_SECRET: "sixteen characters" };
+    await site.launch(one, {}, variables);
+    await site.launch(other);
+    await waitsWith(site, other, /another root key or DEPOSITO_JOIN_SECRET/);
+    await site.launch(other, {}, variables);
+    await site.healthy();
+  });
+
+  test("a longer list adds a machine; once removed, it stays out until it is started again", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const [added] = (await site.list(1)) as [InProcessServer];
+    await site.healthy();
+    await site.run(servers[0], ["node", "remove", nodeOf(added), "--wait"]);
+    await waitsWith(site, added, /was removed from the cluster: take this machine out of the list/);
+    site.machines.pop();
+    await site.healthy();
+    site.machines.push(added);
+    await site.launch(added);
+    await site.healthy();
+  });
+});
