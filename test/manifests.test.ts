@@ -26,11 +26,12 @@ test("Kubernetes: only operators register clients", () => {
   assert.equal(registration, "admin");
 });
 
-test("Images: the manifests and the Dockerfile name this release", () => {
-  const named = [text("Dockerfile", root), text("cluster-config/kubernetes/kustomization.yaml", root)];
+test("Images: the manifests, the compose files and the Dockerfile name this release", () => {
+  const files = ["kubernetes/kustomization.yaml", "compose/one-machine.yaml", "compose/three-nodes.yaml"];
+  const named = ["Dockerfile", ...files.map((name) => `cluster-config/${name}`)].map((path) => text(path, root));
   assert.deepEqual(
-    named.map((each) => /(?:deposito:|newTag: )(\S+)/.exec(each)?.[1]),
-    [version, version],
+    named.map((each) => /(?:deposito:|newTag: )(\d\S+)/.exec(each)?.[1]),
+    named.map(() => version),
   );
 });
 

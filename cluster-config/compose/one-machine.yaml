@@ -1,0 +1,25 @@
+# Runs one deposito server, with S3 on port 9000 and the console on port 9001. There is no default password, so first
+# create secrets.env next to this file:
+#   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
+#   docker compose --file one-machine.yaml up --wait
+name: deposito
+services:
+  deposito:
+    image: deposito:0.5.0
+    command: [server, /data]
+    env_file: secrets.env
+    ports: ["9000:9000", "9001:9001"]
+    volumes: ["data:/data"]
+    healthcheck:
+      test: [CMD, deposito, healthcheck]
+      interval: 10s
+      timeout: 10s
+      start_period: 60s
+    restart: unless-stopped
+    stop_grace_period: 30s
+    user: "1000:1000"
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+volumes:
+  data:

@@ -1,0 +1,57 @@
+# Runs three deposito nodes behind nginx, with S3 on port 9000 and the console on port 9001. Any one node may stop, but
+# all three share this machine, and its disk unless you move their volumes. There is no default password, so first
+# create secrets.env next to this file:
+#   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
+#   docker compose --file three-nodes.yaml up --wait
+name: deposito-cluster
+
+# settings.json trusts proxies at private addresses, so publish no port of a node itself.
+x-node: &node
+  image: deposito:0.5.0
+  command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data"]
+  env_file: secrets.env
+  healthcheck:
+    test: [CMD, deposito, healthcheck]
+    interval: 10s
+    timeout: 10s
+    start_period: 60s
+  restart: unless-stopped
+  stop_grace_period: 30s
+  user: "1000:1000"
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+services:
+  node1:
+    <<: *node
+    hostname: node1
+    volumes: ["data1:/data", "./settings.json:/etc/deposito/settings.json:ro"]
+  node2:
+    <<: *node
+    hostname: node2
+    volumes: ["data2:/data", "./settings.json:/etc/deposito/settings.json:ro"]
+  node3:
+    <<: *node
+    hostname: node3
+    volumes: ["data3:/data", "./settings.json:/etc/deposito/settings.json:ro"]
+  nginx:
+    image: nginx:1.28-alpine
+    ports: ["9000:9000", "9001:9001"]
+    volumes: ["./nginx.conf:/etc/nginx/conf.d/default.conf:ro"]
+    # nginx resolves the nodes' names only when it starts, and a new container may have another address.
+    depends_on:
+      node1: { condition: service_started, restart: true }
+      node2: { condition: service_started, restart: true }
+      node3: { condition: service_started, restart: true }
+    healthcheck:
+      test: [CMD, curl, --fail, --silent, "http://127.0.0.1:9000/minio/health/ready"]
+      interval: 10s
+      timeout: 10s
+      start_period: 60s
+    restart: unless-stopped
+
+volumes:
+  data1:
+  data2:
+  data3:
