@@ -14,6 +14,7 @@ import { type MachineNetwork, probeNetwork } from "../server/machine-network.ts"
 import { refusal } from "../server/refusal.ts";
 import { type ServerConfig, serverConfig } from "../server/server-config.ts";
 import type { ServerSettings } from "../server/settings/server-settings.ts";
+import { refuseSeveralMachines } from "./one-machine.ts";
 import type { ProblemKind } from "./problems.ts";
 import { Progress } from "./progress.ts";
 import { parseSkips } from "./report.ts";
@@ -66,6 +67,7 @@ export async function openJob(settings: ServerSettings, control: Pick<Job, "prin
           "changed. Move MinIO's files to another directory, or delete that store with deposito reset",
       );
   }
+  if (!isFinished) refuseSeveralMachines(sources, settings.peerList);
   // A former member may still have the files that its cluster imported long ago, so the flag must not simply be dropped.
   if (!isFinished && settings.join !== undefined)
     throw refusal(

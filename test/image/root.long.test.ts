@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { suite, type TestContext, test } from "node:test";
 import { composeFile } from "../../cli/setup/machine-files.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
+import { FakeVolume } from "../minio-import/support/fake-volume.ts";
 import { lacks, startRealMinio } from "../minio-import/support/real-minio.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { send } from "./support/application.ts";
@@ -251,6 +252,24 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
 
     assert.deepEqual(entriesOf(volume), ["notes.txt"]);
   });
+
+  for (const [what, operand] of [
+    ["with their list", "http://minio/data{1...2} http://minio{2...4}/data{1...2}"],
+    ["without it", "/data{1...2}"],
+  ] as const)
+    test(`Root: the volumes of a MinIO cluster are refused ${what}, and stay as they were`, async (t) => {
+      const disks = await Promise.all(Array.from({ length: 8 }, () => hostFolder()));
+      new FakeVolume(disks).put("letters", "one.txt", [{ body: letter }]);
+      const own = disks.slice(0, 2);
+      const volumes = own.map((source, at) => ({ source, target: `/data${at + 1}`, isWritable: true }));
+      const before = own.map(entriesOf);
+      const service = { environment, command: ["server", ...operand.split(" ")] };
+
+      await assertRefused(await startContainer(t, await theImage(), service, { volumes }), /mc mirror --preserve/);
+
+      assert.deepEqual(own.map(entriesOf), before);
+      assert.deepEqual(own.map(ownersIn), [[0], [0]]);
+    });
 
   test("Root: nothing is handed to the user through a link", async (t) => {
     const [volume, other] = [await hostFolder(1000), await hostFolder()];

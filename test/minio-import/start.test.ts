@@ -440,6 +440,22 @@ test("Import: MinIO's data goes only into a new store, and no other command take
   await assert.rejects(openJob(used.settings({}), { print: minio.print, stop: t.signal }), /holds a store of deposito/);
 });
 
+test("Import: a list of one machine imports, and a longer one is refused until that has finished", async (t) => {
+  const { server, print, ...minio } = await onMinio(t);
+  const importAs = (hosts: string) => {
+    const settings = server.settings(rootVariables(), {}, [`http://${hosts}:${server.ports.s3}${server.directory}`]);
+    return importMinio(settings, silentLogger, { print, stop: new AbortController().signal, die: assert.ifError });
+  };
+
+  await assert.rejects(importAs("127.0.0.{1...3}"), /several machines cannot import it.*mc mirror --preserve/);
+  assert.ok(!existsSync(minio.path(".deposito")));
+  await importAs("127.0.0.1");
+  minio.runMinio();
+  await importAs("127.0.0.{1...3}");
+
+  assert.equal(await minio.state(), undefined);
+});
+
 test("Import: meanwhile the server is live and not ready, and S3 answers 503 with the progress", async (t) => {
   const { server, print } = await onMinio(t);
   using job = await openJob(server.settings({}), { print, stop: t.signal });

@@ -15,7 +15,9 @@ import { type ErasureSet, isReadable } from "./quorum.ts";
 export const systemBucket = minioFolder;
 
 const maxFormatBytes = 1024 * 1024;
-const mirrorAdvice = "Start deposito on another directory, and copy the objects from a running MinIO with mc mirror.";
+export const mirrorAdvice =
+  "Start deposito on empty volumes beside the running MinIO, name both with mc alias set, and copy the objects with " +
+  'mc mirror --preserve minio deposito ("Copy the buckets" in docs/from-minio.md).';
 
 const formatSchema = z.object({
   version: z.literal("1"),
@@ -52,7 +54,10 @@ export async function findSets(directories: readonly string[], report: ReportPro
   const count = `This MinIO has ${sets.flat().length} disks, and only ${found.size} of them are here`;
   // MinIO itself can read nothing with fewer, so there is nothing that a flag could accept.
   if (!sets.every(isReadable))
-    throw refusal(`${[count, ...causes].join("; ")}. Name all directories. Each set needs half of its disks.`);
+    throw refusal(
+      `${[count, ...causes].join("; ")}. Name all directories. Each set needs half of its disks. If the others are on ` +
+        `other machines, the data cannot be imported. ${mirrorAdvice}`,
+    );
   if (found.size < sets.flat().length)
     report({
       kind: "warning",

@@ -9,6 +9,7 @@ import { findsMinioFiles, minioBucketName, minioFolder } from "../directory/mini
 import { giveMountNote } from "../directory/mounted-state.ts";
 import { serverLayout } from "../directory/server-directory.ts";
 import { expandDirectories } from "../disks/ellipsis.ts";
+import { requireImportable } from "../import-minio.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
@@ -103,7 +104,8 @@ async function preparable(directories: readonly string[], start: Start, user: Us
     return all.filter(({ layout }) => existsSync(layout.state) || !known.has(layout.root) || isReplaced(layout.root));
   // The import decides whether it can do without a disk.
   const isImport = all.some(({ minio }) => minio === "unimported");
-  const failure = isImport ? undefined : results.find((result) => result.status === "rejected");
+  const checks = isImport ? await Promise.allSettled([requireImportable(directories, start.peerList)]) : results;
+  const failure = checks.find((result) => result.status === "rejected");
   // On NFS, the user may have rights that root lacks.
   if (failure !== undefined && directories.every((path) => testAs(user, "-w", path))) return [];
   if (failure !== undefined) throw failure.reason;
