@@ -13,7 +13,10 @@ export function declareServerCommand(command: Command): Command {
       "Runs a server that keeps its data in dir. DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD choose the root key; " +
         "without them, the first start generates one. DEPOSITO_BUCKETS lists buckets to create. MinIO's names for these variables work too.",
     )
-    .argument("[dir...]", "the directory for the data; one for each disk")
+    .argument(
+      "[dir...]",
+      "the directory for the data, one for each disk; or those of all machines, as in http://store-{1...3}:9000/data",
+    )
     .option("--address <host:port>", "where to serve S3 (default: :9000)")
     .option("--console-address <host:port>", "where to serve the console and the HTTP API (default: :9001)")
     .option("--peer-address <host:port>", "where to listen for other nodes (default: the S3 port plus 10000)")
@@ -21,7 +24,7 @@ export function declareServerCommand(command: Command): Command {
     .option("--machine <name>", "the name of this machine as a failure domain; first start only")
     .option("--zone <name>", "the zone of this machine; first start only")
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
-    .option("--existing", "never create a new store: refuse an empty directory, unless --join is given")
+    .option("--existing", "never create a new store: refuse an empty directory, unless it can join one")
     .option("--separate", "keep this store, although it stands in a member's place or a restored one has replaced it")
     .option("--import-skip <kinds>", "import MinIO's data without these kinds of problems; or set DEPOSITO_IMPORT_SKIP")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
