@@ -1,6 +1,5 @@
 /** Runs the node of an open server directory: gives it its root key and buckets, and announces it. */
 
-import { hasCode } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { rulesOf } from "../catalog/folders/read-folders.ts";
 import type { FileName } from "../catalog/model/names.ts";
@@ -17,6 +16,7 @@ import type { Service } from "../service/service.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { FormerMemberError } from "../startup/store-meetings.ts";
 import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
+import { applyRootKey } from "./apply-root-key.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { movedBucketFolders } from "./directory/bucket-folders.ts";
@@ -25,7 +25,6 @@ import { findServerDirectory } from "./directory/server-directory.ts";
 import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
-import { refusal } from "./refusal.ts";
 import { type RootKey, replacementRootUser } from "./settings/root-key.ts";
 
 export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord" | "onCaughtUp"> {
@@ -37,10 +36,6 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   /** Called once, when the ports have opened, instead of printing the addresses. */
   readonly onReady?: ((readiness: Readiness) => void) | undefined;
 }
-
-const supersededWarning =
-  "the root user and password in this machine's environment were not applied, because they are an earlier root key: " +
-  "set the variables to the current key, or remove them. To reset the key, restart with a new password";
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
 export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
@@ -109,8 +104,7 @@ class ServerStart {
   async prepare(service: Service, onChange: ChangeListener): Promise<void> {
     if (this.#isPrepared) return;
     const { settings, inspection } = this.#server;
-    const { grant, outcome } = await this.#ensureRootKey(service, onChange);
-    if (outcome === "superseded") this.#options.logger.warn(supersededWarning);
+    const { grant } = await this.#ensureRootKey(service, onChange);
     if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
@@ -145,13 +139,7 @@ class ServerStart {
 
   async #ensureRootKey(service: Service, onChange: ChangeListener): ReturnType<Service["ensureRootKey"]> {
     const { settings } = this.#server;
-    const key = await service.ensureRootKey(settings.rootKey, onChange).catch((error: unknown) => {
-      if (!hasCode(error, "name-taken")) throw error;
-      throw refusal(
-        "another access key has the id of the root user: choose another root user, or remove that key",
-        error,
-      );
-    });
+    const key = await applyRootKey({ service, onChange, logger: this.#options.logger }, settings.rootKey);
     if (key.generatedSecret !== undefined) this.#generated = { id: key.id, secret: key.generatedSecret };
     if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
     // An earlier start stored this key, but ended before it could show it.
