@@ -55,7 +55,9 @@ export function readyLines(
     `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
     `  Use the CLI:    deposito login ${direct[0]} --user ${user}`,
     ...(lacksTrash ? ["  Then turn on a trash for all folders:  deposito rule set / --versions 30d"] : []),
-    `  Add a machine:  deposito invite ${shellQuote(root)}`,
+    settings.peerList === undefined
+      ? `  Add a machine:  deposito invite ${shellQuote(root)}`
+      : "  Add a machine:  start it with a longer list, and then restart the others with that list",
   ];
 }
 

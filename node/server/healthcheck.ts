@@ -41,7 +41,9 @@ export async function healthcheck(
 ): Promise<readonly string[]> {
   const nodes = nodesAt(directory);
   if (nodes.length === 0)
-    throw refusal("found no running server of this user: start one, or name its directory: deposito healthcheck DIR");
+    throw refusal(
+      "found no running server of this user: start one, or name its directory: deposito healthcheck DIR. One that still waits for its peers says why in its log",
+    );
   const targets = await targetsOf(nodes);
   const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
   return await Promise.all(targets.map((target) => checkTarget(target, deadline)));

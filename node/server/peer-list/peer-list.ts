@@ -68,8 +68,8 @@ export function readPeerList(
   if (shared !== undefined) return { machines, secret: { text: JSON.stringify([shared]) } };
   if (rootKey === undefined && machines.length > 1)
     throw refusal(
-      "machines that are listed together need the same root key, and there is no default: set DEPOSITO_ROOT_USER and " +
-        "DEPOSITO_ROOT_PASSWORD, or MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, on each of them",
+      "machines that are listed together need the same root key, and there is no default: set " +
+        "MINIO_ROOT_USER=admin and MINIO_ROOT_PASSWORD=A-LONG-PASSWORD on each of them, or their DEPOSITO_ forms",
     );
   return { machines, secret: rootKey && { text: JSON.stringify([rootKey.id, rootKey.secret]), rootKey } };
 }
