@@ -1,5 +1,6 @@
 /** The dependencies and settings that the node passes to `createService`. Each operation picks those it needs. */
 
+import type { ListView } from "../maintenance/health/listed-members.ts";
 import type { MaintenanceOptions } from "../maintenance/options.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
@@ -19,6 +20,8 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   /** Sends this node's status to its peers ahead of its turn. */
   readonly sendStatusSoon?: () => void;
+  /** Default: the address at which the member joined. */
+  readonly peerAddressOf?: ListView["peerAddressOf"];
   readonly counts?: SavedCounts | undefined;
   readonly uploadFiles: UploadStore;
   /** Undefined if no node in the configuration serves S3. */

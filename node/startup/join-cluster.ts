@@ -19,6 +19,7 @@ import { RosterWatch } from "../consensus/membership/roster-watch.ts";
 import { StartCounter } from "../consensus/membership/start-counter.ts";
 import { TwinWatch } from "../consensus/membership/twin-watch.ts";
 import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
+import { findReplacements, type ListView } from "../maintenance/health/listed-members.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
@@ -122,6 +123,12 @@ export async function joinCluster(
     isConnected: (node) => streams.isConnected(node),
     buildLocalStatus: currentStatus,
   });
+  const listView: ListView = {
+    gossipOf: (node) => gossip.of(node),
+    peerAddressOf: (member) => members.withLastKnownAddress(member).peer,
+  };
+  const isReplaced = (node: NodeId) =>
+    findReplacements(replicated.members(), listView).some(({ replaced }) => replaced.id === node);
   const streams = network.peerStreams({
     directory: members,
     ...secretsOf(config),
@@ -147,7 +154,10 @@ export async function joinCluster(
       silent: (peer) => peers.abortCalls(peer),
       disconnected: (peer) => logger.info({ peer }, "connection to peer lost"),
       refused: (peer) => replicated.peerRefused(peer),
-      stranger: (peer, address) => meetings.call(peer, address),
+      stranger: (peer, address) => {
+        // Its successor is known to be of this store, and each meeting would cost both a read barrier.
+        if (!isReplaced(peer)) meetings.call(peer, address);
+      },
     },
   });
   const copies = new CopyDetector({
@@ -196,7 +206,7 @@ export async function joinCluster(
   const supervisor = new Supervisor({
     self: nodeConfig.id,
     cluster: replicated,
-    gossipOf: (node) => gossip.of(node),
+    ...listView,
     graceMs: config.repair.graceMs,
     defaultReplicas: config.defaultReplicas,
     limits: config.limits,
@@ -230,7 +240,7 @@ export async function joinCluster(
 
 /** Builds the status that this node gossips to its peers. */
 function buildLocalStatus(
-  { nodeConfig, config, environment, late, carryOver, trouble }: NodeContext,
+  { nodeConfig, config, environment, late, carryOver, trouble, listedHosts }: NodeContext,
   replicated: ReplicatedCatalog,
   disk: LocalDisk,
   startedAtMs: number,
@@ -271,6 +281,7 @@ function buildLocalStatus(
     ...(remotes.length > 0 && { remotes }),
     ...(trustedPrograms.length > 0 && { trustedPrograms }),
     ...(trouble?.() !== undefined && { trouble: trouble() }),
+    ...(listedHosts !== undefined && { listedHosts }),
     consensus: replicated.consensus(),
   };
 }

@@ -94,7 +94,9 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
       if (id === nodeId || !this.#isKnown(id)) continue;
       const before = this.#advertisedAddresses.get(id) ?? [];
       const others = before.filter((candidate) => !isSameAddress(candidate, address));
-      const all = id === from ? [address, ...others] : [...others.slice(0, 1), address, ...others.slice(1)];
+      const isConfirmed = before[0] !== undefined && isSameAddress(before[0], address);
+      const all =
+        id === from || isConfirmed ? [address, ...others] : [...others.slice(0, 1), address, ...others.slice(1)];
       this.#advertisedAddresses.set(id, all.slice(0, maxAddressesPerNode));
       if (!isDeepStrictEqual(all[0], before[0])) for (const listener of this.#moveListeners) listener();
     }
@@ -102,7 +104,9 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
 
   /** The roster keeps the address at which a member joined, so only announcements tell where it is. */
   withLastKnownAddress({ id, peer }: Pick<MemberInfo, "id" | "peer">): Pick<MemberInfo, "id" | "peer"> {
-    return { id, peer: this.#advertisedAddresses.get(id)?.[0] ?? this.#rememberedAddress(id) ?? peer };
+    // An address that equals the configured one is neither remembered nor passed on.
+    const configured = this.#options.configured.find((each) => each.id === id)?.peer;
+    return { id, peer: this.#advertisedAddresses.get(id)?.[0] ?? this.#rememberedAddress(id) ?? configured ?? peer };
   }
 
   /** Calls `listener` when a last known address may have changed. Call the result to unsubscribe. */

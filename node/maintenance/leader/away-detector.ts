@@ -5,6 +5,7 @@
 
 import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
+import type { Replacement } from "../health/listed-members.ts";
 
 /** A node to mark as away or as back. */
 export type AwayChange = Pick<MemberRecord, "id" | "membershipEpoch" | "away">;
@@ -30,6 +31,7 @@ export class AwayDetector {
     at: { readonly nowMs: number; readonly term: number },
     members: readonly MemberRecord[],
     isAlive: (node: NodeId) => boolean,
+    replacements: readonly Replacement[],
   ): readonly AwayChange[] {
     if (at.term !== this.#term) {
       this.#silentMs.clear();
@@ -40,12 +42,18 @@ export class AwayDetector {
     this.#lastCheckMs = at.nowMs;
     return members.flatMap(({ id, membershipEpoch, away: wasAway, isStarting }) => {
       const isUp = id === this.#self || isAlive(id);
-      const silentMs = isUp ? 0 : (this.#silentMs.get(id) ?? 0) + elapsedMs;
+      // A node that has been replaced is not just restarting, and until its vote moves, one more failure stops the cluster.
+      const isReplaced = replacements.some(({ replaced }) => replaced.id === id);
+      const silentMs = isUp ? 0 : isReplaced ? this.#graceMs : (this.#silentMs.get(id) ?? 0) + elapsedMs;
       this.#silentMs.set(id, silentMs);
       // A node that a previous leader marked away stays away until it responds.
       const away = !isUp && (wasAway || silentMs >= this.#graceMs);
-      // The first note that a node is up ends its start.
-      return away === wasAway && !(isStarting && isUp) ? [] : { id, membershipEpoch, away };
+      // The first note that a node is up ends its start, and raises default replica counts. A successor and the node that
+      // it replaces must count as one, or files would want more replicas than there are machines.
+      const isCounted = replacements.some(
+        ({ replaced, successor }) => successor.id === id && replaced.state === "member",
+      );
+      return away === wasAway && !(isStarting && isUp && !isCounted) ? [] : { id, membershipEpoch, away };
     });
   }
 }

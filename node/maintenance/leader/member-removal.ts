@@ -1,20 +1,21 @@
 /**
  * The leader's last step in removing a node: it ends the membership once other nodes hold all of the node's replicas
  * and its disk is empty. A lost node's pending deletions are simply dropped; any other node's need a proof from another
- * holder first.
+ * holder first. It also starts the one removal that no operator asks for: that of a replaced node.
  */
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
-import { isStaying } from "../../catalog/placement/members.ts";
+import { isStaying, nodesInTransition } from "../../catalog/placement/members.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
 import { taskOfRow } from "../../catalog/tables/read-rows.ts";
-import type { Gossip, Replication } from "../../consensus/types.ts";
+import { noNodeTotals } from "../../catalog/tables/totals.ts";
+import type { Replication } from "../../consensus/types.ts";
 import { isVoter } from "../../raft/configuration.ts";
+import { findReplacements, type ListView } from "../health/listed-members.ts";
 
-export interface MemberRemovalOptions {
+export interface MemberRemovalOptions extends ListView {
   readonly cluster: Pick<Replication, "catalog" | "configuration" | "members" | "propose" | "totals">;
-  readonly gossipOf: Gossip["of"];
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -34,6 +35,31 @@ export class MemberRemoval {
   /** Advances each removal by one step. @throws {DepositoError} from `propose` or the catalog. */
   async step(): Promise<void> {
     for (const member of this.#options.cluster.members()) if (!isStaying(member)) await this.#advance(member);
+    await this.#removeReplaced();
+  }
+
+  /**
+   * A removal cannot be cancelled, and the node's disk may only be unmounted. So it starts once no file has the node as
+   * a holder, which an away node remains until the file has all its replicas elsewhere.
+   */
+  async #removeReplaced(): Promise<void> {
+    const { cluster, logger } = this.#options;
+    const members = cluster.members();
+    const unneeded = findReplacements(members, this.#options).find(({ replaced }) => {
+      const { present, missing } = cluster.totals().nodes.get(replaced.id) ?? noNodeTotals;
+      return replaced.away && present + missing === 0 && !this.#mayHaveLostFiles(replaced);
+    });
+    // During another change the command would be refused, and each attempt is an entry in the log.
+    if (unneeded === undefined || nodesInTransition(members, cluster.configuration()).length > 0) return;
+    const { replaced, successor } = unneeded;
+    logger.info({ replaced: replaced.id, successor: successor.id }, "no file depends on a replaced node: removing it");
+    await cluster.propose({ type: "remove-member", node: replaced.id, acceptLoss: false });
+  }
+
+  /** After a restore, a node may hold the only copy of a blob that none of its rows references. */
+  #mayHaveLostFiles(member: MemberRecord): boolean {
+    const { cluster } = this.#options;
+    return cluster.totals().none > 0 && isRestoredFounder(member, cluster.members());
   }
 
   /** A leaving node never gains rows, so once the totals show none, none can appear. */
@@ -70,10 +96,9 @@ export class MemberRemoval {
     if (state === "lost") return true;
     const { cluster, gossipOf } = this.#options;
     if (away) {
-      const { none: lost } = cluster.totals();
-      if (lost === 0 || !isRestoredFounder(member, cluster.members())) return true;
+      if (!this.#mayHaveLostFiles(member)) return true;
       this.#logThrottled(
-        { leaving: node, lost },
+        { leaving: node, lost: cluster.totals().none },
         "an unreachable leaving node stays: after the restore it may hold the only copy of lost files",
       );
       return false;

@@ -12,6 +12,7 @@
  *   a rule names another remote        ──► RemoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a multipart upload has expired     ──► UploadExpiry                    ──► remove
+ *   no file needs a replaced node      ──► MemberRemoval                   ──► remove-member
  *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
  *
  * Every action is idempotent and can be interrupted, because the catalog always shows what remains to be done.
@@ -27,8 +28,9 @@ import { currentLevel } from "../../catalog/model/level.ts";
 import { isStaying, nodesInTransition } from "../../catalog/placement/members.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { clusterClock } from "../../consensus/cluster-clock.ts";
-import type { Gossip, Replication } from "../../consensus/types.ts";
+import type { Replication } from "../../consensus/types.ts";
 import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
+import { findReplacements, type ListView } from "../health/listed-members.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { bucketCount } from "./bucket-count.ts";
 import { LevelWatch } from "./cluster-level.ts";
@@ -52,10 +54,9 @@ export interface SupervisedCluster
   changeMembership(wanted: DesiredMembers): MembershipRefusal | undefined;
 }
 
-export interface SupervisorOptions {
+export interface SupervisorOptions extends ListView {
   readonly self: NodeId;
   readonly cluster: SupervisedCluster;
-  readonly gossipOf: Gossip["of"];
   /** A node that is silent for this long is marked away. */
   readonly graceMs: number;
   readonly defaultReplicas: number;
@@ -205,9 +206,17 @@ export class Supervisor {
       await cluster.propose({ type: "raise-level", level });
     }
     const at = { nowMs: clock.monotonicMs(), term: cluster.raft().term };
-    const changes = this.#awayDetector.check(at, cluster.members(), (node) => gossipOf(node)?.alive === true);
+    const members = cluster.members();
+    const replacements = findReplacements(members, this.#options);
+    const changes = this.#awayDetector.check(at, members, (node) => gossipOf(node)?.alive === true, replacements);
     for (const { id: node, membershipEpoch, away } of changes) {
-      if (away)
+      const successor = replacements.find(({ replaced }) => replaced.id === node)?.successor.id;
+      if (successor !== undefined)
+        logger.warn(
+          { replaced: node, successor },
+          "a new node runs at a node's address: rebuilding that one's replicas",
+        );
+      else if (away)
         logger.warn(
           { silent: node, graceMs },
           "a node has been unreachable for too long: rebuilding its replicas on other nodes",

@@ -166,6 +166,8 @@ const status = z.object({
   trustedPrograms: lenient(z.array(z.string()).readonly()).optional(),
   /** See `NodeOptions.trouble`. Omitted if there is none, and by older nodes. */
   trouble: lenient(z.string()).optional(),
+  /** See `NodeOptions.listedHosts`. Omitted without a list, and by older nodes. */
+  listedHosts: lenient(z.array(z.string()).readonly()).optional(),
   consensus,
 });
 

@@ -24,6 +24,7 @@ import { failureCostOf } from "../health/failure-cost.ts";
 import { currentNodes } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
+import { listTrouble } from "./list-trouble.ts";
 import { remoteStatus } from "./remote-status.ts";
 
 /** Uses only local state and contacts no other node, so it also works without a majority. */
@@ -31,7 +32,7 @@ export function clusterStatus(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
 ): ClusterStatus {
-  const { replication, gossip, limits, clock } = options;
+  const { replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
   const members = replication.members();
@@ -48,6 +49,7 @@ export function clusterStatus(
   const quorums = currentQuorums(options);
   const risk = riskCounter.read();
   const uploads = riskCounter.uploads();
+  const failureCost = failureCostOf(members, quorums, remotes, riskCounter);
   return {
     cluster: readMeta(replication.catalog).clusterName,
     leader,
@@ -76,11 +78,12 @@ export function clusterStatus(
     // Until that scan ends, some files lack a remote replica that no total includes.
     risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },
     quorums,
-    failureCost: failureCostOf(members, quorums, remotes, riskCounter),
+    failureCost,
     remotes,
     trouble:
       replication.operatorAlert() ??
       reportedTrouble(options) ??
+      listTrouble(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost) ??
       lowSpaceWarning(disks, limits) ??
       slowScrubWarning(held, options.repair),
   };

@@ -80,6 +80,21 @@ describe("Member directory", () => {
     assert.deepEqual(ports(), [2, 4]);
   });
 
+  test("a member that has not announced itself was last known at its configured address, not where it joined", () => {
+    const ports = [n1, n2, n4].map((id) => directory(undefined).withLastKnownAddress(member(id, 4)).peer.port);
+    assert.deepEqual(ports, [100, 101, 4]);
+  });
+
+  test("a member's new address stays the last known one when another member confirms it", () => {
+    const known = directory([member(n1, 1), member(n2, 2), member(n4, 4)]);
+    const tell = (from: NodeId, port: number) =>
+      known.learnAddresses(from, [{ id: n4, address: member(n4, port).peer }]);
+    tell(n4, 4);
+    tell(n4, 5);
+    tell(n2, 5);
+    assert.equal(known.withLastKnownAddress(member(n4, 4)).peer.port, 5);
+  });
+
   test("if more nodes have moved than fit into a handshake, the most recent ones are announced", () => {
     const names = Array.from({ length: 200 }, (_, at) => `n${at + 10}` as NodeId);
     const known = directory([member(n1, 1), ...names.map((id) => member(id, 1))]);

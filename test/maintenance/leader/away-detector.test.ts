@@ -23,7 +23,7 @@ class DetectorHarness {
 
   check(): readonly string[] {
     const at = { nowMs: this.nowMs, term: this.term };
-    const notes = this.watch.check(at, this.members, (node) => this.alive.has(node));
+    const notes = this.watch.check(at, this.members, (node) => this.alive.has(node), []);
     return notes.map(({ id, away }) => `${id} ${away ? "away" : "back"}`);
   }
 

@@ -19,6 +19,7 @@ import type { ReplicaReport } from "../../../node/catalog/commands/command-types
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Founding } from "../../../node/catalog/model/types.ts";
+import { maxDefaultCount } from "../../../node/catalog/placement/replica-count.ts";
 import { metaWrite, readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";
@@ -74,6 +75,8 @@ class SupervisorHarness {
         },
       }),
       gossipOf: (node) => this.gossipOf(node),
+      // n4 runs at the address of n3.
+      peerAddressOf: ({ id }) => ({ host: id === "n4" ? n3 : id, port: 1 }),
       graceMs,
       limits: { minFreeBytes: 0 },
       clock: this.clock,
@@ -464,5 +467,75 @@ describe("membership supervisor", () => {
     await cluster.pass(2);
     assert.deepEqual(cluster.wanted, []);
     assert.deepEqual(cluster.proposed, ["remove-member"]);
+  });
+});
+
+describe("a node that another has replaced at its address", () => {
+  const n4 = "n4" as NodeId;
+  const memberOf = (cluster: SupervisorHarness, node: NodeId) =>
+    cluster.replication.members().find(({ id }) => id === node);
+  const runWithout = (cluster: SupervisorHarness, down: NodeId, status: Partial<NodeStatus>) => {
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, status), lastSeenWallMs: 0, alive: node !== down });
+  };
+
+  /** n3 has a file's only replica and is down. n4 has joined at its address. */
+  async function replaced(status: Partial<NodeStatus>) {
+    const cluster = new SupervisorHarness();
+    const blobId = await cluster.deposit(n3);
+    const successor = { ...member(n4), isStarting: true } as const;
+    await cluster.replication.propose({ type: "add-member", member: successor });
+    runWithout(cluster, n3, status);
+    cluster.supervisor.start();
+    await cluster.pass(2);
+    return { cluster, blobId };
+  }
+
+  async function rebuild(cluster: SupervisorHarness, blobId: BlobId): Promise<void> {
+    const reports = [{ type: "made", blobId, writeSequence: writeSequence(5) }] as const;
+    for (const { id: node, membershipEpoch } of cluster.replication.members().filter(({ id }) => id !== n3))
+      await cluster.replication.propose({
+        type: "report-replicas",
+        node,
+        membershipEpoch,
+        position: nextPosition(),
+        reports,
+      });
+  }
+
+  const listed = { listedHosts: [n1, n2, n3] };
+
+  test("is away at once, and is removed only when no file depends on it", async () => {
+    const { cluster, blobId } = await replaced(listed);
+    assert.equal(memberOf(cluster, n3)?.away, true);
+    await cluster.pass(60);
+    assert.equal(memberOf(cluster, n3)?.state, "member");
+    assert.equal(maxDefaultCount(cluster.replication.members()), 3, "the two nodes count as one");
+    await rebuild(cluster, blobId);
+    await cluster.pass(5);
+    const removals = cluster.replication.proposed.filter(({ type }) => type === "remove-member");
+    assert.deepEqual(removals, [{ type: "remove-member", node: n3, acceptLoss: false }]);
+    assert.equal(maxDefaultCount(cluster.replication.members()), 3);
+    await cluster.supervisor.stop();
+  });
+
+  test("is a member as before if it returns, and its successor is removed instead", async () => {
+    const { cluster } = await replaced(listed);
+    runWithout(cluster, n4, listed);
+    await cluster.pass(10);
+    const members = cluster.replication.members().map(({ id, state, away }) => `${id} ${state} ${away}`);
+    assert.deepEqual(members, ["n1 member false", "n2 member false", "n3 member false"]);
+    await cluster.supervisor.stop();
+  });
+
+  test("is left to the operator in a cluster without a list", async () => {
+    const { cluster, blobId } = await replaced({});
+    assert.deepEqual([memberOf(cluster, n3)?.away, memberOf(cluster, n4)?.isStarting], [false, undefined]);
+    await cluster.replication.propose({ type: "note-away", node: n3, membershipEpoch: logIndex(1), away: true });
+    await cluster.pass(5);
+    await rebuild(cluster, blobId);
+    await cluster.pass(5);
+    assert.equal(cluster.replication.totals().nodes.get(n3)?.present, 0);
+    assert.ok(!cluster.proposed.includes("remove-member"));
+    await cluster.supervisor.stop();
   });
 });
