@@ -439,6 +439,7 @@ async function openApis(
     counts: disk.counts,
     uploadFiles: disk.uploadFiles,
     sendStatusSoon: cluster.sendStatusSoon,
+    peerAddressOf: (member) => cluster.members.withLastKnownAddress(member).peer,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)
       ? new SealedSecrets({ ...config, random })
       : undefined,
