@@ -18,6 +18,7 @@ import { Jobs } from "./base/flow/job.ts";
 import { newIncarnation, writeSequence } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
 import { readMeta } from "./catalog/apply/apply.ts";
+import { stayingMembers } from "./catalog/placement/members.ts";
 import { readLevel } from "./catalog/tables/read-rows.ts";
 import { CertificateWatcher, registerCertificateMetrics } from "./config/certificate-watcher.ts";
 import { startupWarnings } from "./config/config.ts";
@@ -214,7 +215,9 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
-    void cluster.replicated.caughtUp.then(context.onCaughtUp);
+    void cluster.replicated.caughtUp.then(() => {
+      if (stayingMembers(cluster.replicated.members()).some(({ id }) => id === self.id)) context.onCaughtUp?.();
+    });
     remembered.follow(cluster.replicated, members);
     await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited });
     logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");

@@ -59,7 +59,7 @@ export interface NodeOptions {
   readonly listedHosts?: readonly string[] | undefined;
   /** With it, the node invites the blank machines that have it too. */
   readonly listSecret?: ListSecret | undefined;
-  /** Called when the node has reached the cluster as a member, and has caught up. */
+  /** Called when the node has caught up with the cluster, unless it is being removed then. */
   readonly onCaughtUp?: (() => void) | undefined;
 }
 
