@@ -459,7 +459,6 @@ async function openApis(
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
   const joining = createJoinServices(context, { ...cluster, service, audit });
-  late.inviter = { service, invitations: joining.invitations };
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,
@@ -542,4 +541,6 @@ async function openApis(
     );
   onPortsOpen();
   cluster.meetings.noteServing();
+  // Not earlier: a restored or rolled-back store may yet have to give way, and must not take blank machines with it.
+  late.inviter = { service, invitations: joining.invitations, meetings: cluster.meetings };
 }

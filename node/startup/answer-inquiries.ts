@@ -17,6 +17,8 @@ export function findInquirer({ listSecret, late }: NodeContext): (identity: stri
 
 async function answer({ rootKey }: ListSecret, { inviter }: NodeContext["late"]): Promise<InquiryAnswer> {
   if (inviter === undefined) return { type: "wait", reason: "it has a store, and is starting" };
+  const { alert } = inviter.meetings;
+  if (alert !== undefined) return { type: "wait", reason: alert };
   // A replaced password must admit nobody, even through a machine that has not been restarted since.
   if (rootKey !== undefined && (await inviter.service.signer(rootKey.id))?.secret !== rootKey.secret)
     return { type: "wait", reason: "its root key and this machine's are not the cluster's present one" };

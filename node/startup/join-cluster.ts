@@ -7,6 +7,7 @@ import { repeatEvery } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import { version } from "../base/version.ts";
 import type { MemberInfo, NodeTotals } from "../catalog/model/types.ts";
+import { readUsedInvitations } from "../catalog/tables/invitations.ts";
 import { noNodeTotals } from "../catalog/tables/totals.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import { AckWatermark } from "../consensus/membership/ack-watermark.ts";
@@ -189,8 +190,10 @@ export async function joinCluster(
   };
   resources.defer(() => streams.close());
   late.replicated = replicated;
+  const lastInvited = () => readUsedInvitations(replicated.catalog).lastNumber;
   const rosters = new RosterWatch({
     self,
+    lastInvited,
     localRoster: () => replicated.roster(),
     membersByLog: (roster) => replicated.membersByLog(roster),
     hasLeader: () => replicated.raft().leader !== undefined,
@@ -202,7 +205,7 @@ export async function joinCluster(
     onFatal: fatal,
   });
   late.members = () => rosters.members();
-  late.hello = () => ({ self, roster: replicated.roster() });
+  late.hello = () => ({ self, roster: { ...replicated.roster(), lastInvited: lastInvited() } });
   const supervisor = new Supervisor({
     self: nodeConfig.id,
     cluster: replicated,

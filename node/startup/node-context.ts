@@ -112,8 +112,12 @@ export interface LateBindings {
   scrub: (() => ScrubProgress) | undefined;
   /** Absent while this node has no catalog. */
   findCaller?: PeerPortOptions["findGuest"];
-  /** Absent until the service exists. */
-  inviter?: { readonly service: Pick<Service, "signer">; readonly invitations: Pick<Invitations, "issue"> };
+  /** Absent until the node serves. */
+  inviter?: {
+    readonly service: Pick<Service, "signer">;
+    readonly invitations: Pick<Invitations, "issue">;
+    readonly meetings: { readonly alert: string | undefined };
+  };
   /** Absent until the service exists. */
   remotes?: Pick<Remotes, "states">;
   /** Absent until the service exists. */

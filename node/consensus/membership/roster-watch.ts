@@ -15,6 +15,8 @@ export interface RosterWatchOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation };
   /** The roster as this node has applied it. */
   readonly localRoster: () => Roster;
+  /** `Roster.lastInvited` as this node has applied it. */
+  readonly lastInvited?: () => number;
   /** The members of a roster, updated with the incarnations in this node's log. */
   readonly membersByLog: (roster: Roster) => Roster["members"];
   readonly hasLeader: () => boolean;
@@ -118,9 +120,11 @@ export class RosterWatch {
   }
 
   #acceptRoster(roster: Roster): void {
-    const { self, localRoster, logger } = this.#options;
+    const { self, localRoster, lastInvited, logger } = this.#options;
     const { clusterId, applied } = localRoster();
     if (roster.clusterId !== clusterId || roster.applied <= Math.max(applied, this.#newerRoster?.applied ?? 0)) return;
+    // A copy from before a machine was invited lacks that machine, and has a higher index once it has run long enough.
+    if (roster.lastInvited !== undefined && roster.lastInvited < (lastInvited?.() ?? 0)) return;
     if (!roster.members.some(({ id, incarnation }) => id === self.id && incarnation === self.incarnation))
       throw removedError(self.id, roster.clusterName);
     this.#newerRoster = roster;

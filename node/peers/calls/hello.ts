@@ -43,6 +43,8 @@ const roster = z.object({
   clusterName: z.string().max(255),
   applied: index,
   members: z.array(member).max(1_000).readonly(),
+  /** The number in the last node id that an invitation has handed out. Releases before 0.6 omit it. */
+  lastInvited: z.number().int().min(0).optional(),
 });
 
 /** A node's self-description. The receiver need not be a member of the same cluster. */

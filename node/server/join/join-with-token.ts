@@ -46,7 +46,7 @@ export class JoinError extends DepositoError {
 
 /** What is known before the cluster has been asked. `config` is derived from `planned`. */
 interface Start extends ServerConfig {
-  readonly settings: Pick<ServerSettings, "join" | "secrets" | "machine">;
+  readonly settings: Pick<ServerSettings, "join" | "secrets" | "machine" | "peerList">;
   readonly planned: ServerDirectory;
   readonly isBlank: boolean;
 }
@@ -78,8 +78,9 @@ export async function joinWithToken(start: Start): Promise<ServerDirectory> {
   );
 }
 
-async function redeem({ planned, config, self }: Start, token: InvitationToken): Promise<Welcome> {
-  await requireClientPorts(self);
+async function redeem({ settings, planned, config, self }: Start, token: InvitationToken): Promise<Welcome> {
+  // With a list of peers, this process holds the API port already.
+  await requireClientPorts(self, settings.peerList === undefined ? ["api", "s3"] : ["s3"]);
   const attempt = await JoinAttempt.open(planned.layout);
   const callback = createCallbackServer(token, attempt.id);
   await listen(callback.server, listenAddress(self.peer), "the peer port", silentLogger);
@@ -103,10 +104,10 @@ async function redeem({ planned, config, self }: Start, token: InvitationToken):
  * A node binds its S3 port only after it has become a member. If that failed, the cluster would be left with a member
  * that is down, and a cluster of two could not write.
  */
-async function requireClientPorts(self: Start["self"]): Promise<void> {
+async function requireClientPorts(self: Start["self"], ports: readonly ("api" | "s3")[]): Promise<void> {
   // With several disks, their supervisor holds these ports already.
   if (isDiskProcess()) return;
-  for (const port of ["api", "s3"] as const) {
+  for (const port of ports) {
     const server = createServer((socket) => socket.destroy());
     await listen(server, listenAddress(self[port]), portNames[port], silentLogger);
     await new Promise((resolve) => server.close(resolve));

@@ -54,10 +54,11 @@ export async function openWithPeers(
     .map((machine) => [nameOf(machine), new Inquiry(peerAddressOf(machine), secret.text, clock)] as const);
   const findGuest = answerInquiries(secret.text, async () => ({ type: "blank", machine: self, list }));
   const waiting = new WaitReason(logger, () => clock.monotonicMs());
+  // Also open while an invitation is redeemed, which may time out again and again.
+  await using _port = await openWaitingPort(planned, () => waiting.text, options);
 
   const waitForStep = async (): Promise<NextStep> => {
     await using ports = new AsyncDisposableStack();
-    ports.use(await openWaitingPort(planned, () => waiting.text, options));
     const { server, close } = createGuestServer(findGuest);
     await listen(server, listenAddress(planned.self.peer), "the peer port", logger);
     ports.defer(close);

@@ -1,6 +1,7 @@
 /** Decides what a blank machine does, from one round of inquiries at the other machines of its list. */
 
 import type { InquiryAnswer } from "../../peers/invitations/inquiry.ts";
+import { parseToken } from "../../peers/invitations/token.ts";
 
 export type NextStep =
   | { readonly type: "join"; readonly token: string }
@@ -15,7 +16,18 @@ export type Answers = ReadonlyMap<string, InquiryAnswer>;
  * and only if all have that same list, so that no two do.
  */
 export function nextStep(self: string, list: readonly string[], answers: Answers, mayFound: boolean): NextStep {
-  const invitation = [...answers.values()].find((answer) => answer.type === "invitation");
+  const invitations = [...answers].flatMap(([name, answer]) =>
+    answer.type === "invitation" ? { ...answer, name } : [],
+  );
+  const stores = [...Map.groupBy(invitations, ({ token }) => parseToken(token)?.clusterId).values()];
+  if (stores.length > 1) {
+    const machines = stores.map((store) => store.map(({ name }) => name).join(", ")).join("; ");
+    return {
+      type: "wait",
+      reason: `the listed machines hold different stores (${machines}): stop the one that you do not want. See "Two stores meet" in docs/recovery.md`,
+    };
+  }
+  const [invitation] = invitations;
   if (invitation !== undefined) return { type: "join", token: invitation.token };
   const obstacles = list.flatMap((name) => {
     const obstacle = name === self ? undefined : obstacleOf(name, list, answers.get(name));

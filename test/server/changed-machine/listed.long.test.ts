@@ -29,6 +29,15 @@ async function waitsWith(site: Site, server: InProcessServer, reason: RegExp): P
   assert.equal((await site.send("GET", server, "/livez")).status, 200);
 }
 
+const isBlank = (server: InProcessServer) => readdirSync(server.directory).length === 0;
+
+/** Asserts that the server waits for this reason, instead of joining. */
+async function staysBlank(site: Site, server: InProcessServer, reason: RegExp): Promise<void> {
+  const reasons = async () => await (await site.send("GET", server, "/readyz")).text();
+  await until(`it says ${reason}`, async () => !isBlank(server) || reason.test(await reasons()));
+  assert.ok(isBlank(server));
+}
+
 async function unmount(server: InProcessServer): Promise<void> {
   await server.stop();
   renameSync(server.directory, `${server.directory}.unmounted`);
@@ -146,6 +155,56 @@ describe("List of peers", { concurrency: 2 }, () => {
     await site.launch(alone);
     await site.healthy();
     await site.grow(4);
+  });
+
+  test("a founder that was rolled back to before the others joined, and has run on, does not remove them", async (t) => {
+    const site = new Site(t);
+    await site.grow(1);
+    const [founder] = site.servers as [InProcessServer];
+    const snapshot = `${founder.directory}.snapshot`;
+    await founder.stop();
+    replaceDirectory(snapshot, founder.directory);
+    const others = await site.list(2);
+    await site.launch(founder);
+    await site.healthy();
+    await site.deposit();
+    const nodes = others.map(nodeOf);
+    for (const server of site.servers) await server.stop();
+    await site.rollBack(founder, snapshot);
+    await site.start(founder);
+    // More log entries than the cluster has.
+    for (let index = 0; index < 60; index++)
+      assert.ok((await site.send("PUT", founder, `/v1/files/docs/fork-${index}`, { body: "x" })).ok);
+
+    for (const server of others) await site.launch(server);
+
+    for (const server of others) await until("it is ready", async () => (await site.send("GET", server, "/readyz")).ok);
+    assert.deepEqual(others.map(nodeOf), nodes);
+    for (const server of others) await until("it serves the cluster's files", () => site.serves(server));
+
+    for (const server of site.servers)
+      await until("it knows of its rival", async () => /another store/.test((await site.status(server)).trouble ?? ""));
+    const [added] = (await site.list(1)) as [InProcessServer];
+    await staysBlank(site, added, /another store/);
+  });
+
+  test("a restored store invites no blank machine while a node of the old one runs", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const [restored, blank, old] = servers;
+    const backup = join(restored.folder, "metadata.backup");
+    await site.run(restored, ["backup", restored.directory, "--out", backup]);
+    await restored.stop();
+    await unmount(blank);
+    await site.run(restored, ["restore", restored.directory, "--from", backup, "--replace"]);
+    await waitsWith(site, old, /leader|majority/);
+    await site.launch(restored);
+    await waitsWith(site, restored, /another store/);
+
+    await site.launch(blank);
+
+    await staysBlank(site, blank, /has a store, and is starting/);
+    await old.stop();
+    await until("it joins the restored store", () => !isBlank(blank));
   });
 
   test("with a shared secret, the root key admits no machine", async (t) => {

@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
+import type { ClusterId } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
-import type { InquiryAnswer } from "../../../node/peers/invitations/inquiry.ts";
+import { createGuestServer } from "../../../node/peers/invitations/guest-messages.ts";
+import { answerInquiries, type InquiryAnswer } from "../../../node/peers/invitations/inquiry.ts";
+import { formatToken, InvitationKeys, invitationIdBytes } from "../../../node/peers/invitations/token.ts";
 import type { ServerFlags } from "../../../node/server/flags.ts";
 import { locateMachine, type Surroundings } from "../../../node/server/peer-list/locate-machine.ts";
 import { nextStep } from "../../../node/server/peer-list/next-step.ts";
 import { readServerSettings } from "../../../node/server/settings/server-settings.ts";
+import { InProcessServer, rootVariables, secrets } from "../in-process-server.ts";
 
 const root = { MINIO_ROOT_USER: "admin", MINIO_ROOT_PASSWORD: "a password" };
 const read = (line: string, flags: ServerFlags = {}, variables: NodeJS.ProcessEnv = root) =>
@@ -95,4 +102,40 @@ test("List of peers: only the first machine founds, and only if every other one 
     stepOf("a", { type: "wait", reason: "it is silent" }),
   ])
     assert.equal(step, "wait");
+});
+
+/** The answer of a member of a new cluster, whose peer port is `port`. */
+function invitation(port = 19_000): InquiryAnswer {
+  const terms = { clusterId: randomUUID() as ClusterId, id: "00".repeat(invitationIdBytes), expiresAtMs: Date.now() };
+  const addresses = [{ host: "127.0.0.1", port }];
+  return { type: "invitation", token: formatToken({ ...new InvitationKeys(secrets).issue(terms), addresses }) };
+}
+
+test("List of peers: a blank machine does not choose between two stores", () => {
+  const stepOf = (a: InquiryAnswer, b: InquiryAnswer) =>
+    nextStep("c", ["a", "b", "c"], new Map(Object.entries({ a, b })), true);
+  const one = invitation();
+  assert.equal(stepOf(one, one).type, "join");
+  assert.match(JSON.stringify(stepOf(one, invitation())), /"wait".*different stores \(a; b\)/);
+});
+
+test("List of peers: a machine stays live while the member that has invited it does not answer", async (t) => {
+  const [blank, member] = [await InProcessServer.create(t), await InProcessServer.create(t)];
+  const silent = createServer().listen(0, "127.0.0.1");
+  t.after(() => silent.close());
+  await once(silent, "listening");
+  const secret = blank.settings(rootVariables(), {}, [blank.listedUrl]).peerList?.secret?.text ?? "";
+  const answer = invitation((silent.address() as AddressInfo).port);
+  const { server, close } = createGuestServer(answerInquiries(secret, async () => answer));
+  t.after(close);
+  await once(server.listen(member.peer), "listening");
+  const redeeming = once(silent, "connection");
+
+  await blank.launch([blank, member]);
+
+  const [socket] = (await redeeming) as [Socket];
+  const status = await blank.statusOf(`${blank.apiUrl}/livez`).catch(() => "refused");
+  silent.close();
+  socket.destroy();
+  assert.equal(status, 200);
 });
