@@ -32,7 +32,7 @@ import type { RootKey } from "../../node/server/settings/root-key.ts";
 import { readServerSettings, type ServerSettings } from "../../node/server/settings/server-settings.ts";
 import { type Environment, systemEnvironment } from "../../node/startup/environment.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
-import { freePortRange } from "../support/free-ports.ts";
+import { freePortRange, freePorts } from "../support/free-ports.ts";
 
 export const root: RootKey = { id: "admin", secret: "first password" };
 

@@ -73,7 +73,9 @@ const returns: Readonly<Record<string, (site: Site, server: InProcessServer) => 
     const path = "/v1/files/docs/single";
     const isThere = async () => {
       await site.send("DELETE", server, path);
-      const record = await (await site.send("PUT", server, `${path}?replicas=1`, { body: "single" })).text();
+      const record = await (
+        await site.send("PUT", server, path, { body: "single", more: { "deposito-replicas": "1" } })
+      ).text();
       return record.includes(`"${node}"`);
     };
     await until("the file is on this machine", isThere);

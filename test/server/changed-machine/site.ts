@@ -104,8 +104,13 @@ export class Site {
     return this.operator(machine).cluster();
   }
 
-  send(method: string, { apiUrl }: Endpoint, path: string, { key = this.rootKey, body = "" } = {}): Promise<Response> {
-    const headers = { authorization: `Basic ${btoa(`${key.id}:${key.secret}`)}`, connection: "close" };
+  send(
+    method: string,
+    { apiUrl }: Endpoint,
+    path: string,
+    { key = this.rootKey, body = "", more = {} } = {},
+  ): Promise<Response> {
+    const headers = { authorization: `Basic ${btoa(`${key.id}:${key.secret}`)}`, connection: "close", ...more };
     return fetch(`${apiUrl}${path}`, { method, headers, body: body || null });
   }
 
