@@ -142,7 +142,10 @@ export class ControlPlane {
       // The others refuse a loopback address.
       "endpoint-reconciler-type": "none",
     });
-    await waitUntil("the API server is ready", () => existsSync(this.#path("apiserver.key")) && this.#answers("readyz"));
+    await waitUntil(
+      "the API server is ready",
+      () => existsSync(this.#path("apiserver.key")) && this.#answers("readyz"),
+    );
     this.#spawn("kube-controller-manager", {
       kubeconfig: "kubeconfig",
       controllers: "statefulset,job,serviceaccount,garbagecollector,pvc-protection,disruption",
