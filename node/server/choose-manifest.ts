@@ -13,12 +13,12 @@ import {
 } from "./directory/server-directory.ts";
 import { findFreePort, type MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
+import { peerPortOffset } from "./settings/addresses.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
 /** The id of the node that founds a cluster. */
 export const founderId = "n1";
 
-export const peerPortOffset = 10_000;
 const fallbackPeerPort = 19_000;
 const requiredSecrets = ["DEPOSITO_SECRET", "DEPOSITO_ADMIN_TOKEN"] as const;
 

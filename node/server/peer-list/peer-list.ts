@@ -3,12 +3,10 @@
 import { formatAddress } from "../../base/addresses.ts";
 import type { Address } from "../../catalog/model/types.ts";
 import type { ListSecret } from "../../startup/node-context.ts";
-import { peerPortOffset } from "../choose-manifest.ts";
 import { expandDirectories } from "../disks/ellipsis.ts";
 import { refusal } from "../refusal.ts";
-import { parseBindAddress } from "../settings/addresses.ts";
-import { readSecretVariable } from "../settings/root-key.ts";
-import type { ServerSettings } from "../settings/server-settings.ts";
+import { type BindAddress, parseBindAddress, peerPortOffset } from "../settings/addresses.ts";
+import { type RootKey, readSecretVariable } from "../settings/root-key.ts";
 import type { Variables } from "../settings/variables.ts";
 
 export interface ListedMachine extends Address {
@@ -21,6 +19,13 @@ export interface PeerList {
   readonly machines: readonly ListedMachine[];
   /** Undefined only in a list of one machine. */
   readonly secret: ListSecret | undefined;
+}
+
+interface OwnSettings {
+  readonly s3: BindAddress;
+  readonly peer: BindAddress | undefined;
+  readonly hasTls: boolean;
+  readonly rootKey: RootKey | undefined;
 }
 
 const minSecretLength = 16;
@@ -42,7 +47,7 @@ export function peerAddressOf({ host, peerPort }: ListedMachine): Address {
 /** Returns undefined if the operands are directories. @throws {DepositoError} `config-invalid` */
 export function readPeerList(
   operands: readonly string[],
-  { s3, peer, tls, rootKey }: Pick<ServerSettings, "s3" | "peer" | "tls" | "rootKey">,
+  { s3, peer, hasTls, rootKey }: OwnSettings,
   variables: Variables,
 ): PeerList | undefined {
   const shared = readSecretVariable(variables, "DEPOSITO_JOIN_SECRET");
@@ -51,7 +56,7 @@ export function readPeerList(
     throw refusal("DEPOSITO_JOIN_SECRET is for a list of machines: give their URLs, or unset it");
   }
   const offset = peer === undefined ? peerPortOffset : peer.port - s3.port;
-  const disks = operands.flatMap((url) => parseUrl(url, s3.port, tls !== undefined));
+  const disks = operands.flatMap((url) => parseUrl(url, s3.port, hasTls));
   const machines = [...Map.groupBy(disks, formatAddress).values()]
     .map((own): ListedMachine => {
       const [{ host, port }] = own as [Address & { directories: readonly string[] }];

@@ -55,15 +55,19 @@ export async function runWithPeers(open: () => Promise<OpenServer>, options: Run
 /** The directory keeps the cluster's secrets, so it needs no invitation, and it never counts as blank. */
 async function becomeNewNode(layout: ServerLayout, machines: readonly ListedMachine[]): Promise<void> {
   const lock = await lockServerDirectory(layout);
-  await updateManifest(layout.root, (manifest) => ({
-    ...manifest,
-    nodeId: nodeIdFor(layout.root, randomBytes(3).toString("hex")),
-    removedNodeId: manifest.nodeId,
-    joined: machines.map((machine) => ({ peer: peerAddressOf(machine) })),
-    needsRootKey: false,
-    restoredAs: undefined,
-    foundedAtMs: undefined,
-  })).finally(() => lock.release());
+  try {
+    await updateManifest(layout.root, (manifest) => ({
+      ...manifest,
+      nodeId: nodeIdFor(layout.root, randomBytes(3).toString("hex")),
+      removedNodeId: manifest.nodeId,
+      joined: machines.map((machine) => ({ peer: peerAddressOf(machine) })),
+      needsRootKey: false,
+      restoredAs: undefined,
+      foundedAtMs: undefined,
+    }));
+  } finally {
+    await lock.release();
+  }
 }
 
 /** The old data is kept: a node that was removed with `--accept-data-loss` may have the last replica of a file. */

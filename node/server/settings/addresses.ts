@@ -10,6 +10,9 @@ export interface BindAddress {
   readonly port: number;
 }
 
+/** By default, the peer port is this far above the S3 port. */
+export const peerPortOffset = 10_000;
+
 /** Removes the quotes that a compose file leaves around a value when no shell reads it. */
 export function unquote(text: string): string {
   return /^(["'])(.*)\1$/s.exec(text.trim())?.[2] ?? text.trim();

@@ -61,7 +61,7 @@ export function readServerSettings(
   const s3 = readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000);
   const peer = flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address");
   const rootKey = readRootKey(variables);
-  const peerList = readPeerList(directories, { s3, peer, tls: tls.files, rootKey }, variables);
+  const peerList = readPeerList(directories, { s3, peer, hasTls: tls.files !== undefined, rootKey }, variables);
   return {
     directories: peerList?.machines.find(({ port }) => port === s3.port)?.directories ?? directories,
     peerList,
