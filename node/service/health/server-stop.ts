@@ -43,11 +43,12 @@ export async function forecastStop(
 }
 
 async function costOfStop(
-  { quorums, failureCost }: ClusterStatus,
+  { nodes, quorums, failureCost }: ClusterStatus,
   stopped: ReadonlySet<NodeId>,
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<string | undefined> {
-  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (node) => stopped.has(node));
+  const off = [...stopped, ...fetchingNodes(nodes)];
+  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (node) => off.includes(node));
   if (!hasMajority) return "without this server, no majority of the voters is up";
   if (!acceptsWrites) return "without this server, too few nodes can take a write";
   if (!failureCost.isExact) return "some files may be readable only on this server";
@@ -55,11 +56,18 @@ async function costOfStop(
   return then.unreadable > now.unreadable ? "some files are readable only on this server" : undefined;
 }
 
+/** These are up, but acknowledge no entry until they have the catalog and have restarted on it. */
+function fetchingNodes(nodes: ClusterStatus["nodes"]): readonly NodeId[] {
+  return nodes.filter(({ progress }) => progress?.state === "snapshot").map(({ member }) => member.id);
+}
+
 /** What is under way, or may end by itself. Undefined if the cluster will stay as it is. */
 function awaitedChange({ nodes, quorums, totals, failureCost }: ClusterStatus): string | undefined {
   const members = nodes.map(({ member }) => member);
   const down = members.filter(({ id, away }) => away || !quorums.up.includes(id)).map(({ id }) => id);
   if (down.length > 0) return `down: ${down.join(", ")}`;
+  const fetching = fetchingNodes(nodes);
+  if (fetching.length > 0) return `fetching the catalog: ${fetching.join(", ")}`;
   const { configuration } = quorums;
   const { voters } = configuration;
   const dueVoters = chooseVoters(members, { voters, leader: undefined, isActive: () => true, isCaughtUp: () => true });

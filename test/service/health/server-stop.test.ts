@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { logIndex } from "../../../node/base/ids.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
 
 async function forecast(cluster: InProcessCluster, at = 0): Promise<readonly [reasons: string, mayHelp: boolean]> {
   const { reasons, waitingMayHelp } = await cluster.node(at).service.forecastStop();
@@ -45,4 +47,13 @@ test("Server stop: is worth a wait while a member is being removed", async (t) =
   const cluster = await InProcessCluster.start({ nodes: 2 }, t);
   await cluster.node(0).service.removeMember(cluster.node(1).id, { acceptLoss: false });
   assert.deepEqual(await forecast(cluster), [`${noMajority}; the members or their votes are changing`, true]);
+});
+
+test("Server stop: a voter that is fetching the catalog is up, but makes no majority", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const followers = [{ node: cluster.node(2).id, matchIndex: logIndex(0), state: "snapshot", isActive: true }] as const;
+  for (const id of cluster.ids)
+    cluster.statusOverrides.set(id, { consensus: { ...nodeStatus(id).consensus, followers } });
+  assert.deepEqual(await forecast(cluster, 1), [`${noMajority}; fetching the catalog: n3`, true]);
+  assert.deepEqual(await forecast(cluster, 2), ["", false]);
 });
