@@ -8,6 +8,11 @@ import type { ListSecret, NodeContext } from "./node-context.ts";
 /** The machine redeems it at once. */
 const invitationMs = 120_000;
 
+/** Only an operator knows whether that store's disks will return. */
+const newcomerReason =
+  "it is joining a store, and has received nothing from it yet. If that store's disks are gone for good, stop that " +
+  "machine and run deposito reset DIR on it";
+
 export function findInquirer({ listSecret, late }: NodeContext): (identity: string) => Guest | undefined {
   if (listSecret === undefined) return () => undefined;
   return answerInquiries(listSecret.text, () =>
@@ -15,8 +20,9 @@ export function findInquirer({ listSecret, late }: NodeContext): (identity: stri
   );
 }
 
-async function answer({ rootKey }: ListSecret, { inviter }: NodeContext["late"]): Promise<InquiryAnswer> {
-  if (inviter === undefined) return { type: "wait", reason: "it has a store, and is starting" };
+async function answer({ rootKey }: ListSecret, { inviter, isNewcomer }: NodeContext["late"]): Promise<InquiryAnswer> {
+  if (inviter === undefined)
+    return { type: "wait", reason: isNewcomer ? newcomerReason : "it has a store, and is starting" };
   const { alert } = inviter.meetings;
   if (alert !== undefined) return { type: "wait", reason: alert };
   // A replaced password must admit nobody, even through a machine that has not been restarted since.

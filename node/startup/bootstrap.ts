@@ -47,6 +47,7 @@ export async function bootstrap(
     signal: stop,
   };
   // A restored node must found its cluster: as a newcomer elsewhere, it would delete its blobs as orphans.
+  late.isNewcomer = config.join !== undefined && directory.restored === undefined;
   const outcome =
     config.join === undefined || directory.restored !== undefined
       ? await agreeOnFounding({ ...options, seeds: config.nodes })

@@ -102,6 +102,8 @@ export interface LateBindings {
   /** The members of the cluster. Undefined while this node has no catalog. */
   members: (() => readonly MemberInfo[]) | undefined;
   services: ReturnType<PeerPortOptions["services"]>;
+  /** Set while this node joins a cluster of which it has never had a catalog. */
+  isNewcomer?: boolean;
   /** Set while this node has no usable catalog and is fetching one. */
   initialCatalogPull: InitialCatalogPull | undefined;
   /** The catalog to switch to. Set when the node shuts down in order to restart with it. */

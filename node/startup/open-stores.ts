@@ -36,6 +36,7 @@ export async function openStores(
   const { logger, environment, late, stop } = context;
   const self = describeSelf(context, directory);
   const hadCatalog = log.recovered.base.index > 0;
+  late.isNewcomer = !hadCatalog;
   // Every node that joins starts this way.
   const level = hadCatalog ? "warn" : "info";
   logger[level]("no usable catalog: fetching one from a peer before taking part in the cluster");
