@@ -25,6 +25,7 @@ import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
 
 export const stateFolder = ".deposito";
+export const removedPrefix = "removed-";
 
 /** The small entries above, and what a crash leaves of them. A disk that is mounted at `.deposito` may have others. */
 export const smallStateEntry =

@@ -18,6 +18,7 @@ import {
   findServerDirectory,
   type LastStart,
   readSecrets,
+  removedPrefix,
   type ServerDirectory,
   type ServerLayout,
   type ServerManifest,
@@ -115,16 +116,26 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
 }
 
+/** The data directories of this server's earlier nodes. A mounted disk may have other folders with such a name. */
+export function removedDirectories(layout: ServerLayout): readonly string[] {
+  return stateEntries(layout)
+    .filter((name) => name.startsWith(removedPrefix))
+    .map((name) => join(layout.state, name))
+    .filter((path) => existsSync(layoutOf(path).hardState));
+}
+
 /** A mount point cannot be renamed. The manifest goes last, so that an interrupted reset can be repeated. */
 async function emptyState(layout: ServerLayout): Promise<void> {
   const discarded = `${layout.data}-discarded`;
   const lock = await lockServerDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
-    // In one step, so that no node starts on a part of its data.
-    if (existsSync(layout.data)) await rename(layout.data, discarded);
-    await syncFolder(layout.state);
-    await rm(discarded, { recursive: true, force: true });
+    for (const path of [layout.data, ...removedDirectories(layout)]) {
+      // In one step, so that no node starts on a part of its data.
+      if (existsSync(path)) await rename(path, discarded);
+      await syncFolder(layout.state);
+      await rm(discarded, { recursive: true, force: true });
+    }
     for (const name of stateEntries(layout))
       if (smallStateEntry.test(name)) await rm(join(layout.state, name), { recursive: true });
     clearMountNote(layout);

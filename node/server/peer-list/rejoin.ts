@@ -7,22 +7,20 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { rename } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { hasCode } from "../../base/errors.ts";
 import { waitForAbort } from "../../base/flow/abort.ts";
 import { syncFolder } from "../../storage/system/atomic-file.ts";
-import type { ServerDirectory, ServerLayout } from "../directory/server-directory.ts";
-import { lockServerDirectory, updateManifest } from "../directory/write-directory.ts";
+import { removedPrefix, type ServerDirectory, type ServerLayout } from "../directory/server-directory.ts";
+import { lockServerDirectory, removedDirectories, updateManifest } from "../directory/write-directory.ts";
 import { nodeIdFor } from "../disks/disk-rules.ts";
 import type { OpenServer } from "../open-server.ts";
 import { type RunOptions, runServer } from "../run-server.ts";
 import { type ListedMachine, peerAddressOf } from "./peer-list.ts";
 import { openWaitingPort } from "./waiting-port.ts";
-
-const removedPrefix = "removed-";
 
 /** `runServer` for the directory that `open` opens, which is called again for a new node. */
 export async function runWithPeers(open: () => Promise<OpenServer>, options: RunOptions): Promise<void> {
@@ -42,7 +40,9 @@ export async function runWithPeers(open: () => Promise<OpenServer>, options: Run
       if (!hasCode(error, "not-a-member") || machines.length < 2) throw error;
     }
     if (wasMember) {
-      const reason = `node ${self.id} was removed from the cluster: take this machine out of the list, and stop it. If you restart it instead, it joins as a new node`;
+      const reason =
+        `node ${self.id} was removed from the cluster: take its disk ${directory.layout.root} out of the list, and ` +
+        "stop this machine if it has no other. If you restart with this disk instead, it joins as a new node";
       logger.warn(reason);
       await using _port = await openWaitingPort(server, () => reason, options);
       return await waitForAbort(stop);
@@ -78,12 +78,10 @@ async function putRemovedAside({ layout, manifest: { removedNodeId } }: ServerDi
   await updateManifest(layout.root, (manifest) => ({ ...manifest, removedNodeId: undefined }));
 }
 
-function removedWarnings({ state }: ServerLayout): readonly string[] {
-  return readdirSync(state)
-    .filter((name) => name.startsWith(removedPrefix))
-    .map(
-      (name) =>
-        `the data of the removed node ${name.slice(removedPrefix.length)} still takes space. If \`deposito status\` ` +
-        `shows no lost files, run rm -r ${shellQuote(join(state, name))}`,
-    );
+function removedWarnings(layout: ServerLayout): readonly string[] {
+  return removedDirectories(layout).map(
+    (path) =>
+      `the data of the removed node ${basename(path).slice(removedPrefix.length)} still takes space. If ` +
+      `\`deposito status\` shows no lost files, run rm -r ${shellQuote(path)}`,
+  );
 }

@@ -1,7 +1,7 @@
 /** The table of changed machines for servers that are started with a list of peers. Nobody runs a command to heal them. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
@@ -147,6 +147,27 @@ describe("List of peers", { concurrency: 2 }, () => {
     assert.deepEqual(servers.map(nodeOf), ["n1", "n2", "n3"]);
   });
 
+  test("a machine that has received nothing from a store that is gone is named, with the way out", async (t) => {
+    const site = new Site(t);
+    await site.list(2);
+    await site.healthy();
+    const [founder, invited] = site.servers.toSorted((one, other) =>
+      nodeOf(one).localeCompare(nodeOf(other)),
+    ) as unknown as Three;
+    await invited.stop();
+    for (const name of ["data", "last-start.json"])
+      rmSync(join(invited.directory, ".deposito", name), { recursive: true });
+    await unmount(founder);
+
+    for (const server of site.servers) await site.launch(server);
+
+    await waitsWith(site, founder, /has received nothing from it.*deposito reset/);
+    await invited.stop();
+    await site.run(invited, ["reset", invited.directory, "--force"]);
+    await site.launch(invited);
+    await site.healthy();
+  });
+
   test("a machine that was started alone grows into a list, and can still invite", async (t) => {
     const site = new Site(t);
     await site.grow(1);
@@ -226,7 +247,7 @@ describe("List of peers", { concurrency: 2 }, () => {
     const [added] = (await site.list(1)) as [InProcessServer];
     await site.healthy();
     await site.run(servers[0], ["node", "remove", nodeOf(added), "--wait"]);
-    await waitsWith(site, added, /was removed from the cluster: take this machine out of the list/);
+    await waitsWith(site, added, /was removed from the cluster: take its disk .* stop this machine if it has no other/);
     site.machines.pop();
     await site.healthy();
     site.machines.push(added);
