@@ -49,6 +49,11 @@ test("Chart: generated secrets outlive an upgrade and a reinstall; a new one res
   await namespace.apply({});
   assert.deepEqual(await secrets(), generated);
 
+  for (const part of ["rootKey", "clusterSecrets"]) {
+    await namespace.apply({ [part]: { existingSecret: "store-deposito-secrets" } });
+    assert.deepEqual(await secrets(), generated);
+  }
+
   await namespace.apply({ rootKey: { password: "a new password" } });
   assert.deepEqual(await secrets(), { ...generated, rootPassword: btoa("a new password") });
   assert.notDeepEqual(await template(), installed);

@@ -23,7 +23,8 @@ metadata:
     # The volumes outlive the release, so their keys do too.
     helm.sh/resource-policy: keep
 data:
-  {{- toYaml . | nindent 2 }}
+  {{- /* A key that is no longer generated stays, because an existingSecret may name this Secret. */}}
+  {{- merge (dict) . $stored | toYaml | nindent 2 }}
 ---
 {{- end }}
 apiVersion: v1
