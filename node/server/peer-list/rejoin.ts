@@ -81,7 +81,7 @@ async function putRemovedAside({ layout, manifest: { removedNodeId } }: ServerDi
 function removedWarnings(layout: ServerLayout): readonly string[] {
   return removedDirectories(layout).map(
     (path) =>
-      `the data of the removed node ${basename(path).slice(removedPrefix.length)} still takes space. If ` +
-      `\`deposito status\` shows no lost files, run rm -r ${shellQuote(path)}`,
+      `the data of the removed node ${basename(path).slice(removedPrefix.length)} still takes space. Once you have ` +
+      `seen that the cluster has your newest files, and \`deposito status\` shows no lost ones, run rm -r ${shellQuote(path)}`,
   );
 }

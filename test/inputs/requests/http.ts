@@ -446,9 +446,11 @@ const cluster = [
 ];
 
 const pages = [
-  ...["/livez", "/readyz", "/stopz", "/metrics", "/problems", "/openapi.json", "/docs", "/", "/console/"].map((path) =>
+  ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/", "/console/"].map((path) =>
     route(`GET ${path}`),
   ),
+  // The only node can never stop without harm.
+  route("GET /stopz", undefined, { refusal: '"stoppable":false' }),
   route("GET /problems/{code}", () => ({ params: { code: "file-not-found" } })),
   // /console returns a page whether or not the console is built, and main.js never exists.
   route("GET /console", undefined, { refusal: "" }),
