@@ -97,7 +97,7 @@ test("Chart: a release loses no acknowledged write in its whole life", { skip },
     await namespace.send("DELETE", "pods", "deposito-1");
     await waitUntil("the second pod's hook runs", () => second.isStopping);
     await load.writes(15);
-    assert.ok(second.isRunning);
+    assert.ok(second.isRunning, "it stopped while the cluster needed it");
     kubelet.unschedulable.clear();
     await waitUntil("both are replaced", () => pod(0) !== first && pod(1) !== second);
     await healed(3);
