@@ -73,7 +73,10 @@ export async function openWithPeers(
   for (;;) {
     const step = await waitForStep();
     try {
-      return await open({ ...named, join: step.type === "join" ? step.token : undefined });
+      if (step.type !== "join") return await open(named);
+      const opened = await open({ ...named, join: step.token });
+      const notice = `${layout.root} was empty, so this machine joins as the new node ${opened.self.id}. If it had data, check that its disk is mounted`;
+      return { ...opened, warnings: [...opened.warnings, notice] };
     } catch (error) {
       // This machine's name may not lead to it yet, or the member may have just stopped.
       if (!(error instanceof JoinError)) throw error;
