@@ -19,6 +19,7 @@ import type { ReplicaReport } from "../../../node/catalog/commands/command-types
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Founding } from "../../../node/catalog/model/types.ts";
+import { stayingMembers } from "../../../node/catalog/placement/members.ts";
 import { maxDefaultCount } from "../../../node/catalog/placement/replica-count.ts";
 import { metaWrite, readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
@@ -522,8 +523,11 @@ describe("a node that another has replaced at its address", () => {
     const { cluster } = await replaced(listed);
     runWithout(cluster, n4, listed);
     await cluster.pass(10);
-    const members = cluster.replication.members().map(({ id, state, away }) => `${id} ${state} ${away}`);
-    assert.deepEqual(members, ["n1 member false", "n2 member false", "n3 member false"]);
+    // If the file was ranked onto n4, the removal waits for a holder's proof, and no holder runs here.
+    const members = stayingMembers(cluster.replication.members()).map(({ id, away }) => `${id} ${away}`);
+    assert.deepEqual(members, ["n1 false", "n2 false", "n3 false"]);
+    const removals = cluster.replication.proposed.filter(({ type }) => type === "remove-member");
+    assert.deepEqual(removals, [{ type: "remove-member", node: n4, acceptLoss: false }]);
     await cluster.supervisor.stop();
   });
 
