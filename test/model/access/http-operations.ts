@@ -20,6 +20,7 @@ import {
   onTarget,
   open,
   ownerOnly,
+  publishes,
   type Rule,
   verdictOf,
   writesTarget,
@@ -227,7 +228,7 @@ const settings = {
   publications: get(() => "public-folders", enough(onFolder("configure"))),
   publish: {
     request: ({ folder }) => http("PUT", `public-folders/${folder}`, { name: wordOf(folder), list: true }),
-    rule: onFolder("configure"),
+    rule: publishes,
   },
   unpublish: { request: ({ folder }) => http("DELETE", `public-folders/${folder}`), rule: onFolder("configure") },
   buckets: get(() => "buckets"),
@@ -244,6 +245,7 @@ const settings = {
   limitBucket: {
     request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { quotaBytes: 1e9 }),
     rule: ownerOnly,
+    isForOwner: true,
   },
   removeBucket: {
     request: ({ bucket }) => http("DELETE", `buckets/${bucket}`),

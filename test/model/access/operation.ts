@@ -1,7 +1,8 @@
 /** What the access sequences know about an operation: its request, and the actions that it needs. */
+
 import type { Credentials, Request } from "../server.ts";
 import type { Abilities, Action } from "./accounts.ts";
-import type { ContentKind, Name } from "./markers.ts";
+import { type ContentKind, type Name, wordOf } from "./markers.ts";
 import type { View } from "./view.ts";
 
 export interface Upload {
@@ -90,6 +91,9 @@ const on =
 export const onName = on(({ name }) => name);
 export const onTarget = on(({ to }) => to);
 export const onFolder = on(({ folder }) => folder);
+/** A key takes a public name that is not made from the folder's path only if it has the bucket of that name. */
+export const publishes: Rule = (abilities, context) =>
+  all(onFolder("configure"), on(({ folder }) => `${wordOf(folder)}/`)("configure"))(abilities, context);
 export const onBucket = on(({ bucket }) => `${bucket}/`);
 
 export const writesTarget: Rule = (abilities, context) =>

@@ -68,19 +68,27 @@ class Sequence {
       return;
     this.#number += 1;
     this.#nowMs = this.#nodes.advance(stepMs);
+    // A replica that an earlier step has asked for may be reported just before this one takes a right away.
+    const listedBefore = new Map(this.#streams.map((each) => [each, "account" in step ? this.#listable(each) : []]));
     if ("account" in step) {
       await this.#changeAccounts(step);
       await this.#checkLinks();
     } else if (step.by === undefined) await this.#actAsOwner(step);
     else await this.#act(step, step.by);
-    for (const { by, id, stream } of this.#streams) {
+    for (const listener of this.#streams) {
+      const { by, stream } = listener;
       const events = stream.read();
-      const { may } = id === this.#accounts.idOf(by) ? this.#accounts.abilities(by) : noAbilities;
-      const [name] = names.filter((each) => pathsIn(events).includes(each) && !may("list", each));
+      const allowed = [...this.#listable(listener), ...(listedBefore.get(listener) ?? [])];
+      const [name] = names.filter((each) => pathsIn(events).includes(each) && !allowed.includes(each));
       if (name !== undefined) throw new Difference("an event reveals a name", `${name} to ${by}: ${events}`);
       if (contentIn(events).length > 0) throw new Difference("an event reveals content", `to ${by}: ${events}`);
       if (pathsIn(events).length > 0) this.#coverage.outcomes.add("events: received");
     }
+  }
+
+  #listable({ by, id }: { readonly by: Holder; readonly id: string }): readonly Name[] {
+    const { may } = id === this.#accounts.idOf(by) ? this.#accounts.abilities(by) : noAbilities;
+    return names.filter((each) => may("list", each));
   }
 
   /** Reads the view again only if the catalog has changed. */
