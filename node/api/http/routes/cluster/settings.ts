@@ -24,13 +24,17 @@ export function editSettingsRoute({ service, config }: ApiOptions): Route {
     },
     async handle(exchange) {
       const { idleUploadsDays: days } = await readJson(exchange, storeSettingsEdit, config.limits);
-      // A tiny period must not become 0, which means never.
-      const idleUploadsMs = days && Math.max(1, Math.round(days * dayMs));
+      const idleUploadsMs = days === undefined ? undefined : idlePeriodMs(days);
       const settings = await service.setStoreSettings({ idleUploadsMs }, membershipContextOf(exchange));
       exchange.response.locals.audit?.onChange({ change: "set-store" }, true);
       sendJson(exchange, 200, storeSettingsJson(settings));
     },
   };
+}
+
+/** A tiny period must not become 0, which means never. */
+export function idlePeriodMs(days: number): number {
+  return days === 0 ? 0 : Math.max(1, Math.round(days * dayMs));
 }
 
 export function storeSettingsJson({ idleUploadsMs = 0 }: StoreSettings): StoreSettingsJson {

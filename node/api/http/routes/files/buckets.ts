@@ -36,6 +36,7 @@ import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
+import { idlePeriodMs } from "../cluster/settings.ts";
 
 const path = "/v1/buckets";
 const dayMs = 86_400_000;
@@ -114,10 +115,7 @@ function editRoute({ service, config }: ApiOptions): Route {
 function changeOf({ minioKeys, idleUploadsDays, quotaBytes }: BucketEdit): BucketChange {
   const change = {
     ...(minioKeys !== undefined && { hasMinioKeys: minioKeys || null }),
-    // A period of less than a millisecond must not turn into 0, which means never.
-    ...(idleUploadsDays !== undefined && {
-      idleUploadsMs: idleUploadsDays === 0 ? 0 : Math.max(1, Math.round(idleUploadsDays * dayMs)),
-    }),
+    ...(idleUploadsDays !== undefined && { idleUploadsMs: idlePeriodMs(idleUploadsDays) }),
     ...(quotaBytes !== undefined && { quotaBytes }),
   };
   if (Object.keys(change).length > 0) return change;
