@@ -42,6 +42,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   const { config, self, settings, inspection, directory, lock } = server;
   for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
     options.logger.warn(warning);
+  for (const problem of settings.webhookProblems) options.logger.error(`a target gets no events: ${problem}`);
   const start = new ServerStart(server, { ...options, print, onReady });
   const checks = nodeChecks(server, options.environment.clock.wallMs());
   const { minioImport } = directory.manifest;

@@ -65,9 +65,9 @@ export class Machine {
     return this.#hasBegun && this.#options.disks.every((disk) => isHopeless(disk) && !disk.process.isServing);
   }
 
-  /** A node that restarts later must not bring back a bucket that was deleted meanwhile. */
+  /** A node that restarts later must not bring back a bucket or a webhook that was deleted meanwhile. */
   finishPreparation(): void {
-    this.#settings = { ...this.#settings, rootKey: undefined, buckets: [] };
+    this.#settings = { ...this.#settings, rootKey: undefined, buckets: [], webhooks: [] };
   }
 
   /** Calls must not overlap. @throws {DepositoError} `config-invalid` if the directories are refused. */
@@ -168,7 +168,13 @@ export class Machine {
     this.#assignedPorts.push(peerPort);
     const machine = { sibling, known: this.#known };
     disk.run({
-      settings: { ...withPeerPort(this.#settings, peerPort), join: undefined, rootKey: undefined, buckets: [] },
+      settings: {
+        ...withPeerPort(this.#settings, peerPort),
+        join: undefined,
+        rootKey: undefined,
+        buckets: [],
+        webhooks: [],
+      },
       initial: newDiskDirectory({ path: disk.path, peerPort }, machine, this.#settings, this.#options.network),
       disks: this.#known,
     });

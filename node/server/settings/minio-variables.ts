@@ -12,6 +12,7 @@ import { mergeSettings, type SettingValues } from "./node-settings.ts";
 import { isOpenidVariable } from "./openid-variables.ts";
 import { rootKeyVariables } from "./root-key.ts";
 import { isOff, isOn, type Variables } from "./variables.ts";
+import { readWebhookVariables } from "./webhook-variables.ts";
 
 /** The variables that other files of this folder read. */
 const readElsewhere = new Set([
@@ -140,10 +141,11 @@ export function translateMinioVariables(variables: Variables): {
   readonly values: SettingValues;
   readonly warnings: readonly string[];
 } {
+  const { used } = readWebhookVariables(variables);
   const others = Object.entries(variables)
     .map(([name, value = ""]) => [name, unquote(value)] as const)
     .filter(([name, value]) => !own.test(name) && !isOpenidVariable(name) && !isServiceLink(name, value))
-    .filter(([name]) => !readElsewhere.has(name) && !fulfilled.test(name) && !(name in honoured));
+    .filter(([name]) => !readElsewhere.has(name) && !used.has(name) && !fulfilled.test(name) && !(name in honoured));
   const refused = protections.flatMap((protection) => {
     const names = others.filter((entry) => asksFor(protection, entry, others)).map(([name]) => name);
     if (names.length === 0) return [];

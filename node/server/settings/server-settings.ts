@@ -17,6 +17,7 @@ import { openidWarnings, readOpenidSettings } from "./openid-variables.ts";
 import { type RootKey, readRootKey } from "./root-key.ts";
 import { readTls } from "./tls.ts";
 import { readVariables, type Variables } from "./variables.ts";
+import { readWebhookVariables, type WantedWebhook } from "./webhook-variables.ts";
 
 /** Plain data, which survives JSON. It contains secrets. */
 export interface ServerSettings {
@@ -39,6 +40,9 @@ export interface ServerSettings {
   readonly tls: CertificateFiles | undefined;
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
+  readonly webhooks: readonly WantedWebhook[];
+  /** Why targets of events that the variables switch on are not among `webhooks`. */
+  readonly webhookProblems: readonly string[];
   /** Those of `DEPOSITO_SECRET` and its kin that the environment sets. */
   readonly secrets: Variables;
   readonly node: NodeSettings;
@@ -62,6 +66,7 @@ export function readServerSettings(
   const tls = readTls(flags, variables, environment["HOME"]);
   const s3 = readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000);
   const peer = flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address");
+  const { webhooks, problems: webhookProblems } = readWebhookVariables(variables);
   const rootKey = readRootKey(variables);
   const peerList = readPeerList(directories, { s3, peer, hasTls: tls.files !== undefined, rootKey }, variables);
   return {
@@ -85,6 +90,8 @@ export function readServerSettings(
     tls: tls.files,
     rootKey,
     buckets: readBucketList(variables),
+    webhooks,
+    webhookProblems,
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
     node: {
       values: mergeSettings(values, {
