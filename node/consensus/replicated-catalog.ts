@@ -6,6 +6,7 @@
  *   barrier ─► ReadBarrier ─► ConsensusDriver ─► leader confirmed by a majority ─► Applier has caught up
  *   peers' digests ─► Checkpoints;  too far behind ─► CatalogFetch ─► the node restarts on the new catalog
  */
+
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type CommandId, type LogIndex, type NodeId, term } from "../base/ids.ts";
@@ -34,6 +35,7 @@ import type {
 import type { CatalogStore } from "../storage/types.ts";
 import { withDamageGuard } from "./catalog-damage-guard.ts";
 import { clusterClock, withLaterTimestamps } from "./cluster-clock.ts";
+import { EventFeed } from "./event-feed.ts";
 import { FileWatch } from "./file-watch.ts";
 import { type AppliedBatch, Applier } from "./log/applier.ts";
 import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
@@ -67,6 +69,7 @@ export class ReplicatedCatalog implements Replication {
   #isStarted = false;
   readonly #localTaskListeners = new Listeners<readonly TaskRow[]>();
   readonly files = new FileWatch();
+  readonly events = new EventFeed();
   readonly #clusterListeners = new Listeners<void>();
   readonly #stopping = new AbortController();
   readonly #metrics: ReplicationMetrics;
@@ -390,6 +393,7 @@ export class ReplicatedCatalog implements Replication {
     await this.snapshots.close();
     await this.#driver.stop();
     await this.#applier.stop();
+    this.events.end();
   }
 
   #submit(proposals: readonly Uint8Array[]): void {
@@ -422,6 +426,7 @@ export class ReplicatedCatalog implements Replication {
     const localTasks = tasks.filter(({ node }) => node === this.#options.self);
     if (localTasks.length > 0) this.#localTaskListeners.emit(localTasks);
     this.files.notify(batch.fileRows);
+    this.events.notify(batch.decided);
   }
 
   get #appliedMembership(): AppliedMembership {

@@ -9,6 +9,7 @@ import type { Command } from "../catalog/commands/command-types.ts";
 import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { Configuration, RaftStatus } from "../raft/types.ts";
+import type { EventFeed } from "./event-feed.ts";
 import type { FileWatch } from "./file-watch.ts";
 import type { StartCounter } from "./membership/start-counter.ts";
 
@@ -54,6 +55,7 @@ export interface Replication {
   readonly startCounter: StartCounter;
   /** Reports changed records after each apply. */
   readonly files: Pick<FileWatch, "watch" | "watchAll">;
+  readonly events: Pick<EventFeed, "listen">;
   totals(): CatalogTotals;
   members(): readonly MemberRecord[];
   /** The Raft configuration as of `applied`. */
@@ -62,7 +64,7 @@ export interface Replication {
   /** Asks the leader to transfer leadership to `to`. The request may be lost. */
   transferLeadership(to: NodeId): void;
   /**
-   * Calls `listener` when this node sees leadership, members, configuration, remotes or encryption keys change. Call the result to unsubscribe.
+   * Calls `listener` when this node sees leadership, members, configuration, remotes, webhooks or encryption keys change. Call the result to unsubscribe.
    */
   onClusterChange(listener: () => void): () => void;
   /** Resolves once this node has applied what the leader had committed when it joined. */

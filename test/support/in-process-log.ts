@@ -8,6 +8,7 @@ import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
 import type { CatalogTotals, Founding, MemberRecord, Outcome, TaskRow } from "../../node/catalog/model/types.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
+import { EventFeed } from "../../node/consensus/event-feed.ts";
 import { FileWatch } from "../../node/consensus/file-watch.ts";
 import { StartCounter } from "../../node/consensus/membership/start-counter.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../node/consensus/types.ts";
@@ -42,6 +43,7 @@ export class InProcessReplication implements Replication {
   isPartitioned = false;
   barriers = 0;
   readonly files = new FileWatch();
+  readonly events = new EventFeed();
   readonly proposed: Command[] = [];
   /** Intercepts each proposal. It may throw before or after calling `propose`. */
   intercept: (command: Command, propose: () => Outcome) => Outcome | Promise<Outcome> = (_, propose) => propose();
@@ -109,6 +111,7 @@ export class InProcessReplication implements Replication {
       for (const { id: decided, outcome } of results) this.#outcomes.set(decided, outcome);
       if (members !== undefined || configured || jobsChanged) this.#clusterListeners.emit();
       this.files.notify(fileRows);
+      this.events.notify(applied.decided);
       const localTasks = tasks.filter(({ node }) => node === this.#self);
       if (localTasks.length > 0) for (const listener of this.#listeners) listener(localTasks);
     }

@@ -14,6 +14,7 @@ import type { ClientId, CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { decodeConfiguration } from "../../raft/configuration.ts";
 import type { Configuration, Entry, LogPosition } from "../../raft/types.ts";
+import type { DecidedChange } from "../events/file-events.ts";
 import { Journal } from "../journal/journal.ts";
 import { refuseExpired } from "../journal/recent-commands.ts";
 import { commandWindowEntries } from "../model/limits.ts";
@@ -58,11 +59,13 @@ export interface AppliedEntries {
   readonly tasks: readonly TaskRow[];
   /** Changed rows of the file table. */
   readonly fileRows: readonly ChangedRow[];
+  /** What each file command changed, from which `eventsOf` derives its events. */
+  readonly decided: readonly DecidedChange[];
   /** The new member list, if these entries changed it. */
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether the entries include a Raft configuration entry. */
   readonly configured: boolean;
-  /** Whether something changed that starts jobs: a remote, the cluster's keys, or the request to encrypt files. */
+  /** Whether something changed that starts jobs: a remote, a webhook, the cluster's keys, or the request to encrypt files. */
   readonly jobsChanged: boolean;
 }
 
@@ -84,6 +87,8 @@ export function applyEntries(
   for (const entry of entries) batch.apply(entry);
   return batch.finish();
 }
+
+const jobTables: readonly (number | undefined)[] = [table.clusterKeys, table.encryptionRun, table.webhooks];
 
 class ApplyBatch {
   readonly #draft: Draft;
@@ -157,11 +162,10 @@ class ApplyBatch {
       results: this.#results,
       tasks: draft.tasks,
       fileRows: changes.filter(({ key }) => isFileKey(key)),
+      decided: draft.decided,
       members: changes.some(({ key }) => isMembersKey(key)) ? readMembers(draft) : undefined,
       configured: this.#configured,
-      jobsChanged: changes.some(
-        ({ key }) => isRemotesKey(key) || key[0] === table.clusterKeys || key[0] === table.encryptionRun,
-      ),
+      jobsChanged: changes.some(({ key }) => isRemotesKey(key) || jobTables.includes(key[0])),
     };
   }
 

@@ -114,11 +114,14 @@ const requestedTypes: ReadonlySet<Command["type"]> = new Set([
   "delete-bucket",
   "add-remote",
   "request-encryption",
+  "remove-webhook",
 ] as const);
 
 function isRequested(command: SingleCommand): boolean {
   if (command.type === "remove") return (command.isExpiry ?? command.isEviction ?? command.agesFrom) === undefined;
   if (command.type === "set-store") return command.isByConfig === undefined;
+  // Nodes set webhooks by their variables, seal tokens again and pause copied stores; an operator names an address.
+  if (command.type === "set-webhook") return command.url !== undefined && command.isByConfig !== true;
   // Any new store makes a first key. After a later change, the operator may keep only the key that it brought.
   if (command.type === "set-cluster-keys") return command.revision > 1;
   return command.type === "edit" ? command.isByRule === undefined : requestedTypes.has(command.type);

@@ -8,10 +8,14 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
+import { isFileCommand } from "../commands/command-layouts.ts";
 import type { Command } from "../commands/command-types.ts";
+import type { DecidedChange } from "../events/file-events.ts";
+import { addToOutbox, decideNoteDelivered } from "../events/outbox.ts";
+import { decideRemoveWebhook, decideSetWebhook } from "../events/webhooks.ts";
 import { hasFeature, hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
 import { refuseOutdatedCommand } from "../model/preconditions.ts";
-import type { DecisionContext, Outcome } from "../model/types.ts";
+import type { Actor, DecisionContext, Outcome } from "../model/types.ts";
 import { memberInEpoch } from "../placement/members.ts";
 import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -63,9 +67,21 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
  * changed file. A refused command writes nothing.
  */
 export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
+  draft.index = context.index;
+  const { command, actor, key } = resolveActor(draft, context.command);
+  if (!isFileCommand(command)) return dispatch(draft, context, command, actor);
+  const change: DecidedChange = { command, key, records: [], markers: [] };
+  draft.change = change;
+  const outcome = dispatch(draft, context, command, actor);
+  draft.change = undefined;
+  if (outcome.type === "refused") return outcome;
+  draft.decided.push(change);
+  addToOutbox(draft, change);
+  return outcome;
+}
+
+function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand, actor: Actor): Outcome {
   const { index } = context;
-  draft.index = index;
-  const { command, actor } = resolveActor(draft, context.command);
   const legacyOutcome = hasFolderAndVersionRows(draft.cluster.level) ? undefined : decideLegacy(draft, index, command);
   if (legacyOutcome !== undefined) return legacyOutcome;
   switch (command.type) {
@@ -160,6 +176,12 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideNoteEncryption(draft, command);
     case "encrypt-blob":
       return decideEncryptBlob(draft, command);
+    case "set-webhook":
+      return decideSetWebhook(draft, command);
+    case "remove-webhook":
+      return decideRemoveWebhook(draft, command);
+    case "note-delivered":
+      return decideNoteDelivered(draft, command);
     case "raise-level":
       return decideRaiseLevel(draft, index, command);
     case "reassign-replicas":

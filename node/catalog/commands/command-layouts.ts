@@ -41,6 +41,8 @@ import {
   writeSequence,
 } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields, orNull } from "../codec/optional-fields.ts";
+import { eventRequestField } from "../events/outbox.ts";
+import { webhookCommandLayouts } from "../events/webhooks.ts";
 import { bucketChangeField, bucketSettingsField } from "../folders/folder.ts";
 import { keptPeriodsField } from "../folders/kept-periods.ts";
 import { attributeFields, attributesOf, fileAttributes } from "../model/attributes.ts";
@@ -144,6 +146,7 @@ const attributes = {
 } as const;
 const completed = rowOf({ name, partsBytes: integer });
 const imported = rowOf<Imported>({ id: importedIdField, at });
+const request = { level: 6, ...eventRequestField };
 const file = { clientId, name };
 const blobOfFile = { ...file, blobId };
 const bucket = { clientId, folder: text(maxNameBytes) };
@@ -179,6 +182,10 @@ export const fileCommandTypes = [
   "restore",
   "remove-entry",
 ] as const satisfies readonly FileCommand["type"][];
+
+export function isFileCommand(command: Command): command is FileCommand {
+  return (fileCommandTypes as readonly string[]).includes(command.type);
+}
 
 /** The names whose history the command may extend, or whose file it may edit. */
 export function namesChangedBy(command: FileCommand): readonly FileName[] {
@@ -232,6 +239,8 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isAddOnly: { number: 13, level: 6, ...flag },
       seal: { number: 14, level: 6, ...sealField },
       isLimited: { number: 15, level: 6, ...flag },
+      via: { number: 16, level: 6, ...choice(["copy", "form"]) },
+      request: { number: 17, ...request },
     },
   },
   edit: {
@@ -254,6 +263,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       copy: { number: 14, level: 4, ...rowOf({ blobId, sizeBytes: integer, sha256, copies }) },
       keepsNoncurrent: { number: 15, level: 6, ...flag },
       isLimited: { number: 16, level: 6, ...flag },
+      request: { number: 17, ...request },
     },
   },
   remove: {
@@ -274,6 +284,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isExpiry: { number: 12, level: 5, ...flag },
       imported: { number: 13, level: 5, ...imported },
       newer: { number: 14, level: 6, ...repeated(entryRefField) },
+      request: { number: 15, ...request },
     },
   },
   "report-replicas": { level: 1, fields: { node, membershipEpoch, position: integer, reports: repeated(report) } },
@@ -370,6 +381,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       expiryAt: { number: 3, level: 4, ...at },
       within: { number: 4, level: 4, ...text(maxNameBytes) },
       seen: { number: 5, level: 4, ...logIndex },
+      request: { number: 6, ...request },
     },
   },
   "remove-entry": {
@@ -381,6 +393,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       next: { number: 4, level: 4, ...entryRefField },
       wasLatest: { number: 5, level: 4, ...flag },
       bypassesGovernance: { number: 6, level: 4, ...flag },
+      request: { number: 7, ...request },
     },
   },
   "create-bucket": {
@@ -462,6 +475,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: { digests: { number: 1, ...attributes } },
   },
   ...personCommandLayouts,
+  ...webhookCommandLayouts,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

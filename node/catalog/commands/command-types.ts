@@ -14,6 +14,8 @@ import type {
   Version,
   WriteSequence,
 } from "../../base/ids.ts";
+import type { EventRequest } from "../events/file-events.ts";
+import type { WebhookCommand } from "../events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { KeptPeriod } from "../folders/kept-periods.ts";
 import type { FileName, PublicName } from "../model/names.ts";
@@ -130,6 +132,7 @@ export type Command =
   | PersonCommand
   | SetRootKeyCommand
   | RemoteCommand
+  | WebhookCommand
   | {
       readonly type: "remove-key";
       readonly clientId: ClientId;
@@ -213,6 +216,10 @@ export type Command =
        * already ended, because its object may have been replaced since.
        */
       readonly completes?: CompletedUpload | undefined;
+      /** How the bytes came, if not as the body of a request. It only selects the name of the event. */
+      readonly via?: "copy" | "form" | undefined;
+      /** For the event. Set only if the bucket has a subscription. */
+      readonly request?: EventRequest | undefined;
       /** The deposit is refused if a file has the name. */
       readonly isAddOnly?: true | undefined;
       /** A token narrowed the key behind `provenBy`, so that key counts as a restricted one. */
@@ -241,6 +248,7 @@ export type Command =
       readonly type: "edit";
       readonly clientId: ClientId;
       readonly name: FileName;
+      readonly request?: EventRequest | undefined;
       readonly replicas: ReplicaCount | undefined;
       readonly contentType: string | undefined;
       readonly ranking: readonly NodeId[];
@@ -294,6 +302,7 @@ export type Command =
       readonly type: "remove";
       readonly clientId: ClientId;
       readonly name: FileName;
+      readonly request?: EventRequest | undefined;
       readonly preconditions: Preconditions;
       readonly at: WallMs;
       readonly storesResponse?: true | undefined;
@@ -333,6 +342,7 @@ export type Command =
       readonly type: "restore";
       readonly clientId: ClientId;
       readonly name: FileName;
+      readonly request?: EventRequest | undefined;
       readonly blobId: BlobId;
       readonly ranking: readonly NodeId[];
       readonly defaultReplicas: ReplicaCount;
@@ -350,6 +360,7 @@ export type Command =
       readonly type: "remove-entry";
       readonly clientId: ClientId;
       readonly name: FileName;
+      readonly request?: EventRequest | undefined;
       readonly entry: EntryRef;
       readonly at: WallMs;
       /** The next older entry that S3 lists. It becomes the latest if `entry` is the latest. */

@@ -7,10 +7,12 @@
  *
  * `decide` can only read single rows, so it uses the second table to find the folders that contain a name.
  */
+
 import type { LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fields.ts";
 import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
+import { type Subscription, subscriptionsField } from "../events/subscriptions.ts";
 import { maxAttributeLength, maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { WallMs } from "../model/types.ts";
@@ -47,6 +49,7 @@ export interface BucketSettings {
   /** A multipart upload is aborted when it has received no part for this long; 0 means never. Overrides the store's. */
   readonly idleUploadsMs?: number | undefined;
   readonly quotaBytes?: number | undefined;
+  readonly subscriptions?: readonly Subscription[] | undefined;
 }
 export type BucketChange = OrNull<BucketSettings>;
 
@@ -93,6 +96,7 @@ const settingDefinitions: Definitions<BucketSettings> = {
   hasMinioKeys: { number: 6, level: 6, ...verbatim(flagOf) },
   idleUploadsMs: { number: 7, level: 6, ...integer },
   quotaBytes: { number: 8, level: 6, ...integer },
+  subscriptions: { number: 9, level: 6, ...subscriptionsField },
 };
 
 /** Encodes an object of optional fields as a single field of a row or a command. */

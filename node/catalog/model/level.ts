@@ -132,6 +132,8 @@ const featureLevels = {
   bucketUsage: 6,
   /** Files may be encrypted, and a folder or the store may demand that (`seal.ts`). */
   encryption: 6,
+  /** Webhooks, subscriptions and the outbox (`events/`). File commands say how their request came. */
+  events: 6,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

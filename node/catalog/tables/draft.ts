@@ -6,6 +6,7 @@
 import { type BlobId, type ClientId, logIndex, type NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { emptyValue } from "../codec/fields.ts";
+import type { DecidedChange } from "../events/file-events.ts";
 import { hasFeature } from "../model/level.ts";
 import { type FileName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
@@ -79,6 +80,10 @@ export class Draft extends Overlay {
   readonly totalsDelta = new TotalsDelta();
   /** The log index of the command that is being decided. */
   index = logIndex(0);
+  /** What the file command that is being decided has changed so far. */
+  change: DecidedChange | undefined;
+  /** The file commands that were not refused, in log order. */
+  readonly decided: DecidedChange[] = [];
 
   #cluster: ClusterState | undefined;
   #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
@@ -192,6 +197,7 @@ export class Draft extends Overlay {
    */
   changeFile(before: FileRecord | undefined, after: FileRecord | undefined): void {
     const { clientId, name } = eitherRecord(before, after);
+    this.change?.records.push({ before, after });
     this.#updateNullVersionIndex(before, after);
     if (before !== undefined && before.name !== name) this.write(fileKey(clientId, before.name), undefined);
     this.write(fileKey(clientId, name), after === undefined ? undefined : this.fileRow(after));

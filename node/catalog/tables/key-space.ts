@@ -11,6 +11,7 @@
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   17                                  index, client, name            an unfinished count of buckets and folders
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
+ *   19                                  address, token, limit …        the webhooks, if there are any
  *   1A                                  keyId, secret hash, id …       the root keys that were replaced, from level 5
  *   1B                                  index, state, failures         the last request to encrypt plain files
  *   1C                                  expiry, joiner, node id …      the used invitations that have not been dropped
@@ -48,13 +49,15 @@
  *   46 remoteId:6 state:1 blobId:16     size                           a replica to upload or to release
  *   48 remoteId:6 objectId:16           key number, state, live counts an object on a remote
  *   4A remoteId:6 objectId:16 offset:6  blobId, sealed size            a blob in an object that a file refers to
+ *   4C webhookId:6                      counts, last sequence          a webhook that has had events
+ *   4E webhookId:6 sequence:8           name, file, record, request    an event that awaits delivery (the outbox)
  *   50 part of commandId:2              index, id, …                   recent commands with that part, up to level 3
  *   52 slot:2                           index, id, …                   the commands of 64 recent entries (`journal/`)
  *   58 index:4                          index, outcome                 a long or level 3 response, by low index bits
  *   5A slot:2                           index, outcome, …              the stored responses of 16 recent entries
  *   F0                                  applied, digest, totals …      the catalog itself; last, and not in the digest
  *
- * Only `keys.ts`, `version-keys.ts` and `remote-keys.ts` build or parse keys.
+ * Only `keys.ts`, `version-keys.ts`, `remote-keys.ts` and `event-keys.ts` build or parse keys.
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -75,6 +78,7 @@ export const table = {
   migration: 0x16,
   recount: 0x17,
   lastReport: 0x18,
+  webhooks: 0x19,
   replacedRootKeys: 0x1a,
   encryptionRun: 0x1b,
   invitations: 0x1c,
@@ -112,6 +116,8 @@ export const table = {
   remoteTask: 0x46,
   remoteObject: 0x48,
   objectEntry: 0x4a,
+  backlog: 0x4c,
+  outbox: 0x4e,
   command: 0x50,
   commandJournal: 0x52,
   response: 0x58,

@@ -2,8 +2,10 @@
  * Updates a name's version history when a file is replaced, deleted or moved. It decides whether the old version is
  * kept, adds delete markers and move events, and keeps their index rows consistent.
  */
+
 import { type ClientId, type LogIndex, version } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
+import type { Change } from "../events/file-events.ts";
 import { hasFeature } from "../model/level.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
@@ -58,6 +60,7 @@ export function changeEvent(draft: Draft, before: HistoryEvent | undefined, afte
   draft.write(expiryKey(clientId, event.at + 1, event.id), after && encodeEventExpiry(after), before === undefined);
   if (before?.importedId !== after?.importedId) indexImportedId(draft, before, after);
   if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
+  draft.change?.markers.push({ before, after } as Change<DeleteMarker>);
   const { latest, null: nullPosition } = readMarkerPositions(draft, clientId, name);
   const unlessThis = (other: typeof latest) => (other === position ? undefined : other);
   const isListed = after?.s3Version === "own" || after?.s3Version === "null";

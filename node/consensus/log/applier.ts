@@ -9,6 +9,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { applyEntries, type CatalogMeta, type CommandResult, readMeta } from "../../catalog/apply/apply.ts";
+import type { DecidedChange } from "../../catalog/events/file-events.ts";
 import type { MemberRecord, TaskRow } from "../../catalog/model/types.ts";
 import type { ChangedRow } from "../../catalog/tables/overlay.ts";
 import type { Entry, LogPosition } from "../../raft/types.ts";
@@ -24,6 +25,7 @@ export interface AppliedBatch {
   readonly results: readonly CommandResult[];
   readonly tasks: readonly TaskRow[];
   readonly fileRows: readonly ChangedRow[];
+  readonly decided: readonly DecidedChange[];
   /** The new member list, if this batch changed it. */
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether this batch changed the Raft configuration. */
@@ -146,6 +148,7 @@ export class Applier {
         results: applied.results,
         tasks: applied.tasks,
         fileRows: applied.fileRows,
+        decided: applied.decided,
         members: applied.members,
         configurationChanged: applied.configured,
         jobsChanged: applied.jobsChanged,

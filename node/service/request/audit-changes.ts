@@ -1,11 +1,13 @@
 /** Translates a decided command into audit log entries, using the file names and version ids that clients see. */
+
 import type { BlobId, Version } from "../../base/ids.ts";
+import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { isHidden, originalName, versionInName } from "../../catalog/model/names.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
 import { publicIdOf } from "../../catalog/tables/access-keys.ts";
-import { versionIdOf } from "../versions/s3-version-id.ts";
+import { versionIdOf } from "../../catalog/versions/s3-version-id.ts";
 
 export interface AuditChange {
   readonly change:
@@ -75,7 +77,7 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     return [{ change: command.type, policy: command.policy }];
   if (command.type === "set-group" || command.type === "remove-group")
     return [{ change: command.type, group: command.group }];
-  if ("name" in command && command.type !== "set-publication")
+  if (isFileCommand(command))
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
   return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);
 }

@@ -10,12 +10,12 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { migrateVersions } from "../../maintenance/leader/migration.ts";
 import type { Grant } from "../request/grant.ts";
 import { compareEntries } from "./history-reader.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry, firstS3Entry, type NamedFile } from "./s3-find.ts";
-import type { VersionId } from "./s3-version-id.ts";
 
 const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 

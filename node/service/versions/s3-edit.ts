@@ -5,13 +5,13 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import type { VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { mayBypassGovernance, requireAction, requireAttributes } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { requireRetagging } from "../request/retagging.ts";
 import type { RequestContext } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry } from "./s3-find.ts";
-import type { VersionId } from "./s3-version-id.ts";
 
 export interface VersionEdit extends Pick<RequestContext, "grant" | "isAborted" | "idempotency"> {
   readonly name: FileName;

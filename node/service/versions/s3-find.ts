@@ -16,8 +16,8 @@ import {
 } from "../../catalog/versions/history-entries.ts";
 import { readImported } from "../../catalog/versions/imported-entries.ts";
 import { entryOf, readNullEntry } from "../../catalog/versions/read-history.ts";
+import { type VersionId, versionIdOf } from "../../catalog/versions/s3-version-id.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
-import { type VersionId, versionIdOf } from "./s3-version-id.ts";
 
 export type { S3Entry };
 

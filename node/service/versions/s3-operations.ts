@@ -9,6 +9,7 @@ import type { Action } from "../../catalog/model/rights.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
+import { markerIdOf, type VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -19,7 +20,6 @@ import { editVersion, type VersionEdit } from "./s3-edit.ts";
 import { findS3Entry, type S3Entry, s3EntriesOf } from "./s3-find.ts";
 import { listS3Versions, type S3VersionsPage, type S3VersionsRequest } from "./s3-list.ts";
 import { type RemoveVersionsRequest, removeS3Versions, type VersionRemoval } from "./s3-remove.ts";
-import { markerIdOf, type VersionId } from "./s3-version-id.ts";
 
 /** Rights on a file are also rights on its versions. A policy names the two apart. */
 export interface S3VersionOperations {

@@ -9,6 +9,7 @@ import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { mayBypassGovernance, redactQuotaError, requireAction } from "../request/permissions.ts";
 import { proposeAllAs, proposeAs } from "../request/propose.ts";
@@ -17,7 +18,6 @@ import { compareEntries, refOf } from "./history-reader.ts";
 import { legacyRemovalCommand, migrateName } from "./legacy-versions.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry, firstS3Entry, type S3Entry } from "./s3-find.ts";
-import type { VersionId } from "./s3-version-id.ts";
 
 export interface VersionRemoval extends Pick<RequestContext, "idempotency"> {
   readonly name: FileName;

@@ -11,7 +11,7 @@ import { countPresent } from "../../../node/catalog/placement/holders.ts";
 import { storingMembers } from "../../../node/catalog/placement/members.ts";
 import { readEncryptionRun } from "../../../node/catalog/tables/encryption-run.ts";
 import { readMembers, readVersionByBlob } from "../../../node/catalog/tables/read-rows.ts";
-import { versionIdOf } from "../../../node/service/versions/s3-version-id.ts";
+import { versionIdOf } from "../../../node/catalog/versions/s3-version-id.ts";
 import { examples } from "../../support/long-form.ts";
 import {
   ann,

@@ -371,7 +371,18 @@ const anySettings = {
   hasMinioKeys: anyTrue,
   idleUploadsMs: anyInteger,
   quotaBytes: anyInteger,
+  subscriptions: fc.array(
+    record({
+      id: anyText,
+      webhook: anyText,
+      events: fc.array(anyText, { maxLength: 2 }),
+      prefix: optional(anyText),
+      suffix: optional(anyText),
+    }),
+    { maxLength: 2 },
+  ),
 };
+const anyRequest = record({ id: optional(anyText), address: optional(anyText), userAgent: optional(anyText) });
 const bucketFields = { clientId: anyClientId, folder: anyText };
 const nameFields = { clientId: anyClientId, name: anyName, at: anyInteger };
 
@@ -385,11 +396,18 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       ranking: anyRanking,
       defaultReplicas: anyCount,
     },
-    { within: anyText, seen: anyInteger.map(logIndex), expiryAt: anyInteger, ...requestFields },
+    { within: anyText, seen: anyInteger.map(logIndex), expiryAt: anyInteger, request: anyRequest, ...requestFields },
   ),
   withOptional(
     { type: fc.constant("remove-entry" as const), ...nameFields, entry: anyEntry },
-    { next: anyEntry, wasLatest: anyTrue, bypassesGovernance: anyTrue, expiryAt: anyInteger, ...requestFields },
+    {
+      next: anyEntry,
+      wasLatest: anyTrue,
+      bypassesGovernance: anyTrue,
+      expiryAt: anyInteger,
+      request: anyRequest,
+      ...requestFields,
+    },
   ),
   withOptional(
     { type: fc.constant("create-bucket" as const), ...bucketFields, at: anyInteger },
@@ -447,6 +465,24 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
     { type: fc.constant("set-store" as const) },
     { idleUploadsMs: anyInteger, encryption: orNull(anyRules.encryption), isByConfig: fc.constant(true as const) },
   ),
+  withOptional(
+    { type: fc.constant("set-webhook" as const), name: anyText },
+    {
+      url: anyText,
+      clientId: anyClientId,
+      limit: anyInteger,
+      sealedToken: orNull(fc.uint8Array().map((bytes) => Buffer.from(bytes))),
+      isByConfig: orNull(anyTrue),
+      pausedFor: orNull(fc.constantFrom("operator" as const, "restored" as const, "copied" as const)),
+    },
+  ),
+  withOptional({ type: fc.constant("remove-webhook" as const), name: anyText }, { discardsBacklog: anyTrue }),
+  record({
+    type: fc.constant("note-delivered" as const),
+    webhookId: anyInteger.map(logIndex),
+    delivered: fc.array(anyInteger),
+    givenUp: fc.array(anyInteger),
+  }),
   record({ type: fc.constant("request-encryption" as const), isRunning: fc.boolean() }),
   record({
     type: fc.constant("note-encryption" as const),
@@ -740,6 +776,8 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isRevert: anyTrue,
       isAddOnly: anyTrue,
       isLimited: anyTrue,
+      via: fc.constantFrom("copy" as const, "form" as const),
+      request: anyRequest,
       seal: anySeal,
       aclAsOf: anyInteger.map(logIndex),
       aclOf: anyBlobId,
@@ -768,6 +806,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       noOverwrite: fc.constant(true as const),
       keepsNoncurrent: anyTrue,
       isLimited: anyTrue,
+      request: anyRequest,
       isByRule: fc.constant(true as const),
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
@@ -797,6 +836,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     {
       isPermanent: fc.constant(true as const),
       agesFrom: anyInteger,
+      request: anyRequest,
       isRevert: anyTrue,
       isEviction: anyTrue,
       isExpiry: anyTrue,

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FileName } from "../../../node/catalog/model/names.ts";
 import type { S3Versions } from "../../../node/catalog/tables/rules.ts";
+import type { VersionId } from "../../../node/catalog/versions/s3-version-id.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const name = (text: string) => text as FileName;

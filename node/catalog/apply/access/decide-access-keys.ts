@@ -117,6 +117,7 @@ export function resolveActor<C extends Command>(view: CatalogView, command: C): 
 interface Resolved<C extends Command> {
   readonly command: C;
   readonly actor: Actor;
+  readonly key?: AccessKey;
 }
 
 function resolveKey<C extends Command>(view: CatalogView, command: C): Resolved<C> {
@@ -130,7 +131,7 @@ function resolveKey<C extends Command>(view: CatalogView, command: C): Resolved<
   const rights = key && readRights(view, key);
   if (key === undefined || rights === undefined) return unchanged;
   if (!mayPropose(view, key, rights, command) && !isOwnAccountChange(view, key, command)) return unchanged;
-  return { command: { ...command, provenBy: clientFingerprint }, actor: actorFor(key, rights, nameIn(command)) };
+  return { command: { ...command, provenBy: clientFingerprint }, actor: actorFor(key, rights, nameIn(command)), key };
 }
 
 /** The limits of a key for a change to the file `name`. */

@@ -3,9 +3,9 @@
 import { version } from "../../../../base/ids.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
+import { markerIdOf, versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
 import { versionRefOf } from "../../../../service/versions/list-versions.ts";
 import type { S3ListItem, S3VersionsCursor } from "../../../../service/versions/s3-list.ts";
-import { markerIdOf, versionIdOf } from "../../../../service/versions/s3-version-id.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Retention } from "../../../../catalog/model/types.ts";
-import { versionIdOf } from "../../../../service/versions/s3-version-id.ts";
+import { versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
 import { requireLockObject } from "../../auth/rights.ts";
 import { noSuchVersion, S3Error } from "../../errors.ts";
 import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";

@@ -1,9 +1,9 @@
 /** Parses and formats S3 version ids, which identify the versions and delete markers in a file's history. */
 
 import { type BlobId, parseBlobId, type Version, version } from "../../base/ids.ts";
-import { firstBlobId } from "../../catalog/model/seal.ts";
-import type { DeleteMarker, FileRecord } from "../../catalog/model/types.ts";
-import { ownImportedId } from "../../catalog/versions/imported-entries.ts";
+import { firstBlobId } from "../model/seal.ts";
+import type { DeleteMarker, FileRecord } from "../model/types.ts";
+import { ownImportedId } from "./imported-entries.ts";
 
 /**
  * The three forms of a version id:

@@ -1,0 +1,149 @@
+/** The catalog's one row of the operator's webhooks, and the commands that change it. */
+
+import type { ClientId, LogIndex } from "../../base/ids.ts";
+import { DecodeCache } from "../codec/decode-cache.ts";
+import { decodeFields, encodeFields, flagOf, idOf, malformed, textOf, uuidField } from "../codec/fields.ts";
+import { choice, integer, logIndex, repeated, verbatim } from "../codec/layouts.ts";
+import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
+import { applyPatch, nested } from "../folders/folder.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { CatalogView, Outcome } from "../model/types.ts";
+import type { Draft } from "../tables/draft.ts";
+import { backlogKey, webhooksKey } from "../tables/event-keys.ts";
+import { readBacklog } from "./backlog.ts";
+
+export const maxWebhooks = 32;
+export const maxWebhookNameLength = 255;
+export const maxWebhookUrlLength = 4096;
+export const maxSealedTokenBytes = 16_384;
+export const defaultBacklogLimit = 100_000;
+
+export interface Webhook extends WebhookOptions {
+  /** The log entry that added it. */
+  readonly id: LogIndex;
+  /** As in `arn:minio:sqs:REGION:NAME:webhook`. It is case-sensitive. */
+  readonly name: string;
+  readonly url: string;
+  /** The client whose buckets may subscribe. */
+  readonly clientId: ClientId;
+  /** While the backlog has this many events, new ones are dropped. */
+  readonly limit: number;
+}
+
+interface WebhookOptions {
+  readonly sealedToken?: Uint8Array | undefined;
+  /** The servers' variables define it. */
+  readonly isByConfig?: true | undefined;
+  /** A paused webhook collects events, but is sent none. */
+  readonly pausedFor?: "operator" | "restored" | "copied" | undefined;
+}
+
+export type WebhookCommand =
+  /** Adds or changes a webhook. An omitted field is kept, and null removes it. A new one needs `url` and `clientId`. */
+  | ({
+      readonly type: "set-webhook";
+      readonly name: string;
+      readonly url?: string | undefined;
+      readonly clientId?: ClientId | undefined;
+      readonly limit?: number | undefined;
+    } & OrNull<WebhookOptions>)
+  /** Refused if events are waiting, unless it discards them. The leader then deletes their rows with `note-delivered`. */
+  | { readonly type: "remove-webhook"; readonly name: string; readonly discardsBacklog?: true | undefined }
+  /** Deletes these events from the outbox. Those that are gone already are ignored. */
+  | {
+      readonly type: "note-delivered";
+      readonly webhookId: LogIndex;
+      readonly delivered: readonly number[];
+      readonly givenUp: readonly number[];
+    };
+
+const level = 6;
+const name = verbatim((value) => textOf(value, maxWebhookNameLength));
+const required: Definitions<Pick<Webhook, "url" | "clientId" | "limit">> = {
+  url: { number: 1, level, ...verbatim((value) => textOf(value, maxWebhookUrlLength)) },
+  clientId: { number: 2, level, write: uuidField, read: idOf },
+  limit: { number: 3, level, ...integer },
+};
+const options: Definitions<WebhookOptions> = {
+  sealedToken: { number: 4, level, ...verbatim(sealedTokenOf) },
+  isByConfig: { number: 5, level, ...verbatim(flagOf) },
+  pausedFor: { number: 6, level, ...choice(["operator", "restored", "copied"]) },
+};
+const identity = { id: { number: 20, level, ...logIndex }, name: { number: 21, level, ...name } };
+const row = repeated(nested(new OptionalFields<Webhook>({ ...required, ...options, ...identity })));
+const decodeCache = new DecodeCache<readonly Webhook[]>();
+const none: readonly Webhook[] = [];
+
+export const webhookCommandLayouts = {
+  "set-webhook": { level, fields: { name }, extras: { ...required, ...orNull(options) } },
+  "remove-webhook": { level, fields: { name }, extras: { discardsBacklog: { number: 1, level, ...verbatim(flagOf) } } },
+  "note-delivered": {
+    level,
+    fields: { webhookId: logIndex, delivered: repeated(integer), givenUp: repeated(integer) },
+  },
+} as const;
+
+function sealedTokenOf(value: unknown): Uint8Array {
+  if (!Buffer.isBuffer(value) || value.length > maxSealedTokenBytes) throw malformed("a sealed token", value);
+  return Buffer.from(value);
+}
+
+export function webhookArn(webhook: string, region = ""): string {
+  return `arn:minio:sqs:${region}:${webhook}:webhook`;
+}
+
+/** Oldest first. @throws {DepositoError} `catalog-damaged` */
+export function readWebhooks(view: CatalogView): readonly Webhook[] {
+  const value = view.get(webhooksKey);
+  if (value === undefined) return none;
+  return decodeCache.getOrDecode(value, () =>
+    decodeFields(value, "catalog-damaged", "the webhooks", ([fields]) => row.read(fields)),
+  );
+}
+
+/** Returns undefined for no webhooks, which have no row. */
+export function encodeWebhooks(webhooks: readonly Webhook[]): Uint8Array | undefined {
+  return webhooks.length === 0 ? undefined : encodeFields([row.write(webhooks)]);
+}
+
+export function decideSetWebhook(draft: Draft, command: Extract<WebhookCommand, { type: "set-webhook" }>): Outcome {
+  const webhooks = readWebhooks(draft);
+  const before = webhooks.find((each) => each.name === command.name);
+  if (before === undefined && (command.url === undefined || command.clientId === undefined))
+    return refuseUnknown(command.name);
+  if (before === undefined && webhooks.length >= maxWebhooks)
+    return refuse(
+      "precondition-failed",
+      `a store has at most ${maxWebhooks} webhooks: remove one with \`deposito webhook rm\``,
+    );
+  const { type: _, ...change } = command;
+  const after = applyPatch<Partial<Webhook>>(
+    before ?? { id: draft.index, limit: defaultBacklogLimit },
+    change,
+  ) as Webhook;
+  const changed = before === undefined ? [...webhooks, after] : webhooks.with(webhooks.indexOf(before), after);
+  draft.write(webhooksKey, encodeWebhooks(changed));
+  return { type: "done" };
+}
+
+export function decideRemoveWebhook(
+  draft: Draft,
+  command: Extract<WebhookCommand, { type: "remove-webhook" }>,
+): Outcome {
+  const webhooks = readWebhooks(draft);
+  const webhook = webhooks.find((each) => each.name === command.name);
+  if (webhook === undefined) return refuseUnknown(command.name);
+  const { count } = readBacklog(draft, webhook.id);
+  if (count > 0 && command.discardsBacklog !== true)
+    return refuse(
+      "precondition-failed",
+      `the webhook ${webhook.name} has a backlog of ${count}: let it catch up, or discard the backlog`,
+    );
+  draft.write(webhooksKey, encodeWebhooks(webhooks.filter((each) => each !== webhook)));
+  draft.write(backlogKey(webhook.id), undefined);
+  return { type: "done" };
+}
+
+function refuseUnknown(missing: string): Outcome {
+  return refuse("precondition-failed", `no webhook is named ${missing}: \`deposito webhook ls\` lists them`);
+}
