@@ -6,7 +6,7 @@ import type { ByteRange } from "../../client/index.ts";
 import { type OptionRules, withOptionRules } from "./option-rules.ts";
 
 /** The `--help` heading for the options that all cluster commands share. */
-export const commonHeading = "Common options:";
+const commonHeading = "Common options:";
 
 /** Adds the options of every command that uses a cluster; see `CommonOptions`. `rules` are for the command's own options. */
 export function withCommonOptions(command: Command, rules: OptionRules = {}): Command {

@@ -1,7 +1,4 @@
-/**
- * The exit codes of the `deposito` command. Scripts rely on them: docs/command-line.md has the same table, and a test
- * compares the two.
- */
+/** The exit codes of the `deposito` command, which `--help` lists. Scripts rely on them. */
 
 export const exitCodes = {
   done: { code: 0, meaning: "success" },
