@@ -1,4 +1,4 @@
-/** Compares recorded responses, and lists how deposito's may differ from MinIO's. docs/from-minio.md has that list too. */
+/** Compares recorded responses, and lists how deposito's may differ from MinIO's. docs/from-minio.md links to this list. */
 
 import { minioRelease } from "./real-minio.ts";
 import type { Fields, Responses } from "./record-responses.ts";
