@@ -36,6 +36,8 @@ const mayBeEmpty = [
   "name",
   "description",
   "region",
+  "prefix",
+  "suffix",
   "config-dir",
 ];
 
@@ -50,6 +52,8 @@ const alternatives: readonly (readonly [refused: RegExp, advice: string])[] = [
   [/^(?:rm|mv|du|share)\b/, "use the deposito command of that name"],
   [/^rb\b/, "use deposito rb"],
   [/^(?:ilm|retention)\b/, "use deposito rule"],
+  [/^watch\b/, "use deposito watch"],
+  [/^admin config\b/, "set the server's variables, or for notify_webhook use deposito webhook add"],
   [/^ping\b/, "use mc ready"],
   [/^anonymous\b/, "use mc anonymous set download, or deposito publish"],
   [/^admin accesskey\b/, "use mc admin user svcacct"],
@@ -91,6 +95,7 @@ async function allCommands(): Promise<McCommands> {
     ...(await import("./ls.ts")).lsCommands,
     ...(await import("./anonymous.ts")).anonymousCommands,
     ...(await import("./quota.ts")).quotaCommands,
+    ...(await import("./events.ts")).eventCommands,
     ...readyCommands,
     ...(await import("./admin.ts")).adminCommands,
     ...(await import("./prometheus.ts")).prometheusCommands,

@@ -29,7 +29,7 @@ export const problemKinds = {
   "bucket-policy": "these buckets are private",
   principal: "these statements do not apply to the users that they name",
   quota: "these buckets have no quota",
-  notification: "these buckets send no events",
+  notification: "these subscriptions, or the events named, are left out",
   replication: "these buckets are no longer copied to their targets",
   replica: "these buckets get no new objects from their sources",
   versioning: "these buckets keep the versions of all keys",

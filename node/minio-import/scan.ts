@@ -33,7 +33,10 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   let readableBytes = 0;
   const volume = await openVolume(job.sources, report, encryptionKeysOf(job.config)[0]);
   const digest = await Digest.ofSettings(volume);
-  const settings = await readSettings(volume, report, { rootUser: job.settings.rootKey?.id ?? replacementRootUser });
+  const settings = await readSettings(volume, report, {
+    rootUser: job.settings.rootKey?.id ?? replacementRootUser,
+    webhooks: job.settings.webhooks.map(({ name }) => name),
+  });
   await reportUploads(volume, report);
   const [withHistory, withCompression, replicas] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const { name } of settings.buckets)

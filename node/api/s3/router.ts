@@ -22,6 +22,7 @@ import { createBucket } from "./operations/bucket/create-bucket.ts";
 import { deleteBucketEncryption, getBucketEncryption, putBucketEncryption } from "./operations/bucket/encryption.ts";
 import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket/lifecycle.ts";
 import { getBucketLock, putBucketLock } from "./operations/bucket/lock.ts";
+import { getNotification, putNotification } from "./operations/bucket/notification.ts";
 import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket/policy.ts";
 import {
   deleteMissingSetting,
@@ -94,7 +95,8 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "GET versioning": getVersioning,
   "PUT versioning": putVersioning,
   "GET logging": getDefaultSetting("BucketLoggingStatus"),
-  "GET notification": getDefaultSetting("NotificationConfiguration"),
+  "GET notification": getNotification,
+  "PUT notification": putNotification,
   "GET accelerate": getDefaultSetting("AccelerateConfiguration"),
   "GET requestPayment": getDefaultSetting("RequestPaymentConfiguration", { Payer: "BucketOwner" }),
   "GET tagging": getBucketTagging,

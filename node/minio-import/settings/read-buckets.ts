@@ -13,6 +13,7 @@ import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations
 import { parseStrictJson } from "../../api/s3/request/strict-json.ts";
 import { parseXml } from "../../api/s3/xml/reader.ts";
 import { documentShape, text } from "../../api/s3/xml/shape.ts";
+import type { Subscription } from "../../catalog/events/subscriptions.ts";
 import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
@@ -25,6 +26,7 @@ import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";
 import { requireCountedByMinio } from "./lifecycle-differences.ts";
 import { translateBucketPolicy } from "./read-bucket-policy.ts";
+import { readSubscriptions } from "./read-subscriptions.ts";
 import { attempt, Refusal } from "./system-files.ts";
 
 export interface Bucket {
@@ -38,6 +40,7 @@ export interface Bucket {
   readonly quotaBytes: number | undefined;
   readonly publication: PolicyChange | undefined;
   readonly lifecycle: LifecycleConfiguration | undefined;
+  readonly subscriptions: readonly Subscription[] | undefined;
 }
 
 const storedLifecycle = documentShape(lifecycleDocument.root, {
@@ -47,18 +50,18 @@ const storedLifecycle = documentShape(lifecycleDocument.root, {
 /** Whatever the bucket had, its versions and their locks can be stored with these settings. */
 const unknownMetadata: BucketMetadata = { createdAt: undefined, hasLocks: true, documents: {} };
 /** The documents that are read, and the targets of replication, which do nothing by themselves. */
-const knownDocuments = /^(?:Policy|Lifecycle|ObjectLock|Encryption|Versioning|Tagging|Quota|BucketTargets)Config/;
-/** The features that are not taken over. MinIO keeps some documents when their feature is switched off. */
-const lostDocuments: Readonly<Record<string, { readonly kind: ProblemKind; readonly ifMatches?: RegExp }>> = {
-  NotificationConfigXML: { kind: "notification", ifMatches: /<Event>/ },
-  ReplicationConfigXML: { kind: "replication" },
-};
+const knownDocuments =
+  /^(?:Policy|Lifecycle|ObjectLock|Encryption|Versioning|Tagging|Quota|Notification|BucketTargets)Config/;
 
 /** The buckets to import, by name. */
-export async function readBuckets(volume: Volume, report: ReportProblem): Promise<readonly Bucket[]> {
+export async function readBuckets(
+  volume: Volume,
+  report: ReportProblem,
+  webhooks: readonly string[],
+): Promise<readonly Bucket[]> {
   const buckets: Bucket[] = [];
   for (const name of (await volume.buckets()).toSorted())
-    if (isBucketName(name)) buckets.push(await readBucket(volume, report, name));
+    if (isBucketName(name)) buckets.push(await readBucket(volume, report, name, webhooks));
     else {
       const reason = `deposito cannot use this name: a bucket needs ${bucketNameRule}, and all-files is reserved`;
       report({ kind: "bucket", subject: `bucket ${name}`, reason });
@@ -66,13 +69,18 @@ export async function readBuckets(volume: Volume, report: ReportProblem): Promis
   return withinLimits(buckets, report);
 }
 
-async function readBucket(volume: Volume, report: ReportProblem, name: string): Promise<Bucket> {
+async function readBucket(
+  volume: Volume,
+  report: ReportProblem,
+  name: string,
+  webhooks: readonly string[],
+): Promise<Bucket> {
   const { createdAt, hasLocks, documents } =
     (await attempt(report, "bucket-file", `settings of bucket ${name}`, () => readBucketMetadata(volume, name))) ??
     unknownMetadata;
-  for (const [field, document] of Object.entries(documents)) {
-    const { kind = "bucket-setting", ifMatches } = lostDocuments[field] ?? {};
-    if (knownDocuments.test(field) || ifMatches?.test(document) === false) continue;
+  for (const field of Object.keys(documents)) {
+    if (knownDocuments.test(field)) continue;
+    const kind = field === "ReplicationConfigXML" ? "replication" : "bucket-setting";
     const what = field.replace(/Config\w*$/, "").toLowerCase();
     report({ kind, subject: `${what} of bucket ${name}`, reason: "deposito's buckets have no such setting" });
   }
@@ -106,6 +114,9 @@ async function readBucket(volume: Volume, report: ReportProblem, name: string): 
       translateBucketPolicy(policy, name, report),
     ),
     lifecycle: await read("LifecycleConfigXML", "lifecycle", "lifecycle", (xml) => parseLifecycle(xml, name, report)),
+    subscriptions: await read("NotificationConfigXML", "notification", "notification", (xml) =>
+      readSubscriptions(xml, name, webhooks, report),
+    ),
   };
 }
 

@@ -17,7 +17,7 @@ import { type Bucket, readBuckets } from "./read-buckets.ts";
 import { checkServerConfig } from "./read-server-config.ts";
 import { type Identities, readIdentities } from "./read-users.ts";
 
-/** Plain data that depends only on MinIO's settings and on `rootUser`. It holds secrets, so never log it. */
+/** Plain data that depends only on MinIO's settings and on the server's variables. It holds secrets, so never log it. */
 export interface Settings extends Identities {
   readonly buckets: readonly Bucket[];
 }
@@ -36,14 +36,17 @@ const minioBehaviour: BucketSettings = {
   idleUploadsMs: 86_400_000,
 };
 
-/** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. */
+/** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. `webhooks` has the names of those that the start after the import defines. */
 export async function readSettings(
   volume: Volume,
   report: ReportProblem,
-  { rootUser }: { readonly rootUser: string | undefined },
+  { rootUser, webhooks }: { readonly rootUser: string | undefined; readonly webhooks: readonly string[] },
 ): Promise<Settings> {
   const userStore = await checkServerConfig(volume, report);
-  return { buckets: await readBuckets(volume, report), ...(await readIdentities(volume, report, rootUser, userStore)) };
+  return {
+    buckets: await readBuckets(volume, report, webhooks),
+    ...(await readIdentities(volume, report, rootUser, userStore)),
+  };
 }
 
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
@@ -63,13 +66,14 @@ export async function createBuckets({ service, grant }: Context, { buckets }: Se
 export async function applySettings(context: Context, settings: Settings): Promise<void> {
   const { service, grant } = context;
   await addIdentities(context, settings);
-  for (const { name, publication, retention, encryption, quotaBytes } of settings.buckets) {
+  for (const { name, publication, retention, encryption, quotaBytes, subscriptions } of settings.buckets) {
     if (publication)
       await service.publications.set(grant, prefixOf(name), { name: name as PublicName, ...publication });
     if (retention) await service.rules.set(grant, prefixOf(name), { retention });
     // Not earlier, because the versions from before this setting stay plain.
     if (encryption) await service.rules.set(grant, prefixOf(name), { encryption });
     if (quotaBytes !== undefined) await service.buckets.set(grant, prefixOf(name), { quotaBytes });
+    if (subscriptions?.length) await service.buckets.set(grant, prefixOf(name), { subscriptions });
   }
   // Last, because objects begin to expire.
   for (const { name, lifecycle } of settings.buckets) {

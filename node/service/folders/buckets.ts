@@ -5,6 +5,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { lockNeedsVersioning } from "../../catalog/apply/decide-folders.ts";
+import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
@@ -39,6 +40,8 @@ export interface BucketOperations {
   settings(grant: Grant, bucket: string): BucketSettings;
   /** The period in force: the bucket's, or else the store's. 0 means never. */
   idleUploadsMs(grant: Grant, bucket: string): number;
+  /** The names of the webhooks to which the client's buckets may subscribe. */
+  webhooks(grant: Grant): readonly string[];
   /** Whether the cluster's level allows encrypted objects. */
   allowsEncryption(): boolean;
   /** The encryption of a new object whose request asks for none. @throws as `ClusterKeys.current` does */
@@ -71,6 +74,7 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
     row: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket),
     settings: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket)?.settings ?? {},
     idleUploadsMs: ({ clientId }, bucket) => idleUploadsMsOf(catalog, clientId, bucket),
+    webhooks: ({ clientId }) => readWebhooks(catalog).flatMap((each) => (each.clientId === clientId ? each.name : [])),
     allowsEncryption: () => hasFeature(readLevel(catalog), "encryption"),
     defaultEncryption: (grant, name) => encryptionFor(options, grant, name),
     publications: ({ clientId }, bucket) =>

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { findMc } from "../../image/support/image.ts";
-import { InProcessServer, root } from "../../server/in-process-server.ts";
+import { InProcessServer, root, rootVariables } from "../../server/in-process-server.ts";
 import { runCommand } from "../../support/run-deposito.ts";
 
 // Both programs run the same lines against one server. In a line, `%` stands for a word that differs between them, so
@@ -53,6 +53,22 @@ const lines = `
   quota set s/%-missing --size 1k
   quota clear s/%-one
   quota info s/%-one --json
+  event ls s/%-one
+  event add s/%-one arn:minio:sqs::hook:webhook --event put,delete
+  event add s/%-one arn:minio:sqs::hook:webhook --event put,delete
+  event add s/%-one arn:minio:sqs::hook:webhook --event put,delete -p
+  event add s/%-one arn:minio:sqs::hook:webhook --event put --prefix a&b/ --suffix .jpg --json
+  event add s/%-one arn:minio:sqs::hook:webhook --event put --prefix a&b/ --suffix .jpg -p
+  event add s/%-one arn:minio:sqs::hook:webhook --event get
+  event add s/%-one arn:minio:sqs::other:webhook --event put
+  event ls s/%-one
+  event list s/%-one arn:minio:sqs::hook:webhook --json
+  event rm s/%-one arn:minio:sqs::hook:webhook --event put
+  event rm s/%-one arn:minio:sqs::hook:webhook --event put,delete --json
+  real event ls s/%-one
+  event rm s/%-one
+  event remove s/%-one --force
+  event ls s/%-one
   mb s/%-files/dir/sub
   real code cp policy.json s/%-files/a+b&ü.json
   real code cp large s/%-files/dir/large
@@ -143,7 +159,12 @@ test("mc: a job's lines have the exit codes and the output that they have with M
   skip: mc === undefined && "NOT RUN: there is no mc",
 }, async (t) => {
   const server = await InProcessServer.create(t);
-  await server.start();
+  // No file changes in a bucket while it has a subscription, so nothing is sent.
+  await server.start({
+    ...rootVariables(),
+    MINIO_NOTIFY_WEBHOOK_ENABLE_hook: "on",
+    MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: server.apiUrl,
+  });
   const { folder } = server;
   const Statement = [{ Effect: "Allow", Action: ["s3:GetObject"], Resource: ["arn:aws:s3:::photos/*"] }];
   writeFileSync(join(folder, "policy.json"), JSON.stringify({ Version: "2012-10-17", Statement }));

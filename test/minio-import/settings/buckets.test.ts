@@ -138,7 +138,6 @@ test("Import: names and bucket settings that deposito does not have are reported
       bucket("off", { QuotaConfigJSON: '{"quota":0}', NotificationConfigXML: "<NotificationConfiguration/>" }),
       bucket("used", {
         EncryptionConfigXML: "<ServerSideEncryptionConfiguration/>",
-        NotificationConfigXML: "<QueueConfiguration><Event>s3:ObjectCreated:*</Event></QueueConfiguration>",
         QuotaConfigJSON: '{"quota":9,"quotatype":"fifo"}',
         ReplicationConfigXML: "<ReplicationConfiguration/>",
         ...versioning("Enabled", "<ExcludeFolders>true</ExcludeFolders>"),
@@ -147,7 +146,6 @@ test("Import: names and bucket settings that deposito does not have are reported
   );
   assert.deepEqual(reported, [
     "bucket: bucket all-files",
-    "notification: notification of bucket used",
     "replication: replication of bucket used",
     "versioning: versioning exceptions of bucket used",
     "bucket-encryption: encryption of bucket used",
@@ -156,6 +154,28 @@ test("Import: names and bucket settings that deposito does not have are reported
   assert.deepEqual(
     settings.buckets.map(({ s3Versions }) => s3Versions),
     [undefined, "enabled"],
+  );
+});
+
+test("Import: a bucket keeps its subscriptions to defined webhooks, and the others and read events are reported", async (t) => {
+  const queue = (target: string, ...events: readonly string[]) =>
+    `<QueueConfiguration><Id></Id><Queue>arn:minio:sqs::${target}</Queue>${events.map((event) => `<Event>s3:${event}</Event>`).join("")}</QueueConfiguration>`;
+  const queues = [
+    queue("hook:webhook", "ObjectCreated:*", "ObjectAccessed:*"),
+    queue("hook:webhook", "ObjectAccessed:Get"),
+    queue("other:webhook", "ObjectCreated:*"),
+    queue("hook:kafka", "ObjectCreated:*"),
+  ];
+  const NotificationConfigXML = `<NotificationConfiguration>${queues.join("")}</NotificationConfiguration>`;
+  const { service, grant, problems } = await importSettings(t, volumeOf(bucket("photos", { NotificationConfigXML })));
+  const { subscriptions } = service.buckets.settings(grant, "photos/");
+  assert.deepEqual(
+    subscriptions?.map(({ webhook, events }) => [webhook, ...events]),
+    [["hook", "s3:ObjectCreated:*"]],
+  );
+  assert.match(
+    problems.map(({ kind, reason }) => `${kind}: ${reason}`).join("\n"),
+    /^notification: it is kept without s3:ObjectAccessed:\*.*\n.*ObjectAccessed:Get is not.*\n.*no webhook other.*\n.*kafka.*bridge.*$/,
   );
 });
 

@@ -88,7 +88,7 @@ export function volumeOf(...parts: readonly Files[]): Volume {
 /** `reported` has the kind and the subject of each problem. */
 export async function read(volume: Volume, rootUser = root.clientId) {
   const problems: Problem[] = [];
-  const settings = await readSettings(volume, (problem) => problems.push(problem), { rootUser });
+  const settings = await readSettings(volume, (problem) => problems.push(problem), { rootUser, webhooks: ["hook"] });
   return { settings, problems, reported: problems.map(({ kind, subject }) => `${kind}: ${subject}`) };
 }
 

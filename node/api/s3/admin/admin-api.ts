@@ -48,7 +48,10 @@ const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
   [/^(?:trace|log)$/, "read the server's log, or set auditLog"],
   [/^metrics$/, "use deposito status --jobs, or mc admin prometheus generate"],
   [/heal/, "deposito repairs files by itself, and deposito status shows how far it is"],
-  [/config/, "set variables or a file for --config, restart the server, and check it with deposito status"],
+  [
+    /config/,
+    "for notify_webhook, use deposito webhook add. For the rest, set variables or a file for --config, restart the server, and check it with deposito status",
+  ],
   [/^(?:service|update)$/, "restart or upgrade the server with its service manager"],
   [/^tier/, "use deposito remote"],
   [/^pools/, "use deposito node"],

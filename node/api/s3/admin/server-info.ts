@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { webhookArn } from "../../../catalog/events/webhooks.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
 import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
@@ -21,12 +22,13 @@ export const infoCalls: AdminCalls = {
 };
 
 async function serverInfo(request: AdminRequest): Promise<object> {
-  const { options } = request;
+  const { options, grant } = request;
   const { cluster, nodes, quorums } = await options.service.clusterStatus();
   const nowMs = options.clock.wallMs();
   return {
     mode: availabilityOf(quorums).acceptsWrites ? "online" : "offline",
     deploymentID: cluster,
+    sqsARN: options.service.buckets.webhooks(grant).map((name) => webhookArn(name, options.settings.region)),
     ...(await usageFields(request)),
     servers: nodes.map((node) => {
       const { startedAtMs = nowMs, build } = node.status ?? {};

@@ -1,6 +1,6 @@
 /**
  * The S3 operations for small bucket settings: the public access block and ownership controls. Also has stubs for
- * unsupported features, such as logging and notifications, which always appear switched off.
+ * unsupported features, such as logging, which always appear switched off.
  */
 
 import type { IncomingHttpHeaders } from "node:http";
@@ -97,8 +97,7 @@ function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<strin
   };
 }
 
-// In S3, these elements enable their feature even when they are empty, so no value is accepted.
-const notification = unsupported("nodes do not send event notifications", []);
+// In S3, this element enables its feature even when it is empty, so no value is accepted.
 const logging = unsupported("use the nodes' audit log", []);
 
 /** PUT operations that accept a request to disable an unsupported feature, and reject a request to enable it. */
@@ -110,15 +109,6 @@ export const fixedSettings: Readonly<Record<string, Operation>> = {
     }),
   ),
   ...fixedSetting("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
-  ...fixedSetting(
-    "notification",
-    documentShape("NotificationConfiguration", {
-      TopicConfiguration: notification,
-      QueueConfiguration: notification,
-      CloudFunctionConfiguration: notification,
-      EventBridgeConfiguration: notification,
-    }),
-  ),
   ...fixedSetting(
     "requestPayment",
     documentShape("RequestPaymentConfiguration", { Payer: unsupported("it can only be BucketOwner", ["BucketOwner"]) }),

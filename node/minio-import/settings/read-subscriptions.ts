@@ -1,0 +1,40 @@
+/** Keeps a bucket's subscriptions to the webhooks that the server's variables define, and reports the others. */
+
+import {
+  checkSubscriptions,
+  isSentEvent,
+  notificationDocument,
+  parseSubscription,
+} from "../../api/s3/operations/bucket/notification.ts";
+import { parseXml } from "../../api/s3/xml/reader.ts";
+import type { Subscription } from "../../catalog/events/subscriptions.ts";
+import type { ReportProblem } from "../problems.ts";
+import { attempt } from "./system-files.ts";
+
+/** @throws {S3Error} if the document is refused as a whole */
+export async function readSubscriptions(
+  xml: string,
+  bucket: string,
+  webhooks: readonly string[],
+  report: ReportProblem,
+): Promise<readonly Subscription[]> {
+  const kept: Subscription[] = [];
+  for (const queue of parseXml(xml, notificationDocument).QueueConfiguration ?? []) {
+    const { Queue, Event = [] } = queue;
+    const subject = `subscription of bucket ${bucket} to ${Queue}`;
+    // `mc event add` includes reads by default, which must not cost a subscription its other events.
+    const [sent, unsent] = [Event.filter(isSentEvent), Event.filter((event) => !isSentEvent(event))];
+    await attempt(report, "notification", subject, () => {
+      const subscription = parseSubscription({ ...queue, Event: sent.length > 0 ? sent : Event }, webhooks);
+      checkSubscriptions([...kept, subscription]);
+      kept.push(subscription);
+      if (unsent.length > 0)
+        report({
+          kind: "notification",
+          subject,
+          reason: `it is kept without ${unsent.join(", ")}: only changes have events`,
+        });
+    });
+  }
+  return kept;
+}
