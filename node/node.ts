@@ -62,6 +62,7 @@ import { EncryptionSetup } from "./startup/prepare-encryption.ts";
 import { prepareService } from "./startup/prepare-service.ts";
 import { RememberedMembers } from "./startup/remembered-members.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
+import { findCopiedDirectory } from "./storage/copied-directory.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
@@ -397,7 +398,9 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   resources.defer(() => holder.close());
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
-  return { blobs, holder, freeBytes, totalBytes: () => space.totalBytes(), scrubFile, setAside, counts, uploadFiles };
+  const copied = await findCopiedDirectory(storeOptions);
+  const totalBytes = () => space.totalBytes();
+  return { blobs, holder, freeBytes, totalBytes, scrubFile, setAside, counts, uploadFiles, copied };
 }
 
 async function openApis(
@@ -453,6 +456,9 @@ async function openApis(
     setAside: disk.setAside,
     counts: disk.counts,
     uploadFiles: disk.uploadFiles,
+    postEvent: environment.postEvent,
+    region: config.s3.region,
+    copiedDirectory: disk.copied,
     sendStatusSoon: cluster.sendStatusSoon,
     peerAddressOf: (member) => cluster.members.withLastKnownAddress(member).peer,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)

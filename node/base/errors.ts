@@ -34,6 +34,8 @@ export type ProblemCode =
   | "bucket-not-empty"
   | "remote-unknown"
   | "remote-unusable"
+  | "webhook-unknown"
+  | "webhook-unusable"
   | "provider-unusable" // the identity provider is down, or its responses are not what OpenID prescribes
   | "name-taken"
   | "limit-reached"

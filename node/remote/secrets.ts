@@ -1,4 +1,4 @@
-/** Seals a remote's credentials and master keys for the catalog, under the key that `Sealer` chooses. */
+/** Seals a remote's credentials and master keys, and a webhook's token, under the key that `Sealer` chooses. */
 
 import { DepositoError } from "../base/errors.ts";
 import type { RandomSource } from "../base/random-source.ts";
@@ -62,6 +62,32 @@ export class RemoteSecrets {
     };
   }
 
+  sealToken(token: string): Uint8Array {
+    return this.#seal(token, "token");
+  }
+
+  isToken(sealed: Uint8Array, token: string | undefined): boolean {
+    return this.#sealer.open(sealed, "token") === token;
+  }
+
+  /** @throws {DepositoError} `webhook-unusable` if it was sealed under another cluster secret. */
+  openToken(sealed: Uint8Array): string {
+    const token = this.#sealer.open(sealed, "token");
+    if (token !== undefined) return token;
+    throw new DepositoError(
+      "webhook-unusable",
+      "its token is sealed under another cluster secret or encryption key: give it again with `deposito webhook add`",
+    );
+  }
+
+  /** Seals it under the current key, or under that of `target`. Undefined if it already is, or cannot be opened. */
+  resealToken(sealed: Uint8Array, target: (token: string) => RemoteSecrets = () => this): Uint8Array | undefined {
+    const token = this.#sealer.open(sealed, "token");
+    if (token === undefined) return undefined;
+    const secrets = target(token);
+    return secrets.#sealer.isCurrent(sealed, "token") ? undefined : secrets.sealToken(token);
+  }
+
   #seal(text: string, kind: Kind): Uint8Array {
     return seal(this.#sealer.currentKey, text, this.#random, kind);
   }
@@ -76,4 +102,4 @@ export class RemoteSecrets {
   }
 }
 
-type Kind = "credentials" | "keys";
+type Kind = "credentials" | "keys" | "token";

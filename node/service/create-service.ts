@@ -47,6 +47,9 @@ import { storedDeposit } from "./deposit/replay-deposit.ts";
 import { hasReadableReplica } from "./deposit/replica-probe.ts";
 import { EncryptionJob } from "./encryption/encryption-job.ts";
 import { countPlainFiles, requestEncryption } from "./encryption/plain-files.ts";
+import { Deliveries } from "./events/deliveries.ts";
+import { registerWebhookMetrics } from "./events/webhook-metrics.ts";
+import { webhookOperations } from "./events/webhooks.ts";
 import { allBucketUsage, bucketTotalsFor } from "./folders/bucket-usage.ts";
 import { bucketOperations } from "./folders/buckets.ts";
 import { publicationOperations } from "./folders/publications.ts";
@@ -136,6 +139,8 @@ export function createService(node: ServiceOptions): RunningService {
     remove: (name: FileName, request: RemoveRequest) => clients.track(() => remove(options, name, request)),
   };
   const encryption = new EncryptionJob(coordinator);
+  const deliveries = new Deliveries(options);
+  registerWebhookMetrics(options, deliveries);
   const folders = { ...options, throttle: urgentThrottle, ticks, files: fileOperations };
   return {
     ...fileOperations,
@@ -170,6 +175,7 @@ export function createService(node: ServiceOptions): RunningService {
     uploads,
     rules: ruleOperations(folders),
     remotes: remoteOperations(options),
+    webhooks: webhookOperations(options),
     versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
     retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),
     record: async (grant, name, purpose) => readRecord(options.replication.catalog, grant, name, purpose),
@@ -210,6 +216,7 @@ export function createService(node: ServiceOptions): RunningService {
     start: () => {
       localReplicas.start();
       encryption.start();
+      deliveries.start();
       startResealing(options, closing.signal);
     },
     reportLost: (lost) => localReplicas.reportLost(lost),
@@ -220,7 +227,8 @@ export function createService(node: ServiceOptions): RunningService {
     localUploads,
     close: async () => {
       closing.abort();
-      await Promise.all([localReplicas, riskCounter, localUploads, encryption].map((part) => part.close()));
+      const parts = [localReplicas, riskCounter, localUploads, encryption, deliveries];
+      await Promise.all(parts.map((part) => part.close()));
     },
   };
 }

@@ -3,10 +3,12 @@
 import type { OperatorKey } from "../encryption/operator-key.ts";
 import type { ListView } from "../maintenance/health/listed-members.ts";
 import type { MaintenanceOptions } from "../maintenance/options.ts";
+import type { CopiedDirectory } from "../storage/copied-directory.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { SealedSecrets } from "./access/sealed-secrets.ts";
+import type { PostEvent } from "./events/post-event.ts";
 
 export interface ServiceOptions extends MaintenanceOptions {
   /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
@@ -25,6 +27,11 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly peerAddressOf?: ListView["peerAddressOf"];
   readonly counts?: SavedCounts | undefined;
   readonly uploadFiles: UploadStore;
+  readonly postEvent: PostEvent;
+  /** The region that events and ARNs name. */
+  readonly region?: string | undefined;
+  /** Set if this node runs on a copy of its directory. */
+  readonly copiedDirectory?: CopiedDirectory | undefined;
   /** The operator's encryption key, if this node has one. */
   readonly operatorKey?: OperatorKey | undefined;
   /** Undefined if no node in the configuration serves S3. */

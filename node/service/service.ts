@@ -29,6 +29,7 @@ import type { NodeJobs } from "./cluster/cluster-jobs.ts";
 import type { EncryptionKeyOperations } from "./cluster/encryption-keys.ts";
 import type { Monitoring } from "./cluster/monitoring.ts";
 import type { PlainFilesCursor, PlainFilesPage } from "./encryption/plain-files.ts";
+import type { WebhookOperations } from "./events/webhooks.ts";
 import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
@@ -126,6 +127,7 @@ export interface Service extends KeyOperations, BatchOperations {
   allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[] | undefined>;
   readonly rules: RuleOperations;
   readonly remotes: RemoteOperations;
+  readonly webhooks: WebhookOperations;
   readonly versions: VersionOperations;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
   /** See `requireLookup` for `purpose`. */

@@ -11,6 +11,8 @@ import { createProcessMetrics, type Metrics } from "../base/telemetry/metrics.ts
 import { currentLevel } from "../catalog/model/level.ts";
 import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "../consensus/options.ts";
 import type { RemoteTuning } from "../maintenance/remote/tuning.ts";
+import { createHttpPost } from "../service/events/http-post.ts";
+import type { PostEvent } from "../service/events/post-event.ts";
 import { type SegmentTuning, segmentTuningFor } from "../storage/blobs/segments/segment-tuning.ts";
 import type { StorageTuning } from "../storage/disk/storage-context.ts";
 import type { StorageDisk } from "../storage/disk/storage-disk.ts";
@@ -22,6 +24,8 @@ export interface Environment {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly network: Network;
+  /** Sends an event to a webhook. */
+  readonly postEvent: PostEvent;
   readonly disk: StorageDisk;
   /** Derives the keys that seal remotes' secrets. It is injected because scrypt runs on another thread. */
   readonly deriveKeys: typeof deriveKeys;
@@ -44,6 +48,7 @@ export const systemEnvironment: Environment = {
   clock: systemClock,
   random: systemRandom,
   network: systemNetwork,
+  postEvent: createHttpPost(),
   disk: systemDisk,
   deriveKeys,
   newMetrics: createProcessMetrics,

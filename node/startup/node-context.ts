@@ -22,6 +22,7 @@ import type { Invitations } from "../service/cluster/invitations.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
+import type { CopiedDirectory } from "../storage/copied-directory.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { SetAside } from "../storage/set-aside.ts";
@@ -149,6 +150,7 @@ export interface LocalDisk {
   readonly setAside: SetAside;
   readonly counts: SavedCounts;
   readonly uploadFiles: UploadStore;
+  readonly copied: CopiedDirectory | undefined;
 }
 
 /** The context passed to every startup step. */

@@ -39,12 +39,14 @@ import type { NodeStatus } from "../../node/peers/streams/node-status.ts";
 import type { RemoteStore, RemoteStoreSettings } from "../../node/remote/types.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { createService } from "../../node/service/create-service.ts";
+import type { PostEvent } from "../../node/service/events/post-event.ts";
 import type { DepositRequest } from "../../node/service/request/file-requests.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
 import type { RunningService } from "../../node/service/service.ts";
 import type { DepositResult } from "../../node/service/types.ts";
 import type { StoredBlob } from "../../node/storage/blobs/blob-format.ts";
 import { openBlobStore } from "../../node/storage/blobs/blob-store.ts";
+import type { CopiedDirectory } from "../../node/storage/copied-directory.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import type { LocalHolder, LostReplica } from "../../node/storage/local-holder.ts";
 import { SetAside } from "../../node/storage/set-aside.ts";
@@ -421,6 +423,8 @@ export class InProcessCluster implements TestNetwork {
       snapshotCatalog: async () => replication.catalog.snapshot(),
       uploadFiles: await UploadStore.open({ dataDir, disk, logger }),
       sealedSecrets: this.#sealedSecrets,
+      postEvent: this.#options.postEvent ?? (() => assert.fail("this test has no webhook")),
+      copiedDirectory: this.#options.copiedDirectory?.(id),
       onDiskCompared: this.#options.isRestored ? () => void this.statusOverrides.delete(id) : undefined,
       setAside,
       scanProgress: { saved: undefined, save: async () => undefined },
@@ -491,6 +495,8 @@ export interface InProcessClusterOptions {
   /** Returns the store behind a remote. Default: the cluster's `remote`. */
   readonly remoteStore?: (settings: RemoteStoreSettings) => RemoteStore | Promise<RemoteStore>;
   readonly remoteTuning?: Partial<RemoteTuning>;
+  readonly postEvent?: PostEvent;
+  readonly copiedDirectory?: (node: NodeId) => CopiedDirectory | undefined;
   /** The cluster's level. Default: the current one. */
   readonly level?: number;
   /** The nodes' clock. Default: the cluster's `clock`, which `until` advances. */

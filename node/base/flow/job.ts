@@ -25,6 +25,8 @@ export interface JobDetails {
   readonly progress?: number | undefined;
   /** How many items wait for the job. */
   readonly remaining?: number | undefined;
+  /** When it last finished an item, on the wall clock. */
+  readonly lastDoneAt?: number | undefined;
 }
 
 export interface JobStatus extends JobDetails {

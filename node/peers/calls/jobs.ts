@@ -17,6 +17,7 @@ const jobList = z.array(
     task: z.string().optional(),
     progress: z.number().min(0).max(1).optional(),
     remaining: count.optional(),
+    lastDoneAt: count.optional(),
     failures: count,
     lastError: z.object({ at: count, code: z.string(), message: z.string() }).optional(),
   }),

@@ -13,13 +13,18 @@ export interface NodeJobs {
 }
 
 /** Asks each node, because jobs change too often for the gossiped status. Needs no majority. */
-export function clusterJobs({ self, replication, gossip, peers, jobs }: ServiceOptions): Promise<readonly NodeJobs[]> {
-  const jobsOf = async (node: NodeId) => {
-    if (node === self) return jobs.list();
-    if (gossip.isSilent(node)) return undefined;
-    return await peers.jobs(node).catch((error: unknown) => void asExpectedError(error));
-  };
-  return Promise.all(replication.members().map(async ({ id: node }) => ({ node, jobs: await jobsOf(node) })));
+export function clusterJobs(options: ServiceOptions): Promise<readonly NodeJobs[]> {
+  const members = options.replication.members();
+  return Promise.all(members.map(async ({ id: node }) => ({ node, jobs: await jobsOfNode(options, node) })));
+}
+
+export async function jobsOfNode(
+  { self, gossip, peers, jobs }: ServiceOptions,
+  node: NodeId,
+): Promise<NodeJobs["jobs"]> {
+  if (node === self) return jobs.list();
+  if (gossip.isSilent(node)) return undefined;
+  return await peers.jobs(node).catch((error: unknown) => void asExpectedError(error));
 }
 
 /** No label has an error's message, because metrics may be readable without a token. Prometheus reserves `job`. */

@@ -54,6 +54,8 @@ export interface StorageDisk {
   unlink(path: string): Promise<boolean>;
   /** Returns the free and total space of the file system that contains `path`. */
   space(path: string): Promise<DiskSpace>;
+  /** What a copy of `path` does not share with it. Omitted by a disk that has no such facts. */
+  placeOf?(path: string): Promise<{ readonly inode: string; readonly bornAt: string }>;
 
   /**
    * Locks the folder `path` until the lock is released or the process exits. Creates the folder and its parents if

@@ -15,6 +15,10 @@ async function folderBytes(path: string): Promise<number> {
 export const systemDisk: StorageDisk = {
   ...systemFiles,
   lock: lockFolder,
+  async placeOf(path) {
+    const { ino, birthtimeNs } = await stat(path, { bigint: true });
+    return { inode: `${ino}`, bornAt: `${birthtimeNs}` };
+  },
   createLevelDb: createDatabase,
   levelDbBytes: folderBytes,
   repairLevelDb: repairWal,

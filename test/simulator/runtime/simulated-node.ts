@@ -178,6 +178,7 @@ export class SimulatedNode {
           clock,
           random,
           network: createNetwork(hosts, process),
+          postEvent: () => Promise.reject(new Error("no receiver")),
           disk: this.disk.boot(),
           newMetrics: createMetrics,
           deriveKeys: deriveKeysQuickly,

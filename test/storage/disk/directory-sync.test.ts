@@ -31,7 +31,7 @@ function withSyncs(disk: StorageDisk, fail: (path: string) => void): StorageDisk
           fail(paths.get(fd) ?? "");
           await target.syncDirectory(fd);
         };
-      return target[name].bind(target);
+      return target[name]?.bind(target);
     },
   });
 }

@@ -87,6 +87,12 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
     "The remote's store cannot be used",
     "The detail names the step that failed and its cause. Check the address, the region, the bucket and the key's permissions, and that every node can reach the store.",
   ),
+  "webhook-unknown": permanent(404, "There is no such webhook", "GET /v1/cluster/webhooks lists their names."),
+  "webhook-unusable": permanent(
+    422,
+    "The webhook cannot be used",
+    "The detail names the cause. Check the address, and that every node can reach it.",
+  ),
   "provider-unusable": permanent(
     422,
     "The identity provider cannot be used",

@@ -1,0 +1,182 @@
+/**
+ * The leader's job that sends one webhook's events. Its steps read the outbox into a `SendQueue`, and note in the log
+ * what is done. The requests go on between the steps, so that they wait for neither. An event that was sent but not yet
+ * noted when the job ends is sent again by the next one.
+ */
+
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
+import type { Job } from "../../base/flow/job.ts";
+import { readBacklog } from "../../catalog/events/backlog.ts";
+import { outboxEntryOf } from "../../catalog/events/outbox.ts";
+import type { Webhook } from "../../catalog/events/webhooks.ts";
+import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import type { ServiceOptions } from "../options.ts";
+import { webhookBody } from "./minio-record.ts";
+import { type EventPost, postInTime } from "./post-event.ts";
+import { type Attempt, restMs, SendQueue } from "./send-queue.ts";
+
+/** Small, because a page is decoded in one turn of the event loop. */
+export const pageRows = 500;
+const maxUnnoted = 5000;
+/** The events of this time share a read. */
+const readDelayMs = 10;
+/** Those that are done in this time share a log entry. */
+const noteDelayMs = 200;
+const logEveryMs = 60_000;
+
+export function jobNameOf({ name }: Pick<Webhook, "name">): string {
+  return `webhook:${name}`;
+}
+
+/** @throws {DepositoError} `webhook-unusable`, `encryption-key-missing` */
+export async function targetOf(
+  { remotes }: Pick<ServiceOptions, "remotes">,
+  { url, sealedToken }: Webhook,
+): Promise<Omit<EventPost, "body">> {
+  return { url, token: sealedToken && (await remotes.secrets()).openToken(sealedToken) };
+}
+
+export class Delivery {
+  readonly webhook: Webhook;
+  readonly #options: ServiceOptions;
+  readonly #job: Job;
+  readonly #queue = new SendQueue();
+  readonly #requests = new Set<AbortController>();
+  readonly #done = { delivered: [] as number[], givenUp: [] as number[] };
+  readonly #unsubscribe: () => void;
+  readonly #deploymentId: string;
+  /** Undefined before the first step, and once closed. */
+  #target: Omit<EventPost, "body"> | undefined;
+  #lastRead = -1;
+  #noteDueMs = Number.POSITIVE_INFINITY;
+  #nextWarningMs = Number.NEGATIVE_INFINITY;
+  #lastDoneAt: number | undefined;
+  #isFailing = false;
+
+  constructor(options: ServiceOptions, webhook: Webhook) {
+    this.webhook = webhook;
+    this.#options = options;
+    this.#deploymentId = readMeta(options.replication.catalog).clusterName;
+    this.#job = options.jobs.add({
+      name: jobNameOf(webhook),
+      step: (signal) => this.#step(signal),
+      details: () => ({
+        state: this.#queue.isEmpty ? "idle" : this.#isFailing ? "retrying" : "running",
+        lastDoneAt: this.#lastDoneAt,
+      }),
+    });
+    this.#unsubscribe = options.replication.events.listen(() => this.#job.wake(readDelayMs));
+    this.#job.wake();
+  }
+
+  /** A sequence follows its event's time. */
+  oldestAgeMs(): number {
+    return Math.max(0, this.#options.clock.wallMs() - this.#queue.oldestSequence() / 1000);
+  }
+
+  close(): Promise<void> {
+    this.#target = undefined;
+    this.#unsubscribe();
+    for (const request of this.#requests) request.abort();
+    return this.#job.close();
+  }
+
+  async #step(signal: AbortSignal): Promise<number | undefined> {
+    const { replication, clock } = this.#options;
+    if (this.#target === undefined) {
+      // A new leader may not have applied a pause, or the notes of its predecessor.
+      await unlessAborted(signal, replication.barrier());
+      const target = await targetOf(this.#options, this.webhook);
+      signal.throwIfAborted();
+      this.#target = target;
+    }
+    if (clock.monotonicMs() >= this.#noteDueMs) await unlessAborted(signal, this.#note());
+    const hasMore = await this.#read();
+    this.#sendAll();
+    if (hasMore) return 0;
+    if (Number.isFinite(this.#noteDueMs)) return Math.max(0, this.#noteDueMs - clock.monotonicMs());
+    return this.#queue.isEmpty ? undefined : restMs / 2;
+  }
+
+  /** Returns whether another page may be ready. */
+  async #read(): Promise<boolean> {
+    const { catalog } = this.#options.replication;
+    const { lastSequence } = readBacklog(catalog, this.webhook.id);
+    if (this.#queue.isFull || lastSequence <= this.#lastRead) return false;
+    const rows = await catalog.range({ ...outboxRange(this.webhook.id, this.#lastRead), limit: pageRows });
+    for (const { sequence, event } of rows.map(outboxEntryOf)) {
+      this.#queue.add(event.file, sequence);
+      this.#lastRead = sequence;
+    }
+    if (rows.length === pageRows) return true;
+    this.#lastRead = Math.max(this.#lastRead, lastSequence);
+    return false;
+  }
+
+  async #note(): Promise<void> {
+    const { replication, clock } = this.#options;
+    const [delivered, givenUp] = [[...this.#done.delivered], [...this.#done.givenUp]];
+    await replication.propose({ type: "note-delivered", webhookId: this.webhook.id, delivered, givenUp });
+    this.#done.delivered.splice(0, delivered.length);
+    this.#done.givenUp.splice(0, givenUp.length);
+    this.#noteDueMs = this.#unnoted === 0 ? Number.POSITIVE_INFINITY : clock.monotonicMs() + noteDelayMs;
+  }
+
+  get #unnoted(): number {
+    return this.#done.delivered.length + this.#done.givenUp.length;
+  }
+
+  #sendAll(): void {
+    const { clock, onFatal } = this.#options;
+    while (this.#target !== undefined && this.#unnoted < maxUnnoted) {
+      const attempt = this.#queue.take(clock.monotonicMs());
+      if (attempt === undefined) return;
+      this.#send(this.#target, attempt).catch((error: unknown) => {
+        // The catalog closes before this does when the node stops.
+        if (!hasCode(error, "no-quorum")) onFatal(error);
+      });
+    }
+  }
+
+  async #send(target: Omit<EventPost, "body">, attempt: Attempt): Promise<void> {
+    const { replication, clock, logger, region, clusterKeys } = this.#options;
+    const { sequence } = attempt;
+    const key = outboxKey(this.webhook.id, sequence);
+    const value = replication.catalog.get(key);
+    // An earlier job's last note may be committed after this one has read the row.
+    if (value === undefined) return this.#queue.drop(attempt);
+    const { event } = outboxEntryOf({ key, value });
+    const body = webhookBody(event, sequence, { region, deploymentId: this.#deploymentId, clusterKeys });
+    const request = new AbortController();
+    this.#requests.add(request);
+    const answer = await postInTime(this.#options, { ...target, body }, { controller: request });
+    this.#requests.delete(request);
+    if (this.#target === undefined) return;
+    const nowMs = clock.monotonicMs();
+    const result = this.#queue.settle(attempt, answer, nowMs);
+    this.#noteAnswer(answer.failure, nowMs);
+    if (result === "givenUp")
+      logger.error(
+        { webhook: this.webhook.name, event: event.name, name: event.file, error: answer.failure },
+        "an event is given up, because its webhook keeps refusing it",
+      );
+    if (result !== "failed") {
+      this.#done[result].push(sequence);
+      this.#noteDueMs = Math.min(this.#noteDueMs, nowMs + noteDelayMs);
+      this.#job.wake(noteDelayMs);
+    }
+    this.#sendAll();
+  }
+
+  #noteAnswer(failure: string | undefined, nowMs: number): void {
+    const { clock, logger } = this.#options;
+    this.#isFailing = failure !== undefined;
+    if (failure === undefined) return void (this.#lastDoneAt = Math.round(clock.wallMs()));
+    this.#job.noteError(new DepositoError("webhook-unusable", failure));
+    if (nowMs < this.#nextWarningMs) return;
+    this.#nextWarningMs = nowMs + logEveryMs;
+    logger.warn({ webhook: this.webhook.name, error: failure }, "a webhook did not take an event; retrying");
+  }
+}

@@ -1,0 +1,70 @@
+/** Implements `PostEvent` on connections that are kept open. Idle ones close by themselves, and keep no process alive. */
+
+import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
+import type { Agent } from "undici";
+import { lazyPackage } from "../../base/lazy-package.ts";
+import { version } from "../../base/version.ts";
+import type { PostEvent } from "./post-event.ts";
+
+const undici = lazyPackage<{ readonly Agent: typeof Agent }>("undici");
+/** Only the status counts. A body is read so that the connection can be used again, and a longer one closes it. */
+const maxResponseBytes = 64 * 1024;
+
+export function createHttpPost(): PostEvent {
+  const agents = new Map<string, Agent>();
+  const agentFor = (protocol: string): Agent => {
+    const agent =
+      agents.get(protocol) ??
+      new (undici().Agent)(protocol === "https:" ? { connect: { secureContext: trust() } } : {});
+    agents.set(protocol, agent);
+    return agent;
+  };
+  return ({ url, token, body }, signal) =>
+    new Promise((resolve, reject) => {
+      const target = new URL(url);
+      const headers = {
+        "content-type": "application/json",
+        "user-agent": `deposito/${version}`,
+        authorization: authorizationOf(target, token),
+      };
+      let request: { abort(reason: Error): void } | undefined;
+      let status = 0;
+      let responseBytes = 0;
+      const end = (error?: Error) => (status >= 200 ? resolve({ status }) : reject(error));
+      signal.addEventListener("abort", () => {
+        request?.abort(signal.reason);
+        end(signal.reason);
+      });
+      agentFor(target.protocol).dispatch(
+        { origin: target.origin, path: target.pathname + target.search, method: "POST", headers, body },
+        {
+          onRequestStart(controller) {
+            request = controller;
+            if (signal.aborted) controller.abort(signal.reason);
+          },
+          onResponseStart: (_, statusCode) => void (status = statusCode),
+          onResponseData(controller, chunk) {
+            responseBytes += chunk.length;
+            if (responseBytes > maxResponseBytes) controller.abort(new Error("the response is too long"));
+          },
+          onResponseEnd: () => end(),
+          onResponseError: (_, error) => end(error),
+        },
+      );
+    });
+}
+
+/** As at MinIO, a token of two words brings its own scheme. */
+function authorizationOf({ username, password }: URL, token: string | undefined): string | undefined {
+  if (token !== undefined) return token.includes(" ") ? token : `Bearer ${token}`;
+  if (username === "" && password === "") return undefined;
+  const bytes = `${username}:${password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return `Basic ${btoa(bytes)}`;
+}
+
+/** By itself, Node trusts only the list that it was built with, and `NODE_EXTRA_CA_CERTS`. */
+function trust(): SecureContext {
+  return createSecureContext({ ca: [...new Set([...getCACertificates("default"), ...getCACertificates("system")])] });
+}

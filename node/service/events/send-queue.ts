@@ -1,0 +1,153 @@
+/**
+ * Decides which of a webhook's events is sent next, how many at once, and when one is given up. It does no I/O, and
+ * holds only sequence numbers. Each name is a lane, of which only the first event is ever sent:
+ *
+ *   fresh ──► in flight ── accepted or given up ──► the lane's next event is fresh
+ *               ▲   └───── fails ──► waiting
+ *               └── due ◄── back-off ──┘
+ */
+
+import { backoffMs } from "../../base/flow/backoff.ts";
+import { type Answer, postDeadlineMs } from "./post-event.ts";
+
+/** The window: how much of the backlog is known here. */
+const maxNames = 10_000;
+const maxEvents = 100_000;
+const minInFlight = 4;
+const maxInFlight = 64;
+/** A failing target gets `minInFlight` requests in this time, however long its backlog is. */
+export const restMs = 1000;
+/** With the deadline of a request, this stays below a minute. */
+const retries = { firstMs: 1000, maxMs: 20_000 };
+const refusedForMs = 10 * 60_000;
+/** One would do for a steady target. One that is going down or coming up accepts some events and fails others. */
+const minProofs = 3;
+const blamedForMs = 24 * 3_600_000;
+/** These tell of the address, the token or the target's state, as redirects do. Other statuses blame the record. */
+const targetStatuses: ReadonlySet<number> = new Set([401, 403, 404, 405, 408, 429, 502, 503, 504]);
+
+interface Lane {
+  readonly name: string;
+  readonly sequences: number[];
+  /** Set once the first event has failed. */
+  failing?: Failing | undefined;
+}
+
+interface Failing {
+  count: number;
+  lastMs: number;
+  /** How often the target has accepted another event between two failures of this one, and when it first did. */
+  proofs: number;
+  firstProofMs: number;
+}
+
+export interface Attempt {
+  readonly lane: Lane;
+  readonly sequence: number;
+}
+
+export class SendQueue {
+  readonly #lanes = new Map<string, Lane>();
+  readonly #fresh: Lane[] = [];
+  readonly #due: Lane[] = [];
+  #waiting: { readonly lane: Lane; readonly dueMs: number }[] = [];
+  #events = 0;
+  #inFlight = 0;
+  #limit = minInFlight;
+  #isRetryNext = false;
+  #restUntilMs = Number.NEGATIVE_INFINITY;
+  #nextScanMs = Number.NEGATIVE_INFINITY;
+  /** When the latest of the accepted requests began. */
+  #acceptedMs = Number.NEGATIVE_INFINITY;
+  /** Since when every answer has blamed a record. */
+  #blamedSinceMs: number | undefined;
+
+  get isFull(): boolean {
+    return this.#lanes.size >= maxNames || this.#events >= maxEvents;
+  }
+
+  get isEmpty(): boolean {
+    return this.#events === 0;
+  }
+
+  /** Infinity if the queue is empty. */
+  oldestSequence(): number {
+    return this.#lanes.values().reduce((min, { sequences: [first = min] }) => Math.min(min, first), Infinity);
+  }
+
+  /** Events must be added in the order of their sequences. */
+  add(name: string, sequence: number): void {
+    this.#events += 1;
+    const known = this.#lanes.get(name);
+    if (known !== undefined) return void known.sequences.push(sequence);
+    const lane = { name, sequences: [sequence] };
+    this.#lanes.set(name, lane);
+    this.#fresh.push(lane);
+  }
+
+  /** The event to send now, if any. Each must be passed to `settle` or `drop`. */
+  take(nowMs: number): Attempt | undefined {
+    if (this.#inFlight >= this.#limit || nowMs < this.#restUntilMs) return undefined;
+    if (nowMs >= this.#nextScanMs) {
+      this.#nextScanMs = nowMs + restMs / 2;
+      for (const { lane, dueMs } of this.#waiting) if (dueMs <= nowMs) this.#due.push(lane);
+      this.#waiting = this.#waiting.filter(({ dueMs }) => dueMs > nowMs);
+    }
+    // They take turns, so that neither starves the other.
+    this.#isRetryNext = !this.#isRetryNext;
+    const lane = (this.#isRetryNext ? this.#due.shift() : undefined) ?? this.#fresh.shift() ?? this.#due.shift();
+    const sequence = lane?.sequences[0];
+    if (lane === undefined || sequence === undefined) return undefined;
+    this.#inFlight += 1;
+    return { lane, sequence };
+  }
+
+  settle(attempt: Attempt, { status, failure, tookMs }: Answer, nowMs: number): "delivered" | "givenUp" | "failed" {
+    if (failure === undefined) {
+      // A target that serves one request at a time must not be given more than it can answer within the deadline.
+      this.#setLimit(this.#limit + (tookMs < postDeadlineMs / 6 ? 1 : -1));
+      this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
+      this.#restUntilMs = nowMs;
+      this.#blamedSinceMs = undefined;
+      this.drop(attempt);
+      return "delivered";
+    }
+    const { lane, sequence } = attempt;
+    const isBlamed = status !== undefined && status >= 400 && !targetStatuses.has(status);
+    // A run of bad records says nothing about the target, and must not slow the good ones behind it.
+    if (!isBlamed || lane.failing !== undefined) {
+      if (this.#limit === minInFlight) this.#restUntilMs = nowMs + restMs;
+      this.#setLimit(this.#limit >> 1);
+    }
+    this.#blamedSinceMs = isBlamed ? (this.#blamedSinceMs ?? nowMs) : undefined;
+    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, proofs: 0, firstProofMs: nowMs });
+    const isProof = this.#acceptedMs >= failing.lastMs;
+    if (isProof && ++failing.proofs === 1) failing.firstProofMs = nowMs;
+    const isRefused = isProof && failing.proofs >= minProofs && nowMs - failing.firstProofMs >= refusedForMs;
+    if (isRefused || (nowMs - (this.#blamedSinceMs ?? nowMs) >= blamedForMs && sequence === this.oldestSequence())) {
+      // So a target that refuses everything loses one event a day.
+      this.#blamedSinceMs = undefined;
+      this.drop(attempt);
+      return "givenUp";
+    }
+    failing.count += 1;
+    failing.lastMs = nowMs;
+    this.#inFlight -= 1;
+    this.#waiting.push({ lane, dueMs: nowMs + backoffMs(retries, failing.count) });
+    return "failed";
+  }
+
+  /** Goes on to the name's next event. */
+  drop({ lane }: Attempt): void {
+    this.#inFlight -= 1;
+    this.#events -= 1;
+    lane.failing = undefined;
+    lane.sequences.shift();
+    if (lane.sequences.length === 0) this.#lanes.delete(lane.name);
+    else this.#fresh.push(lane);
+  }
+
+  #setLimit(limit: number): void {
+    this.#limit = Math.max(minInFlight, Math.min(limit, maxInFlight));
+  }
+}

@@ -1,0 +1,152 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { unlessAborted } from "../../../node/base/flow/abort.ts";
+import { wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
+import type { PostEvent } from "../../../node/service/events/post-event.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+const url = "http://user:password@hook.invalid/in?secret=1";
+type Options = Partial<Parameters<typeof InProcessCluster.start>[0]>;
+
+/** Two nodes, a webhook `hook`, and a bucket `bin` that subscribes to it. */
+async function start(t: TestContext, options: Options = {}) {
+  const target = {
+    accepted: [] as string[],
+    tokens: new Set<string | undefined>(),
+    statusOf: (_name: string): number | Promise<number> => 200,
+  };
+  const postEvent: PostEvent = async ({ token, body }, signal) => {
+    const { Key: name, Records: records } = JSON.parse(body);
+    target.tokens.add(token);
+    const status = await unlessAborted(signal, Promise.resolve(target.statusOf(name)));
+    if (status === 200) target.accepted.push(`${name} ${records[0]?.s3.object.size}`);
+    return { status };
+  };
+  const cluster = await InProcessCluster.start({ nodes: 2, postEvent, ...options }, t);
+  const { service, replication } = cluster.node(1);
+  const { webhooks, buckets } = service;
+  const definition = { name: "hook", url, token: "sesame", clientId: cluster.client };
+  await webhooks.set(definition);
+  const subscriptions = [{ id: "", webhook: "hook", events: ["s3:ObjectCreated:*"] }];
+  await buckets.create(cluster.grant, "bin/", {});
+  await buckets.set(cluster.grant, "bin/", { subscriptions });
+  const lead = (at: number) => {
+    for (const node of cluster.nodes) node.replication.setLeader(cluster.node(at).id);
+  };
+  lead(0);
+  for (const node of cluster.nodes) node.service.start();
+  const status = async () => (await webhooks.list())[0] ?? assert.fail("no webhook");
+  return {
+    cluster,
+    target,
+    webhooks,
+    definition,
+    status,
+    lead,
+    put: (name: string, sizeBytes = 1) => cluster.deposit(0, `bin/${name}`, Buffer.alloc(sizeBytes)),
+    untilBacklog: (count: number) =>
+      cluster.until(async () => (await status()).backlog === count, `a backlog of ${count}`),
+    outboxRows: async () => (await replication.catalog.range({ ...wholeOutboxRange, limit: 10 })).length,
+  };
+}
+
+test("a failing event holds back only its own name, and a new leader goes on in order", async (t) => {
+  const { cluster, target, put, untilBacklog, status, lead } = await start(t);
+  target.statusOf = (name) => (name === "bin/a" ? 500 : 200);
+  await put("a", 1);
+  await put("a", 2);
+  await put("b", 3);
+  await untilBacklog(2);
+  const { lastError, lastDeliveryAt, oldestAgeMs = 0, url: shown } = await status();
+  assert.equal(lastError?.message, "the target responded with status 500");
+  assert.ok(lastDeliveryAt !== undefined && oldestAgeMs > 0);
+  assert.equal(shown, "http://hook.invalid/in");
+  const metrics = await cluster.node(0).metrics.metrics();
+  assert.match(metrics, /^deposito_webhook_backlog_events\{webhook="hook"\} 2$/m);
+  assert.match(metrics, /^deposito_webhook_oldest_age_seconds\{webhook="hook"\} 0\.\d+$/m);
+  lead(1);
+  target.statusOf = () => 200;
+  await untilBacklog(0);
+  assert.deepEqual(target.accepted, ["bin/b 3", "bin/a 1", "bin/a 2"]);
+  assert.deepEqual([...target.tokens], ["sesame"]);
+});
+
+test("a request that hangs ends at its deadline, and the event is sent again", async (t) => {
+  const { target, put, untilBacklog, status } = await start(t);
+  target.statusOf = () => {
+    target.statusOf = () => 200;
+    return new Promise(() => {});
+  };
+  await put("a");
+  await untilBacklog(0);
+  assert.deepEqual(target.accepted, ["bin/a 1"]);
+  assert.equal((await status()).lastError?.message, "the request failed: no response within 30 s");
+});
+
+test("an event that is given up is counted, and its name goes on", async (t) => {
+  const { cluster, target, put, untilBacklog, status } = await start(t);
+  let isFirst = true;
+  target.statusOf = (name) => (name === "bin/a" && isFirst ? 400 : 200);
+  await put("a", 1);
+  await put("a", 2);
+  await cluster.pass(1000);
+  for (const other of ["b", "c"]) {
+    await put(other);
+    await cluster.pass(340_000, 20_000);
+  }
+  await put("last");
+  await untilBacklog(1);
+  isFirst = false;
+  await untilBacklog(0);
+  assert.equal((await status()).givenUp, 1);
+  assert.equal(target.accepted.at(-1), "bin/a 2");
+});
+
+test("a paused webhook collects up to its limit, and only resume sends that", async (t) => {
+  const { cluster, target, webhooks, definition, put, untilBacklog, status } = await start(t);
+  assert.equal(await webhooks.set(definition), false);
+  await webhooks.pause("hook");
+  assert.equal(await webhooks.set({ ...definition, token: "other", limit: 1 }), true);
+  await put("a");
+  await put("b");
+  await cluster.pass(1000);
+  assert.partialDeepStrictEqual(await status(), { pausedFor: "operator", backlog: 1, dropped: 1 });
+  await webhooks.resume("hook");
+  await untilBacklog(0);
+  assert.deepEqual([target.accepted, [...target.tokens]], [["bin/a 1"], ["other"]]);
+});
+
+test("the leader deletes the events of a removed webhook", async (t) => {
+  const { cluster, target, webhooks, put, outboxRows } = await start(t);
+  target.statusOf = () => 503;
+  await put("a");
+  await assert.rejects(webhooks.remove("hook"), { code: "precondition-failed" });
+  await webhooks.remove("hook", { discardsBacklog: true });
+  await cluster.until(async () => (await outboxRows()) === 0, "the outbox is empty");
+  await assert.rejects(webhooks.pause("hook"), { code: "webhook-unknown" });
+});
+
+test("a test event reports the target's status, or why there is none", async (t) => {
+  const { target, webhooks } = await start(t);
+  target.statusOf = () => 401;
+  assert.equal((await webhooks.test("hook")).status, 401);
+  target.statusOf = () => Promise.reject(new Error("connect ECONNREFUSED"));
+  await assert.rejects(webhooks.test("hook"), { code: "webhook-unusable", message: /ECONNREFUSED/ });
+});
+
+for (const [copied, pausedFor, accepted] of [
+  ["n1", "copied", []],
+  ["n2", undefined, ["bin/a 1"]],
+] as const)
+  test(`a copied directory ${pausedFor ? "that leads pauses the webhooks" : "that follows pauses nothing"}`, async (t) => {
+    let isAccepted = false;
+    const accept = async () => void (isAccepted = true);
+    const { cluster, target, put, status, lead } = await start(t, {
+      copiedDirectory: (node) => (node === copied ? { accept } : undefined),
+    });
+    await cluster.until(() => isAccepted, "the copy is accepted");
+    lead(1);
+    await put("a");
+    await cluster.pass(1000);
+    assert.deepEqual([(await status()).pausedFor, target.accepted], [pausedFor, accepted]);
+  });
