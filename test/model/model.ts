@@ -90,6 +90,7 @@ export class Model extends Store {
         "too many replicas",
       );
       this.withinBucketQuotas(() => this.#change(step, by, response));
+      this.#noteEdits(before.entries);
       const refusal = refusalOfPeriods(step, before, this.state);
       if (refusal !== undefined) throw new Refusal(refusal);
       keepPeriods(
@@ -112,6 +113,17 @@ export class Model extends Store {
       this.state = before;
       if (by === "owner") this.#reserveName(step);
       return error.message;
+    }
+  }
+
+  /** A version that changes in place has an event, unless only its replica count or its ACL changes. */
+  #noteEdits(before: readonly Entry[]): void {
+    const others = ({ tag, retention, hold, modifiedAt }: Version) =>
+      JSON.stringify([tag, retention, hold === true, modifiedAt]);
+    for (const version of this.versions()) {
+      const old = before.find(({ serial }) => serial === version.serial);
+      if (old?.kind === "version" && (!hasSameContent(old, version) || others(old) !== others(version)))
+        this.state.events.push({ name: version.name, kind: "written" });
     }
   }
 
@@ -307,7 +319,7 @@ export class Model extends Store {
         const entry = this.pick("http", name, version);
         refuseIf(entry?.kind !== "version" || entry.endedAt === undefined, "no such version");
         refuseIf(entry?.kind === "version" && this.isLocked(entry), "locked");
-        return entry && this.destroy(entry);
+        return entry && this.erase(entry);
       }
       case "purgeFolder": {
         const upTo = this.#numberOf(step.upTo);
@@ -410,7 +422,9 @@ export class Model extends Store {
     refuseIf(Number(content.requestedReplicas) > this.maxReplicas(name), "too many replicas");
     upload.outcome = "completed";
     const isPublic = (content.isPublic && this.takesPublicAcls(name)) || undefined;
-    this.#upload(name, { ...content, size, isPublic, etag: "parts", hasParts: true }, by);
+    // A default that was turned on during the upload applies too.
+    const { encryption = this.defaultEncryption(name) } = content;
+    this.#upload(name, { ...content, size, isPublic, encryption, etag: "parts", hasParts: true }, by);
   }
 
   #s3Copy(step: Step<"s3Copy">, by: Actor): void {
@@ -587,7 +601,7 @@ export class Model extends Store {
     if (entry === undefined) return;
     refuseIf(entry.kind === "version" && this.isLocked(entry, bypass), "locked");
     const wasLatest = this.s3Entries(name)[0] === entry;
-    this.destroy(entry);
+    this.erase(entry);
     const [latest] = this.s3Entries(name);
     if (wasLatest && latest?.kind === "version")
       Object.assign(latest, { endedAt: undefined, ended: undefined, kept: undefined });
@@ -606,7 +620,7 @@ export class Model extends Store {
     // Without its delete markers, a version that stays would become current again.
     const staysWithVersions = ({ kind }: Entry) => kind === "marker" || (kind === "moved" && upTo !== undefined);
     const purged = noncurrent.filter((entry) => (staysWithVersions(entry) ? kept.length === 0 : !kept.includes(entry)));
-    for (const entry of purged) this.destroy(entry);
+    for (const entry of purged) this.erase(entry);
     if (locked.length > 0) return "partly locked";
     return purged.length > 0 ? "ok" : "idle";
   }

@@ -1,7 +1,9 @@
 /** Runs a sequence against a server and the model, and shrinks it if they differ. */
+
 import assert, { AssertionError } from "node:assert/strict";
 import fc from "fast-check";
 import { Comparison } from "./compare.ts";
+import { compareEvents } from "./events.ts";
 import { Difference, text as textOf, withSharedReads } from "./listings.ts";
 import { Model } from "./model.ts";
 import { requestFor, s3 } from "./requests.ts";
@@ -61,6 +63,7 @@ export async function run(
       model.maintain(({ name, number }) => noncurrent.some((each) => each.name === name && each.version === number));
       model.takeSnapshot();
       await comparison.after(step, noncurrent, done % readAllEvery === 0 || done === steps.length);
+      compareEvents(step, model, server.takeEvents?.());
     }
     return undefined;
   } catch (error) {

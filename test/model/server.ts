@@ -56,6 +56,8 @@ export interface Server {
   send(request: Request): Promise<Response>;
   /** Advances the clock and returns the new time. */
   advance(ms: number): number;
+  /** Returns the events since the last call, as `ObjectCreated:Put alpha/a`. */
+  takeEvents?(): readonly string[];
   /** Resolves when the leader has applied all rules. */
   maintain(): Promise<void>;
   close(): Promise<void>;
@@ -245,6 +247,8 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
     lastSeenWallMs: 0,
     alive: true,
   });
+  const events: string[] = [];
+  replication.events.listen((applied) => events.push(...applied.map(({ name, file }) => `${name} ${file}`)));
   const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
   return {
     isS3Only: false,
@@ -260,6 +264,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
       const { secret } = (await sessions.openKey(clientId, token)) ?? assert.fail("the link has no temporary key");
       return { clientId, secret, token };
     },
+    takeEvents: () => events.splice(0),
     changeCount: () => replication.applied,
     advance: (ms) => (wallMs += ms),
     async maintain() {

@@ -152,6 +152,8 @@ export class Store {
     encryption: undefined as ServerEncryption | undefined,
     /** Names that have permanently lost a delete marker, so it is unknown when they had no file. */
     forgotten: new Set<Name>(),
+    /** The events that have not been compared yet, the oldest first. */
+    events: [] as { readonly name: Name; readonly kind: "written" | "deleted" | "marked" }[],
   };
 
   next(): number {
@@ -348,6 +350,12 @@ export class Store {
     this.state.entries = this.state.entries.filter((each) => each !== entry);
   }
 
+  /** Destroys an entry because a request or a period says so, and not because another takes its place. */
+  erase(entry: Entry): void {
+    this.destroy(entry);
+    if (entry.s3 !== undefined) this.state.events.push({ name: entry.name, kind: "deleted" });
+  }
+
   /** A replica count that was not explicitly requested is reset when the rules that set it stop applying. */
   countAfterMove({ name, requestedReplicas, replicas }: Version, to: Name): ReplicaCounts {
     const isSame = this.rule(name, "replicas") === this.rule(to, "replicas") && this.rule(name, "later") === undefined;
@@ -398,11 +406,14 @@ export class Store {
       depositedAt: now,
     };
     this.state.entries.unshift(version);
+    this.state.events.push({ name, kind: "written" });
     return version;
   }
 
   /** A deletion without a version id. */
   remove(name: Name, preservesBytes = false): void {
+    if (this.bucket(name).versioned) this.state.events.push({ name, kind: "marked" });
+    else if (this.current(name) !== undefined) this.state.events.push({ name, kind: "deleted" });
     const marker = this.#endCurrent(name, "deleted", preservesBytes);
     if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, endedAt: this.now });
   }
@@ -410,6 +421,8 @@ export class Store {
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
   moveOut(version: Version): { to: number } {
     const { serial, name, since, number, endedAt = this.now } = version;
+    if (version.endedAt === undefined && !this.bucket(name).versioned)
+      this.state.events.push({ name, kind: "deleted" });
     // Without an undo history, the pointer lasts as long as the delete marker that the move leaves.
     const { status, versioned } = this.bucket(name);
     const isOfS3 = status === "Enabled" || (versioned === true && !this.keepsUndo(name));
@@ -456,7 +469,7 @@ export class Store {
     const newer = new Map(names.flatMap((name) => this.#countNewer(name)));
     for (const entry of this.state.entries.toReversed()) {
       if (!this.#isExpired(entry, newer.get(entry))) continue;
-      if (entry.kind !== "marker" || this.s3Entries(entry.name).at(-1) === entry) this.destroy(entry);
+      if (entry.kind !== "marker" || this.s3Entries(entry.name).at(-1) === entry) this.erase(entry);
     }
     for (const name of names) this.#expireLoneMarker(name);
     const undo = this.versions().filter(({ s3 }) => s3 === undefined);
@@ -483,8 +496,7 @@ export class Store {
   #expireLoneMarker(name: Name): void {
     const days = this.rule(name, "deleteAfterDays") ?? 0;
     const [only, other] = this.s3Entries(name);
-    if (days > 0 && only?.kind === "marker" && other === undefined && this.#isOlder(only.since, days))
-      this.destroy(only);
+    if (days > 0 && only?.kind === "marker" && other === undefined && this.#isOlder(only.since, days)) this.erase(only);
   }
 
   #isOlder(since: number, days: number): boolean {

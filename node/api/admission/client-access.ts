@@ -5,6 +5,8 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import type { EventRequest } from "../../catalog/events/file-events.ts";
+import { maxRequestFactLength } from "../../catalog/events/outbox.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import { type ApiResponse, type CredentialGuard, requesterOf } from "../exchange.ts";
@@ -50,6 +52,7 @@ export class ClientAccess {
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     describeConnection(grant, response);
     grant.onChange = response.locals.audit?.onChange;
+    grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
     // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
     if (grant.canChange || grant.temporaryKey !== undefined || (grant.hasDocuments && anonymous === undefined))
@@ -101,4 +104,10 @@ function describeConnection(grant: Grant, { req: request }: ApiResponse): void {
     userAgent,
   };
   grant.access.describe({ connection });
+}
+
+function eventRequestOf({ req: request, locals }: ApiResponse): EventRequest {
+  const facts = [locals.requestId, request.ip, request.headers["user-agent"]];
+  const [id, address, userAgent] = facts.map((text) => text?.slice(0, maxRequestFactLength));
+  return { id, address, userAgent };
 }

@@ -7,7 +7,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf, FileCommand } from "../commands/command-types.ts";
-import { isSameForReaders } from "../model/attributes.ts";
 import { type FileName, isHidden, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
 import type { DeleteMarker, FileRecord, WallMs } from "../model/types.ts";
@@ -97,8 +96,8 @@ function subjectsOf(change: DecidedChange): readonly Subject[] {
           ];
     case "remove": {
       const removed = records.find((each) => each.before?.name === target)?.before;
-      const isDestroyed = command.isPermanent === true || removed?.ended !== undefined;
-      return isDestroyed ? destroyed(removed) : vacated(change, target);
+      const isVersion = removed?.ended !== undefined || (command.isPermanent === true && removed?.s3Version === "own");
+      return isVersion ? destroyed(removed) : vacated(change, target);
     }
     case "remove-entry": {
       // As in S3, an older version that becomes current again has no event.
@@ -127,14 +126,15 @@ function isUnchanged(command: CommandOf<"deposit">, before: FileRecord | undefin
 
 const deleted: EventName = "ObjectRemoved:Delete";
 
-/** S3 changes other metadata by copying an object onto itself, so such an edit is a copy. */
+/** S3 changes other metadata by copying an object onto itself, so such an edit is a copy. An ACL has no event. */
 function editNames(command: FileCommand, before: FileRecord, after: FileRecord): readonly EventName[] {
   if (!isShown(after)) return [];
-  const isCopy =
-    (command.type === "edit" && command.isNewVersion === true) ||
-    before.contentType !== after.contentType ||
-    !isSameForReaders(before.attributes, after.attributes);
-  if (isCopy) return ["ObjectCreated:Copy"];
+  const [old, now] = [before, after].map(({ contentType, attributes }) => {
+    const { tags: _, retention: __, isHeld: ___, isPublic: ____, ...others } = attributes ?? {};
+    return { contentType, ...others };
+  });
+  if ((command.type === "edit" && command.isNewVersion === true) || !isDeepStrictEqual(old, now))
+    return ["ObjectCreated:Copy"];
   const differs = (field: "tags" | "retention" | "isHeld") =>
     !isDeepStrictEqual(before.attributes?.[field], after.attributes?.[field]);
   const names: EventName[] = [];
@@ -152,7 +152,8 @@ function vacated({ records, markers }: DecidedChange, file: FileName | undefined
 }
 
 function destroyed(record: FileRecord | undefined): readonly Subject[] {
-  return record !== undefined && isShown(record) ? [{ ...created(deleted, record), record: undefined }] : [];
+  if (record === undefined || !isShown(record)) return [];
+  return [{ name: deleted, file: originalName(record.name) ?? record.name, versionId: versionIdOf(record) }];
 }
 
 function created(name: EventName, record: FileRecord): Subject {

@@ -6,9 +6,10 @@
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, type Fields, idOf, textOf, uuidField } from "../codec/fields.ts";
 import { choice, type Field, integer, optional, rowOf, verbatim } from "../codec/layouts.ts";
-import type { CommandOf } from "../commands/command-types.ts";
+import type { CommandOf, FileCommand } from "../commands/command-types.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { readFolderRow } from "../folders/read-folders.ts";
+import { originalName } from "../model/names.ts";
 import type { CatalogView, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { outboxKey, parseOutboxKey } from "../tables/event-keys.ts";
@@ -58,8 +59,15 @@ function encodeOutboxRow(event: FileEvent): Uint8Array {
   return encodeFields(row.write({ ...event, record }) as Fields);
 }
 
-/** The subscriptions of the bucket that contains `name`. */
-export function readSubscriptions(view: CatalogView, clientId: ClientId, name: string): readonly Subscription[] {
+/** Whether a bucket in which the command changes a file has subscriptions. */
+export function hasSubscriptions(view: CatalogView, command: FileCommand): boolean {
+  if (readWebhooks(view).length === 0) return false;
+  const { clientId, name } = command;
+  const names = [originalName(name) ?? name, (command.type === "edit" ? command.newName : undefined) ?? name];
+  return names.some((each) => readSubscriptions(view, clientId, each).length > 0);
+}
+
+function readSubscriptions(view: CatalogView, clientId: ClientId, name: string): readonly Subscription[] {
   return readFolderRow(view, clientId, bucketOf(name))?.settings?.subscriptions ?? [];
 }
 

@@ -24,6 +24,8 @@ const bookkeeping: ReadonlySet<number | undefined> = new Set([
   table.remoteTask,
   table.remoteObject,
   table.objectEntry,
+  table.backlog,
+  table.outbox,
   table.command,
   table.commandJournal,
   table.response,

@@ -189,7 +189,7 @@ export class PendingDeposit {
   command(bytes: BytesFields): CommandOf<"deposit"> {
     const { grant, name, metadata, computedAttributes, isNewVersion, completes, keepsNoncurrent, isRevert } =
       this.request;
-    const { aclAsOf, aclOf, imported } = this.request;
+    const { aclAsOf, aclOf, imported, via } = this.request;
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
     const contentType = metadata.contentType ?? this.#typeToSet();
@@ -215,6 +215,7 @@ export class PendingDeposit {
       isAddOnly: this.#needsStandIn ? undefined : this.request.isAddOnly,
       isRevert,
       imported,
+      ...(via !== undefined && this.#hasFeature("events") && { via }),
       ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
       ...bytes,
     };

@@ -80,6 +80,8 @@ export interface DepositRequest extends RequestContext, DepositLimits {
   /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
   readonly completes?: CompletedUpload | undefined;
   readonly preconditions: Preconditions;
+  /** How the bytes came, if not as the body of a request. It names the event. */
+  readonly via?: "copy" | "form" | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
   /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */

@@ -7,6 +7,10 @@ import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, onlyAdding } from "../../catalog/apply/access/decide-access-keys.ts";
+import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
+import type { Command } from "../../catalog/commands/command-types.ts";
+import type { EventRequest } from "../../catalog/events/file-events.ts";
+import { hasSubscriptions } from "../../catalog/events/outbox.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
 import { hasUploadTag } from "../../catalog/model/multipart-names.ts";
@@ -97,6 +101,8 @@ export class Grant {
   readonly anonymous: PublicAccess | undefined;
   /** Called for each change made with this grant. A grant belongs to a single request. */
   onChange: ChangeListener | undefined;
+  /** Describes the request for the events of its changes. */
+  describeRequest: (() => EventRequest) | undefined;
   readonly #identity: Identity;
   #session: SessionClaims | undefined;
 
@@ -215,6 +221,13 @@ export class Grant {
     const grant = new Grant(identity, this.provenBy);
     grant.onChange = this.onChange;
     return grant;
+  }
+
+  /** What a command takes from its request: the proof of the key, and the description if a webhook may get an event. */
+  fieldsFor(command: Command): { readonly provenBy: SecretFingerprint | undefined; readonly request?: EventRequest } {
+    const { provenBy, describeRequest } = this;
+    const isWanted = isFileCommand(command) && hasSubscriptions(this.#identity.catalog, command);
+    return isWanted && describeRequest !== undefined ? { provenBy, request: describeRequest() } : { provenBy };
   }
 
   /** Whether authenticating again would still yield this grant. */

@@ -17,7 +17,7 @@ type Proposer = Pick<Replication, "propose">;
  * @throws {DepositoError} as `Replication.propose`
  */
 export function proposeAs(grant: Grant, target: Proposer, proposal: ProposalRequest): Promise<Outcome> {
-  return proposeAudited(grant.onChange, target, { ...proposal, provenBy: grant.provenBy } as ProposalRequest);
+  return proposeAudited(grant.onChange, target, { ...proposal, ...grant.fieldsFor(proposal) } as ProposalRequest);
 }
 
 /** Like `proposeAs`, for several commands that fit into one entry. Returns an outcome for each. */
@@ -26,9 +26,9 @@ export async function proposeAllAs(
   batch: Pick<BatchProposer, "proposeBatch">,
   proposals: readonly (FileCommand & Pick<ProposalRequest, "requester">)[],
 ): Promise<readonly Outcome[]> {
-  const { onChange, provenBy } = grant;
+  const { onChange } = grant;
   const results = await batch
-    .proposeBatch(proposals.map((proposal) => ({ ...proposal, provenBy })))
+    .proposeBatch(proposals.map((proposal) => ({ ...proposal, ...grant.fieldsFor(proposal) })))
     .catch(asExpectedError);
   const isError = results instanceof DepositoError;
   for (const [at, proposal] of proposals.entries())

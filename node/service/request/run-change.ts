@@ -197,7 +197,7 @@ export function buildProposal(
   return {
     ...commandForLevel(readLevel(catalog), command),
     ...storeFlag,
-    provenBy: grant.provenBy,
+    ...grant.fieldsFor(command),
     requester: { isAborted, id },
   };
 }

@@ -1,9 +1,13 @@
 /** Checks the invariants of a catalog by recomputing them from its rows. */
+
 import assert from "node:assert/strict";
 import type { BlobId, ClientId } from "../../../node/base/ids.ts";
 import { isRecentCommand } from "../../../node/catalog/apply/apply.ts";
 import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import { uuidText } from "../../../node/catalog/codec/uuid-bytes.ts";
+import { readBacklog } from "../../../node/catalog/events/backlog.ts";
+import { outboxEntryOf } from "../../../node/catalog/events/outbox.ts";
+import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { bucketOf, decodeFolder, type Folder } from "../../../node/catalog/folders/folder.ts";
 import { readPrefixes } from "../../../node/catalog/folders/read-folders.ts";
 import { noncurrentName, originalName, type PublicName } from "../../../node/catalog/model/names.ts";
@@ -19,6 +23,7 @@ import type {
 import { placementMembers } from "../../../node/catalog/placement/members.ts";
 import { hasRemoteReplica, nodeReplicaCount } from "../../../node/catalog/placement/remote-replica.ts";
 import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
+import { outboxRange } from "../../../node/catalog/tables/event-keys.ts";
 import {
   allFilesRange,
   blobRange,
@@ -73,6 +78,16 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
     allClients(catalog).flatMap(({ clientId }) => foldersOf(catalog, clientId)),
   );
   checkRecentCommands(catalog);
+  checkBacklogs(catalog);
+}
+
+function checkBacklogs(catalog: TestCatalog): void {
+  for (const { id } of readWebhooks(catalog)) {
+    const entries = catalog.range(outboxRange(id)).map(outboxEntryOf);
+    const { count, lastSequence } = readBacklog(catalog, id);
+    assert.equal(count, entries.length, "a backlog counts its webhook's events");
+    assert.ok(entries.every(({ sequence }) => sequence <= lastSequence));
+  }
 }
 
 /** All files, including hidden ones. */

@@ -111,6 +111,7 @@ export async function postObject(
     computedAttributes: () => body.computedAttributes,
     preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
     isNewVersion: true,
+    via: "form",
     expectsContinue: false,
     ...requestContextOf({ grant, response }),
     sendContinue: () => undefined,

@@ -271,6 +271,7 @@ async function copyBytes(options: S3Options, exchange: S3Exchange, copy: Copy): 
     aclOf: metadata.attributes?.isPublic === undefined ? source.record.blob.blobId : undefined,
     preconditions,
     isNewVersion: true,
+    via: "copy",
     blobId,
     ...idempotentContext(exchange, { name, operation: "deposit" }),
   });

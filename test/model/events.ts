@@ -1,0 +1,30 @@
+/** Compares the events of a step, and of the maintenance after it, with those that the model expects. */
+import { Difference } from "./listings.ts";
+import { names, type Operation, type Step } from "./steps.ts";
+import type { Store } from "./store.ts";
+
+/** Any other operation that writes a version is a copy. */
+const writtenBy: Partial<Record<Operation, string>> = {
+  s3Put: "Put",
+  put: "Put",
+  completeUpload: "CompleteMultipartUpload",
+  tag: "PutTagging",
+  retain: "PutRetention",
+  hold: "PutLegalHold",
+};
+
+/** `seen` is undefined for a server whose events are not observed. Only the order within each name is promised. */
+export function compareEvents({ operation }: Step, store: Store, seen: readonly string[] | undefined): void {
+  const eventNames = {
+    written: `ObjectCreated:${writtenBy[operation] ?? "Copy"}`,
+    deleted: "ObjectRemoved:Delete",
+    marked: "ObjectRemoved:DeleteMarkerCreated",
+  };
+  const expected = store.state.events.splice(0).map(({ name, kind }) => `${eventNames[kind]} ${name}`);
+  if (seen === undefined) return;
+  const position = (event: string) => names.findIndex((name) => event.endsWith(` ${name}`));
+  const [actual, wanted] = [seen, expected].map((events) =>
+    events.toSorted((one, other) => position(one) - position(other)).join(", "),
+  );
+  if (actual !== wanted) throw new Difference(`the events of ${operation}`, `[${actual}], but expected [${wanted}]`);
+}
