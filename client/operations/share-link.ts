@@ -2,6 +2,7 @@
 
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
+import { featureLevels } from "../base/feature-levels.ts";
 import { encodeName } from "../base/names.ts";
 import { isSessionToken } from "../base/session-token.ts";
 import { hexOf } from "../base/sha256.ts";
@@ -9,9 +10,6 @@ import { type Abortable, type Connection, readJson } from "../connection/connect
 import { clusterStatus } from "../connection/response-checks.ts";
 import type { LinkJson } from "../session-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
-
-/** From this feature level on, a node signs each link with a temporary key. */
-const temporaryKeysLevel = 6;
 
 export interface SharedFile {
   /** The URL at which links are served. The signature does not cover its path, which a proxy removes. */
@@ -84,7 +82,7 @@ export async function createLink(connection: Connection, options: ShareOptions):
   const reachable = (link: string, base: string) =>
     apiUrl === undefined ? link : base + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
   // A link that is signed here cannot be ended, and lets its readers test guesses of the secret.
-  if (status.level >= temporaryKeysLevel || isSessionToken(secret)) {
+  if (status.level >= featureLevels.temporaryKeys || isSessionToken(secret)) {
     const request = {
       method: "POST",
       path: `/v1/links/${encodeName(name)}`,

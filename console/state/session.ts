@@ -5,6 +5,7 @@
  */
 
 import { batch, computed, signal } from "@preact/signals";
+import { featureLevels } from "../../client/base/feature-levels.ts";
 import {
   type ClientAccount,
   DepositoClient,
@@ -46,7 +47,7 @@ export const endpoints = signal<readonly string[]>([baseUrl]);
 
 /** Whether a node that supports this level can be a fallback. An older one would refuse the token, and so sign out. */
 export function acceptsSessions(level: number): boolean {
-  return level >= 4;
+  return level >= featureLevels.sessions;
 }
 
 /** A short retry limit, for requests that the user waits for and can repeat. */

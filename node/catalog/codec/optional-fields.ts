@@ -8,6 +8,8 @@
  * (`level.ts`), and no node writes it below that level. An unknown field number is refused: it belongs to a level that
  * this build does not know, and a node that ignored it would diverge from the other nodes.
  */
+
+import { firstLevel } from "../model/level.ts";
 import { type Fields, fieldsOf, integerOf, listOf, malformed } from "./fields.ts";
 import type { RowCursor } from "./row-cursor.ts";
 
@@ -104,7 +106,7 @@ export class OptionalFields<T extends object> {
 
   /** The lowest cluster level that allows all fields set in `values`. */
   levelOf(values: T): number {
-    let lowest = 1;
+    let lowest = firstLevel;
     for (const { name, level } of this.#inOrder) {
       const value = values[name];
       if (value !== undefined) lowest = Math.max(lowest, typeof level === "function" ? level(value) : level);

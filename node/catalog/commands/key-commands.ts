@@ -3,6 +3,7 @@
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
 import { type Field, integer, optional, verbatim } from "../codec/layouts.ts";
+import { featureLevels } from "../model/level.ts";
 import type { WallMs } from "../model/types.ts";
 import { type AccessKey, chosenKeyFields, type KeyId } from "../tables/access-keys.ts";
 import { sealedSecretOf } from "../tables/row-codec.ts";
@@ -24,7 +25,7 @@ const id: Field<ClientId> = { write: uuidField, read: idOf };
 const sha256: Field<Sha256> = { write: sha256Field, read: sha256Of };
 
 export const setRootKeyLayout = {
-  level: 4,
+  level: featureLevels.chosenKeys,
   fields: {
     keyId: id,
     secretHash: sha256,
@@ -35,7 +36,7 @@ export const setRootKeyLayout = {
     at: integer,
   },
   extras: {
-    sealedSecret: { number: 1, level: 4, ...verbatim(sealedSecretOf) },
+    sealedSecret: { number: 1, level: featureLevels.chosenKeys, ...verbatim(sealedSecretOf) },
     name: chosenKeyFields.name,
     isSecretChosen: chosenKeyFields.isSecretChosen,
   },

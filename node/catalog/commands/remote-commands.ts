@@ -4,6 +4,7 @@ import type { BlobId, ClusterId, LogIndex } from "../../base/ids.ts";
 import { flagOf } from "../codec/fields.ts";
 import { bool, choice, type Field, integer, logIndex, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import type {
   ObjectId,
   RemoteBackup,
@@ -152,7 +153,7 @@ export type RemoteCommand =
     } & OfRemote)
   | ({ readonly type: "note-scrub"; readonly position: ScrubPosition } & OfRemote);
 
-const level = 4;
+const level = featureLevels.remotes;
 const at = integer;
 const extra = <T>(number: number, field: Field<T>) => ({ number, level, ...field });
 const storesResponse = extra(1, verbatim(flagOf));
@@ -229,7 +230,7 @@ export const remoteCommandLayouts = {
         rowOf<FinishedBackup>({ id: remoteText, sizeBytes: integer, fingerprint: optional(remoteText) }),
       ),
       expire: extra(3, repeated(remoteText)),
-      damaged: { number: 4, level: 5, ...remoteText },
+      damaged: { number: 4, level: featureLevels.remoteEvidence, ...remoteText },
     },
   },
 } as const;
@@ -237,17 +238,17 @@ export const remoteCommandLayouts = {
 /** A later part of the same table. */
 export const remoteEvidenceLayouts = {
   "mark-remote": {
-    level: 5,
+    level: featureLevels.remoteEvidence,
     fields: { remoteId, mark: markField, after: optional(remoteText), cause: choice(markCauses) },
   },
-  "note-unknown": { level: 5, fields: { remoteId, since: logIndex, unknown: unknownField } },
-  "note-scrub": { level: 5, fields: { remoteId, position: scrubField } },
+  "note-unknown": { level: featureLevels.remoteEvidence, fields: { remoteId, since: logIndex, unknown: unknownField } },
+  "note-scrub": { level: featureLevels.remoteEvidence, fields: { remoteId, position: scrubField } },
   "note-owner": {
-    level: 5,
+    level: featureLevels.remoteEvidence,
     fields: { remoteId, isForeign: bool },
     extras: {
-      provenInTerm: { number: 1, level: 6, ...integer },
-      isContested: { number: 2, level: 6, ...verbatim(flagOf) },
+      provenInTerm: { number: 1, level: featureLevels.provenOwner, ...integer },
+      isContested: { number: 2, level: featureLevels.provenOwner, ...verbatim(flagOf) },
     },
   },
 } as const;

@@ -3,6 +3,7 @@
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { flagOf, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
 import { bool, type Field, integer, repeated, verbatim } from "../codec/layouts.ts";
+import { featureLevels } from "../model/level.ts";
 import { type Person, personField } from "../model/people.ts";
 import type { Rights } from "../model/rights.ts";
 import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
@@ -81,8 +82,8 @@ export type PersonCommand =
     })
   | { readonly type: "remove-lapsed"; readonly keyIds: readonly KeyId[]; readonly at: WallMs };
 
-const level = 5;
-const groupLevel = 6;
+const level = featureLevels.users;
+const groupLevel = featureLevels.accounts;
 const id: Field<ClientId> = { write: uuidField, read: idOf };
 const secretHash: Field<Sha256> = { write: sha256Field, read: sha256Of };
 const flag = { level, ...verbatim(flagOf) };
@@ -105,19 +106,19 @@ export const userCommandLayouts = {
       detach: { number: 10, ...policyNames },
       ifRights: { number: 11, level, ...rightsField },
       ifPolicies: { number: 12, ...policyNames },
-      endsSessions: { number: 13, ...flag, level: 6 },
+      endsSessions: { number: 13, ...flag, level: featureLevels.accounts },
     },
   },
   "set-policy": {
     level,
     fields: { clientId: id, policy: policyNameField, document: policyDocumentField, rights: rightsField, at: integer },
-    extras: { ...request, isExact: { number: 3, ...flag, level: 6 } },
+    extras: { ...request, isExact: { number: 3, ...flag, level: featureLevels.exactPolicies } },
   },
   "remove-policy": { level, fields: { clientId: id, policy: policyNameField }, extras: request },
   "end-sessions": {
     level,
     fields: { clientId: id, keyId: id },
-    extras: { ...request, ofLinks: { number: 3, ...flag, level: 6 } },
+    extras: { ...request, ofLinks: { number: 3, ...flag, level: featureLevels.temporaryKeys } },
   },
   "set-group": {
     level: groupLevel,
@@ -138,7 +139,7 @@ export const userCommandLayouts = {
 
 export const personCommandLayouts = {
   "set-person": {
-    level: 6,
+    level: featureLevels.people,
     fields: {
       clientId: id,
       keyId: id,
@@ -149,5 +150,5 @@ export const personCommandLayouts = {
       at: integer,
     },
   },
-  "remove-lapsed": { level: 6, fields: { keyIds: repeated(id), at: integer } },
+  "remove-lapsed": { level: featureLevels.people, fields: { keyIds: repeated(id), at: integer } },
 } as const;

@@ -13,6 +13,7 @@ import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fie
 import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
 import { type Subscription, subscriptionsField } from "../events/subscriptions.ts";
+import { featureLevels } from "../model/level.ts";
 import { maxAttributeLength, maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { WallMs } from "../model/types.ts";
@@ -79,7 +80,7 @@ export interface SubfolderEpoch {
   readonly epoch: LogIndex;
 }
 
-const level = 4;
+const level = featureLevels.folderAndVersionRows;
 const text = (maxLength: number) => verbatim((value) => textOf(value, maxLength));
 const pairs = repeated(repeated(text(maxAttributeLength)));
 const settingDefinitions: Definitions<BucketSettings> = {
@@ -93,10 +94,10 @@ const settingDefinitions: Definitions<BucketSettings> = {
   ownership: { number: 3, level, ...choice(ownerships) },
   blocks: { number: 4, level, ...repeated(choice(publicBlocks)) },
   isSuspended: { number: 5, level, ...verbatim(flagOf) },
-  hasMinioKeys: { number: 6, level: 6, ...verbatim(flagOf) },
-  idleUploadsMs: { number: 7, level: 6, ...integer },
-  quotaBytes: { number: 8, level: 6, ...integer },
-  subscriptions: { number: 9, level: 6, ...subscriptionsField },
+  hasMinioKeys: { number: 6, level: featureLevels.bucketOptions, ...verbatim(flagOf) },
+  idleUploadsMs: { number: 7, level: featureLevels.bucketOptions, ...integer },
+  quotaBytes: { number: 8, level: featureLevels.bucketOptions, ...integer },
+  subscriptions: { number: 9, level: featureLevels.events, ...subscriptionsField },
 };
 
 /** Encodes an object of optional fields as a single field of a row or a command. */
@@ -124,11 +125,11 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   historySince: { number: 7, level, ...integer },
   subfolderEpochs: {
     number: 8,
-    level: 5,
+    level: featureLevels.datedAcls,
     ...repeated(rowOf<SubfolderEpoch>({ prefix: text(maxNameBytes), epoch: logIndex })),
   },
-  versionedAt: { number: 9, level: 6, ...integer },
-  policy: { number: 10, level: 6, ...text(maxPolicyBytes) },
+  versionedAt: { number: 9, level: featureLevels.separatePeriods, ...integer },
+  policy: { number: 10, level: featureLevels.exactPolicies, ...text(maxPolicyBytes) },
 });
 
 /** Returns undefined if nothing is set, in which case the folder has no row. */

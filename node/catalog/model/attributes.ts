@@ -6,40 +6,46 @@ import { isDeepStrictEqual } from "node:util";
 import { booleanOf, choiceOf, type Fields, fieldsOf, integerOf, listOf, malformed, textOf } from "../codec/fields.ts";
 import { choice, type Field, rowOf, verbatim } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
+import { featureLevels } from "./level.ts";
 import { maxAttributeLength, maxFileParts } from "./limits.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes, type Retention, retentionModes } from "./types.ts";
 /** The latest time that a JavaScript `Date` can represent. */
 export const maxDateMs = 8.64e15;
-const level3Algorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
+const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
 const checksumScopes = ["bytes", "parts"] as const;
 
 export const partSizesField: Field<readonly number[]> = { write: runsOf, read: partSizesOf };
 
 export const fileAttributes = new OptionalFields<FileAttributes>({
-  s3Tag: text(1, 2),
+  s3Tag: text(1, featureLevels.s3Objects),
   checksum: {
     number: 2,
-    level: ({ algorithm }) => (level3Algorithms.includes(algorithm) ? 3 : 2),
+    level: ({ algorithm }) =>
+      laterAlgorithms.includes(algorithm) ? featureLevels.moreChecksums : featureLevels.s3Objects,
     write: ({ algorithm, value, of }) => [checksumAlgorithms.indexOf(algorithm), value, checksumScopes.indexOf(of)],
     read: checksumOf,
   },
-  partSizes: { number: 3, level: 2, ...partSizesField },
-  cacheControl: text(4, 2),
-  contentDisposition: text(5, 2),
-  contentEncoding: text(6, 2),
-  contentLanguage: text(7, 2),
-  expires: text(8, 2),
-  metadata: stringMap(9, 2),
-  tags: stringMap(10, 2),
+  partSizes: { number: 3, level: featureLevels.s3Objects, ...partSizesField },
+  cacheControl: text(4, featureLevels.s3Objects),
+  contentDisposition: text(5, featureLevels.s3Objects),
+  contentEncoding: text(6, featureLevels.s3Objects),
+  contentLanguage: text(7, featureLevels.s3Objects),
+  expires: text(8, featureLevels.s3Objects),
+  metadata: stringMap(9, featureLevels.s3Objects),
+  tags: stringMap(10, featureLevels.s3Objects),
   // Stored as a number, which takes a third of the space of the text.
-  sourceModifiedAt: { number: 11, level: 3, write: timeField, read: timeOf },
-  sourceMode: text(12, 3),
-  partChecksums: text(13, 2),
-  description: text(14, 3),
-  isPublic: { number: 15, level: 3, write: (value) => value, read: booleanOf },
-  retention: { number: 16, level: 3, ...rowOf<Retention>({ mode: choice(retentionModes), until: verbatim(untilOf) }) },
-  isHeld: { number: 17, level: 3, write: (value) => value, read: booleanOf },
-  uploadId: text(18, 5),
+  sourceModifiedAt: { number: 11, level: featureLevels.recordAttributes, write: timeField, read: timeOf },
+  sourceMode: text(12, featureLevels.recordAttributes),
+  partChecksums: text(13, featureLevels.s3Objects),
+  description: text(14, featureLevels.recordAttributes),
+  isPublic: { number: 15, level: featureLevels.publications, write: (value) => value, read: booleanOf },
+  retention: {
+    number: 16,
+    level: featureLevels.locks,
+    ...rowOf<Retention>({ mode: choice(retentionModes), until: verbatim(untilOf) }),
+  },
+  isHeld: { number: 17, level: featureLevels.locks, write: (value) => value, read: booleanOf },
+  uploadId: text(18, featureLevels.uploadOutcomes),
 });
 
 /** The attributes that the API shows in a file's record, including in lists and in stored responses. */

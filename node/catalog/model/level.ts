@@ -20,8 +20,19 @@ export const firstLevel = 1;
  */
 export const currentLevel = 6;
 
-/** The level at which each rule or feature takes effect. */
-const featureLevels = {
+/**
+ * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
+ * take their levels from here. `client/base/feature-levels.ts` repeats those that clients need.
+ */
+export const featureLevels = {
+  /** Each secret is also stored sealed, so that S3's signatures can be verified. */
+  sealedSecrets: 2,
+  /** Files have S3's attributes, such as tags and checksums, and may be made by multipart uploads. */
+  s3Objects: 2,
+  /** Names may be hidden or long, end in a slash, and have empty segments. */
+  s3Names: 2,
+  /** A client can be relabelled, disabled, and given a quota. */
+  clientSettings: 2,
   /** A node that is being removed keeps its replicas until the nodes that are marked `away` also have theirs. */
   silentNodesKeepReplicas: 2,
   /** A precondition may match a file's S3 ETag as well as its content tag (the SHA-256). */
@@ -65,6 +76,26 @@ const featureLevels = {
   renewalTime: 3,
   /** A record keeps the version and time at which its bytes were deposited (`origin`) when its other fields change. */
   versionOrigin: 3,
+  /** Clients have access keys and can be removed, and the last use of each secret is recorded. */
+  accessKeys: 3,
+  /** Folders have rules, by which files expire. */
+  folderRules: 3,
+  /** Folders and files can be public. */
+  publications: 3,
+  /** Replaced and removed files can be kept as noncurrent versions. */
+  versions: 3,
+  /** Object Lock: retentions and legal holds. */
+  locks: 3,
+  /** An edit can rename a file. */
+  moves: 3,
+  /** A file may have a description, and the time and mode of its source. */
+  recordAttributes: 3,
+  /** S3's checksums include SHA-512 and MD5. */
+  moreChecksums: 3,
+  /** Names may contain control characters. */
+  controlCharacters: 3,
+  /** No node seals cursors with a fast hash of the admin token any more. */
+  derivedCursorKey: 3,
   /**
    * Each configured folder has its own row, and each name has a version history with delete markers and moves. The
    * earlier rules are in `apply/legacy/`.
@@ -82,6 +113,14 @@ const featureLevels = {
   invitations: 4,
   /** One of a file's replicas may lie on a remote (`remote-types.ts`). */
   remotes: 4,
+  /** The root key, and keys with a chosen name or secret, or with several folders. */
+  chosenKeys: 4,
+  /** Every node accepts the console's session tokens. */
+  sessions: 4,
+  /** A member has a machine, and its role, zone and machine can be changed. */
+  memberSettings: 4,
+  /** A default replica count that the cluster was too small for is raised when it grows. */
+  cappedCounts: 4,
   /** Every change of rules passes `folders/periods.ts`, and a folder's own rules are stored apart from S3's settings. */
   guardedPeriods: 5,
   /** A public ACL counts only if it was asked for since its folder was last unpublished (`folders/public-access.ts`). */
@@ -110,6 +149,8 @@ const featureLevels = {
   replacedRootKeys: 5,
   /** Users, their policies and service accounts, and sessions that can be ended. */
   users: 5,
+  /** Versions and delete markers from MinIO keep their ids and times. */
+  imports: 5,
   /** The trash and S3's noncurrent versions each have their own period, and a rename passes the gate for periods. */
   separatePeriods: 6,
   /** A remote's `owner` has a form that earlier releases refuse, and deleting in bulk needs proof of sole ownership. */
@@ -132,6 +173,12 @@ const featureLevels = {
   bucketUsage: 6,
   /** Files may be encrypted, and a folder or the store may demand that (`seal.ts`). */
   encryption: 6,
+  /** A link is signed with a temporary key, and a key's links can be ended. */
+  temporaryKeys: 6,
+  /** People who sign in through an identity provider. */
+  people: 6,
+  /** The store has settings of its own (`tables/store-settings.ts`). */
+  storeSettings: 6,
   /** Webhooks, subscriptions and the outbox (`events/`). File commands say how their request came. */
   events: 6,
 } as const satisfies Readonly<Record<string, number>>;

@@ -6,6 +6,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Brand, Version } from "../../base/ids.ts";
 import type { ByteSlice } from "../codec/row-cursor.ts";
+import { featureLevels, firstLevel } from "./level.ts";
 
 /** A file's name: 1 to 1088 bytes of UTF-8, `/` allowed inside and at its end; see `parseFileName`. */
 export type FileName = Brand<string, "FileName">;
@@ -119,12 +120,13 @@ export function parseStoredName(text: string): FileName {
 
 /** The lowest cluster level that allows this name. */
 export function levelOfName(name: FileName): number {
-  if (sortedTargetIn(name) !== undefined) return 6;
-  if (controlCharacter.test(isHidden(name) ? name.slice(hiddenPrefix.length) : name)) return 3;
+  if (sortedTargetIn(name) !== undefined) return featureLevels.uploadsByBucket;
+  if (controlCharacter.test(isHidden(name) ? name.slice(hiddenPrefix.length) : name))
+    return featureLevels.controlCharacters;
   const isPlain = !isHidden(name) && !name.endsWith("/") && !name.includes("//");
   return isPlain && (name.length <= maxPlainNameBytes / 3 || Buffer.byteLength(name, "utf8") <= maxPlainNameBytes)
-    ? 1
-    : 2;
+    ? firstLevel
+    : featureLevels.s3Names;
 }
 
 /** The fast path for most names: printable ASCII with no segment that starts with a dot needs only a length check. */

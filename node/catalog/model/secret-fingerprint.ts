@@ -6,6 +6,7 @@
 import type { Brand, Sha256 } from "../../base/ids.ts";
 import { HexBytes } from "../codec/field-writer.ts";
 import { malformed } from "../codec/fields.ts";
+import { firstLevel } from "./level.ts";
 
 /** The first 8 bytes of a secret's hash, in hexadecimal: enough to distinguish the secrets of one client. */
 export type SecretFingerprint = Brand<string, "SecretMark">;
@@ -18,7 +19,7 @@ export function secretFingerprint(secretHash: Sha256): SecretFingerprint {
 
 /** Encodes a command's optional `provenBy` field: the fingerprint of the secret that authenticated the request. */
 export const provenByField = {
-  level: 1,
+  level: firstLevel,
   write: (fingerprint: SecretFingerprint) => new HexBytes(fingerprint),
   read: (value: unknown): SecretFingerprint => {
     if (!Buffer.isBuffer(value) || value.length !== fingerprintBytes) throw malformed("a secret's fingerprint", value);

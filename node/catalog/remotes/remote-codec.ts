@@ -28,6 +28,7 @@ import {
   writeRow,
 } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import {
   addressings,
   type ObjectEntry,
@@ -113,7 +114,7 @@ const remoteColumns = columnsOf({
   ...remoteInfoLayout,
   backups: repeated(backupField),
 } satisfies Layout<Omit<RemoteRecord, keyof RemoteEvidence>>);
-const level = 5;
+const level = featureLevels.remoteEvidence;
 const evidenceFields = new OptionalFields<RemoteEvidence>({
   mark: { number: 1, level, ...markField },
   markedAt: { number: 2, level, ...logIndex },
@@ -123,8 +124,8 @@ const evidenceFields = new OptionalFields<RemoteEvidence>({
   heldUpTo: { number: 6, level, ...logIndex },
   scrub: { number: 7, level, ...scrubField },
   isForeign: { number: 8, level, ...verbatim(flagOf) },
-  provenInTerm: { number: 9, level: 6, ...integer },
-  contestedAt: { number: 10, level: 6, ...logIndex },
+  provenInTerm: { number: 9, level: featureLevels.provenOwner, ...integer },
+  contestedAt: { number: 10, level: featureLevels.provenOwner, ...logIndex },
 });
 
 export const remotesRow = repeated<RemoteRecord>({

@@ -31,6 +31,7 @@ import {
 import { integer, repeated, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { type KeyName, parseKeyName } from "../model/key-names.ts";
+import { featureLevels } from "../model/level.ts";
 import { maxLabelLength } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import { type Person, personField } from "../model/people.ts";
@@ -121,34 +122,34 @@ export function publicIdOf({ keyId, name }: Pick<AccessKey, "keyId" | "name">): 
   return name ?? keyId;
 }
 
-const flag = { level: 4, write: (value: true) => value, read: flagOf } as const;
+const flag = { level: featureLevels.chosenKeys, write: (value: true) => value, read: flagOf } as const;
 
 /** The optional fields that a key's row shares with the commands that create it. */
 export const chosenKeyFields = {
-  name: { number: 3, level: 4, write: (name: KeyName) => name, read: keyNameOf },
+  name: { number: 3, level: featureLevels.chosenKeys, write: (name: KeyName) => name, read: keyNameOf },
   isSecretChosen: { number: 4, ...flag },
   otherFolders: {
     number: 5,
-    level: 4,
+    level: featureLevels.chosenKeys,
     write: (folders: readonly string[]) => folders,
     read: (value: unknown): readonly string[] => listOf(value).map((folder) => textOf(folder, maxNameBytes)),
   },
-  isNotAdmin: { number: 15, ...flag, level: 6 },
+  isNotAdmin: { number: 15, ...flag, level: featureLevels.accounts },
 } as const;
 
 export const maxDescriptionLength = 1024;
 
 /** The optional fields of users and service accounts, which their rows share with `add-key`. */
 export const userKeyFields = {
-  isUser: { number: 6, ...flag, level: 5 },
-  rights: { number: 7, level: 5, ...rightsField },
-  policies: { number: 8, level: 5, ...repeated(policyNameField) },
-  isDisabled: { number: 9, ...flag, level: 5 },
-  hasPublishedPassword: { number: 10, ...flag, level: 5 },
-  parent: { number: 11, level: 5, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },
-  description: { number: 12, level: 5, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
-  policyDocument: { number: 13, level: 5, ...policyDocumentField },
-  isPolicyExact: { number: 18, ...flag, level: 6 },
+  isUser: { number: 6, ...flag, level: featureLevels.users },
+  rights: { number: 7, level: featureLevels.users, ...rightsField },
+  policies: { number: 8, level: featureLevels.users, ...repeated(policyNameField) },
+  isDisabled: { number: 9, ...flag, level: featureLevels.users },
+  hasPublishedPassword: { number: 10, ...flag, level: featureLevels.users },
+  parent: { number: 11, level: featureLevels.users, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },
+  description: { number: 12, level: featureLevels.users, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
+  policyDocument: { number: 13, level: featureLevels.users, ...policyDocumentField },
+  isPolicyExact: { number: 18, ...flag, level: featureLevels.exactPolicies },
 } as const;
 
 type ExtraName =
@@ -163,16 +164,16 @@ type ExtraName =
   | keyof typeof chosenKeyFields
   | keyof typeof userKeyFields;
 const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
-  usedAt: { number: 1, level: 3, write: (value) => value, read: integerOf },
+  usedAt: { number: 1, level: featureLevels.accessKeys, write: (value) => value, read: integerOf },
   isRoot: { number: 2, ...flag },
   ...chosenKeyFields,
   ...userKeyFields,
-  sessionEpoch: { number: 14, level: 5, ...integer },
-  groups: { number: 16, level: 6, ...repeated(groupNameField) },
-  linkEpoch: { number: 21, level: 6, ...integer },
-  madeKeys: { number: 17, level: 6, ...repeated<KeyId>({ write: uuidField, read: idOf }) },
-  person: { number: 19, level: 6, ...personField },
-  isExternal: { number: 20, ...flag, level: 6 },
+  sessionEpoch: { number: 14, level: featureLevels.users, ...integer },
+  groups: { number: 16, level: featureLevels.accounts, ...repeated(groupNameField) },
+  linkEpoch: { number: 21, level: featureLevels.temporaryKeys, ...integer },
+  madeKeys: { number: 17, level: featureLevels.accounts, ...repeated<KeyId>({ write: uuidField, read: idOf }) },
+  person: { number: 19, level: featureLevels.people, ...personField },
+  isExternal: { number: 20, ...flag, level: featureLevels.people },
 });
 const decodeCache = new DecodeCache<AccessKey>();
 /** Every request with a chosen id reads an index row. */

@@ -20,14 +20,20 @@ import {
   writeSequenceOf,
 } from "../codec/fields.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import type { MemberInfo, MemberRecord, MemberRole, MemberState } from "../model/types.ts";
 
 const roles: readonly MemberRole[] = ["voter", "storage"];
 const states: readonly MemberState[] = ["member", "draining", "leaving", "lost"];
 const extras = new OptionalFields<Pick<MemberInfo, "machine" | "isAutomatic" | "isStarting">>({
-  machine: { number: 1, level: 4, write: (value) => value, read: (value) => textOf(value, 255) },
-  isAutomatic: { number: 2, level: 4, write: (value) => value, read: flagOf },
-  isStarting: { number: 3, level: 4, write: (value) => value, read: flagOf },
+  machine: {
+    number: 1,
+    level: featureLevels.memberSettings,
+    write: (value) => value,
+    read: (value) => textOf(value, 255),
+  },
+  isAutomatic: { number: 2, level: featureLevels.memberSettings, write: (value) => value, read: flagOf },
+  isStarting: { number: 3, level: featureLevels.invitations, write: (value) => value, read: flagOf },
 });
 
 export function encodeMembers(members: readonly MemberRecord[]): Uint8Array {

@@ -27,6 +27,7 @@ import {
   orNull,
   patchFolderList,
 } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import { maxAttributeLength, maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes, type PublicName } from "../model/names.ts";
 import type { CatalogView } from "../model/types.ts";
@@ -68,7 +69,7 @@ export function parsePublicName(text: string): PublicName | undefined {
   return namePattern.test(text) ? (text as PublicName) : undefined;
 }
 
-const level = 3;
+const level = featureLevels.publications;
 const flag = { level, write: (value: true) => value, read: flagOf } as const;
 const prefixes = { level, ...repeated(verbatim((value) => textOf(value, maxNameBytes))) } as const;
 const text = (maxLength: number) => ({ level, ...verbatim((value) => textOf(value, maxLength)) });
@@ -86,7 +87,7 @@ const definitions: Definitions<PublicationSettings> = {
   policy: { number: 7, ...text(maxPolicyBytes), level: levelOfPolicy },
   readsMarked: { number: 8, ...flag },
   blocks: { number: 10, ...prefixes }, // commands use number 9 for another field
-  byPolicy: { number: 13, level: 6, ...choice(["reads", "writes"] as const) }, // and 11 and 12
+  byPolicy: { number: 13, level: featureLevels.exactPolicies, ...choice(["reads", "writes"] as const) }, // and 11 and 12
 };
 export const publicationFields = new OptionalFields(definitions);
 /** The same fields in a command, where each may also be null. */

@@ -32,6 +32,7 @@ import {
 import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { attributeFields, attributesOf } from "../model/attributes.ts";
+import { featureLevels } from "../model/level.ts";
 import { maxContentTypeLength, maxLabelLength, maxSealedSecretBytes } from "../model/limits.ts";
 import { type FileName, maxStoredNameLength, parseStoredName } from "../model/names.ts";
 import { sealField } from "../model/seal.ts";
@@ -81,17 +82,25 @@ const holderCodes: readonly ("present" | "yielding" | ReplicaLane)[] = [
 const endReasons: readonly VersionEnd["how"][] = ["replaced", "removed"];
 
 const clientExtras = new OptionalFields<ClientSettings>({
-  isDisabled: { number: 1, level: 2, write: (value) => value, read: flagOf },
-  quotaBytes: { number: 2, level: 2, write: (value) => value, read: integerOf },
-  sealedSecret: { number: 3, level: 2, write: (value) => value, read: sealedSecretOf },
-  usedAt: { number: 4, level: 3, write: (value) => value, read: integerOf },
-  hasRules: { number: 5, level: 3, write: (value) => value, read: flagOf },
-  noncurrent: { number: 6, level: 3, ...rowOf<NoncurrentTotals>({ files: integer, bytes: integer }) },
-  evictedUpTo: { number: 7, level: 3, write: (value) => value, read: integerOf },
-  versionBytes: { number: 8, level: 4, ...integer },
-  folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: integer, changedBy: verbatim(logIndexOf) }) },
-  sessionEpoch: { number: 10, level: 5, ...integer },
-  linkEpoch: { number: 11, level: 6, ...integer },
+  isDisabled: { number: 1, level: featureLevels.clientSettings, write: (value) => value, read: flagOf },
+  quotaBytes: { number: 2, level: featureLevels.clientSettings, write: (value) => value, read: integerOf },
+  sealedSecret: { number: 3, level: featureLevels.sealedSecrets, write: (value) => value, read: sealedSecretOf },
+  usedAt: { number: 4, level: featureLevels.accessKeys, write: (value) => value, read: integerOf },
+  hasRules: { number: 5, level: featureLevels.folderRules, write: (value) => value, read: flagOf },
+  noncurrent: {
+    number: 6,
+    level: featureLevels.versions,
+    ...rowOf<NoncurrentTotals>({ files: integer, bytes: integer }),
+  },
+  evictedUpTo: { number: 7, level: featureLevels.versions, write: (value) => value, read: integerOf },
+  versionBytes: { number: 8, level: featureLevels.folderAndVersionRows, ...integer },
+  folders: {
+    number: 9,
+    level: featureLevels.folderAndVersionRows,
+    ...rowOf<FolderTotals>({ count: integer, changedBy: verbatim(logIndexOf) }),
+  },
+  sessionEpoch: { number: 10, level: featureLevels.users, ...integer },
+  linkEpoch: { number: 11, level: featureLevels.temporaryKeys, ...integer },
 });
 export const historyPlaceField = rowOf<HistoryPlace>({ name: verbatim(fileNameOf), position: verbatim(versionOf) });
 export const importedIdField: Field<ImportedId> = {
@@ -119,27 +128,31 @@ export const fileExtras = new OptionalFields<
   > &
     Pick<FileBlob, "seal" | "plainId">
 >({
-  modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
-  attributes: { number: 2, level: 2, write: attributeFields, read: attributesOf },
-  hasDefaultCount: { number: 3, level: 3, write: (value) => value, read: flagOf },
-  origin: { number: 4, level: 3, ...rowOf<Origin>({ version: verbatim(versionOf), at: integer }) },
-  renewedAt: { number: 7, level: 3, write: (value) => value, read: integerOf },
+  modifiedAt: { number: 1, level: featureLevels.separateModifiedTime, write: (value) => value, read: integerOf },
+  attributes: { number: 2, level: featureLevels.s3Objects, write: attributeFields, read: attributesOf },
+  hasDefaultCount: { number: 3, level: featureLevels.defaultCountFlag, write: (value) => value, read: flagOf },
+  origin: {
+    number: 4,
+    level: featureLevels.versionOrigin,
+    ...rowOf<Origin>({ version: verbatim(versionOf), at: integer }),
+  },
+  renewedAt: { number: 7, level: featureLevels.renewalTime, write: (value) => value, read: integerOf },
   earlier: {
     number: 6,
-    level: 3,
+    level: featureLevels.versions,
     ...repeated(rowOf<CurrentPeriod>({ from: integer, to: integer, how: choice(endReasons) })),
   },
-  ended: { number: 5, level: 3, ...rowOf<VersionEnd>({ how: choice(endReasons), at: integer }) },
-  s3Version: { number: 8, level: 3, ...choice(["own", "null", "displaced"]) },
-  namedAt: { number: 9, level: 4, ...integer },
-  aclEpoch: { number: 10, level: 4, ...integer },
-  cappedFrom: { number: 11, level: 4, ...verbatim(replicaCountOf) },
-  remote: { number: 12, level: 4, ...remoteReplicaField },
-  endedBy: { number: 13, level: 5, ...verbatim(logIndexOf) },
-  movedFrom: { number: 14, level: 5, ...historyPlaceField },
-  importedId: { number: 15, level: 5, ...importedIdField },
-  seal: { number: 16, level: 6, ...sealField },
-  plainId: { number: 17, level: 6, write: uuidField, read: idOf },
+  ended: { number: 5, level: featureLevels.versions, ...rowOf<VersionEnd>({ how: choice(endReasons), at: integer }) },
+  s3Version: { number: 8, level: featureLevels.versions, ...choice(["own", "null", "displaced"]) },
+  namedAt: { number: 9, level: featureLevels.folderAndVersionRows, ...integer },
+  aclEpoch: { number: 10, level: featureLevels.folderAndVersionRows, ...integer },
+  cappedFrom: { number: 11, level: featureLevels.cappedCounts, ...verbatim(replicaCountOf) },
+  remote: { number: 12, level: featureLevels.remotes, ...remoteReplicaField },
+  endedBy: { number: 13, level: featureLevels.guardedPeriods, ...verbatim(logIndexOf) },
+  movedFrom: { number: 14, level: featureLevels.moveOrigins, ...historyPlaceField },
+  importedId: { number: 15, level: featureLevels.imports, ...importedIdField },
+  seal: { number: 16, level: featureLevels.encryption, ...sealField },
+  plainId: { number: 17, level: featureLevels.encryption, write: uuidField, read: idOf },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

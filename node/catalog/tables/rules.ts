@@ -14,7 +14,7 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, fieldsOf, flagOf, listOf, replicaCountOf, textOf } from "../codec/fields.ts";
 import { choice, type Field, integer, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull, patchFolderList } from "../codec/optional-fields.ts";
-import { hasFeature } from "../model/level.ts";
+import { featureLevels, hasFeature } from "../model/level.ts";
 import { isHidden, maxNameBytes } from "../model/names.ts";
 import type { RemoteId } from "../model/remote-types.ts";
 import {
@@ -106,7 +106,7 @@ export const foreverMs = 36_500 * 86_400_000;
 /** In characters. */
 export const maxLifecycleLength = 65_536;
 
-const level = 3;
+const level = featureLevels.folderRules;
 const count = verbatim(replicaCountOf);
 const definitions: Definitions<RequestedRules> = {
   replicas: { number: 1, level, ...count },
@@ -118,9 +118,9 @@ const definitions: Definitions<RequestedRules> = {
   retention: { number: 7, level, ...rowOf<DefaultRetention>({ mode: choice(retentionModes), forMs: integer }) },
   endUploadsMs: { number: 8, level, ...integer },
   lifecycle: { number: 10, level, ...verbatim((value) => textOf(value, maxLifecycleLength)) },
-  expiresLoneMarkers: { number: 12, level: 4, ...verbatim(flagOf) }, // commands use numbers 9, 11 and 13 for other fields
-  remote: { number: 14, level: 4, ...remoteRuleField },
-  encryption: { number: 19, level: 6, ...choice(serverSealKinds) },
+  expiresLoneMarkers: { number: 12, level: featureLevels.folderAndVersionRows, ...verbatim(flagOf) }, // commands use numbers 9, 11 and 13 for other fields
+  remote: { number: 14, level: featureLevels.remotes, ...remoteRuleField },
+  encryption: { number: 19, level: featureLevels.encryption, ...choice(serverSealKinds) },
 };
 /** The fields in a command, where each may also be null. */
 export const ruleChangeFields = orNull(definitions);
@@ -129,14 +129,19 @@ const ownFields = new OptionalFields(
 );
 export const ruleFields = new OptionalFields<Rules>({
   ...definitions,
-  own: { number: 15, level: 5, write: (own) => ownFields.list(own), read: (value) => ownFields.readList(value) },
+  own: {
+    number: 15,
+    level: featureLevels.guardedPeriods,
+    write: (own) => ownFields.list(own),
+    read: (value) => ownFields.readList(value),
+  },
   trashMs: {
     number: 17,
-    level: 6,
+    level: featureLevels.separatePeriods,
     write: (ms) => (ms === "inherited" ? null : ms),
     read: (value) => (value === null ? "inherited" : integer.read(value)),
   },
-  filtered: { number: 18, level: 6, ...filteredRulesField },
+  filtered: { number: 18, level: featureLevels.filteredLifecycle, ...filteredRulesField },
 });
 
 const decodeCache = new DecodeCache<readonly FolderRules[]>();

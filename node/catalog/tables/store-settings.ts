@@ -4,6 +4,7 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields } from "../codec/fields.ts";
 import { choice, integer } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import { type CatalogView, type ServerSealKind, serverSealKinds } from "../model/types.ts";
 import { storeSettingsKey } from "./keys.ts";
 
@@ -21,8 +22,8 @@ export type StoreSettingsChange = OrNull<StoreSettings>;
 export const foundingSettings: StoreSettings = { idleUploadsMs: 7 * 86_400_000 };
 
 const definitions: Definitions<StoreSettings> = {
-  idleUploadsMs: { number: 1, level: 6, ...integer },
-  encryption: { number: 20, level: 6, ...choice(serverSealKinds) },
+  idleUploadsMs: { number: 1, level: featureLevels.bucketOptions, ...integer },
+  encryption: { number: 20, level: featureLevels.encryption, ...choice(serverSealKinds) },
 };
 export const storeSettingFields = orNull(definitions);
 const decodeCache = new DecodeCache<StoreSettings>();

@@ -18,6 +18,7 @@ import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, option
 import { choice, type Field, integer, type Layout, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { uuidFrom, uuidToBytes } from "../codec/uuid-bytes.ts";
+import { featureLevels } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
 import type { CatalogView, DeleteMarker, EventBase, FileRecord, HistoryPlace, WallMs } from "../model/types.ts";
 import type { Row } from "../tables/read-rows.ts";
@@ -74,11 +75,11 @@ const common = {
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
 const markerRow = rowWithExtrasOf<Omit<Stored<DeleteMarker>, "importedId">, Pick<DeleteMarker, "importedId">>(
   { ...common, movedTo: optional(name) },
-  { importedId: { number: 1, level: 5, ...importedIdField } },
+  { importedId: { number: 1, level: featureLevels.imports, ...importedIdField } },
 );
 const movedRow = rowWithExtrasOf<Omit<Stored<MoveEvent>, "movedFrom" | "importedId">, Pick<MoveEvent, "movedFrom">>(
   { ...common, since: integer, to: historyPlaceField },
-  { movedFrom: { number: 1, level: 5, ...historyPlaceField } },
+  { movedFrom: { number: 1, level: featureLevels.moveOrigins, ...historyPlaceField } },
 );
 export const entryRefField = rowOf<EntryRef>({ type: choice(entryTypes), position });
 

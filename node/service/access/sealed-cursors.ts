@@ -9,6 +9,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { parseClientId } from "../../base/ids.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { type ClusterSecrets, deriveKeys, seal, unseal } from "../../base/sealing.ts";
+import { currentLevel, hasFeature } from "../../catalog/model/level.ts";
 import { parseStoredName } from "../../catalog/model/names.ts";
 import type { FileCursor } from "../types.ts";
 
@@ -21,8 +22,6 @@ export interface SealedCursorsOptions extends ClusterSecrets {
   readonly random: Pick<RandomSource, "secret">;
 }
 
-/** From this level on, the cluster has no old nodes that seal with a fast hash of the admin token. */
-const derivedKeyLevel = 3;
 const clientIdLength = 36;
 
 export class SealedCursors {
@@ -61,7 +60,7 @@ export class SealedCursors {
    */
   #legacyKeys(): readonly Uint8Array[] {
     const { adminToken, level } = this.#options;
-    if (level() >= derivedKeyLevel) return [];
+    if (hasFeature(level(), "derivedCursorKey")) return [];
     return [new Uint8Array(hkdfSync("sha256", adminToken, "", "places in lists of files", 32))];
   }
 }
@@ -69,5 +68,5 @@ export class SealedCursors {
 /** Returns an instance with a random key that no other node has. */
 export function localSealedCursors(): SealedCursors {
   const [secret = "", clusterId = ""] = [1, 2].map(() => systemRandom.secret(32).toString("base64url"));
-  return new SealedCursors({ secret, clusterId, adminToken: "", level: () => derivedKeyLevel, random: systemRandom });
+  return new SealedCursors({ secret, clusterId, adminToken: "", level: () => currentLevel, random: systemRandom });
 }

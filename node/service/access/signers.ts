@@ -8,6 +8,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
@@ -25,9 +26,6 @@ export interface SignersOptions {
   readonly logger: Logger;
 }
 
-/** The first cluster level at which the catalog accepts sealed secrets. */
-const sealingLevel = 2;
-
 export class Signers {
   readonly #options: SignersOptions;
   /** Clients and keys whose secret could not be decrypted because it was sealed under a previous cluster secret. */
@@ -41,7 +39,7 @@ export class Signers {
   /** Returns the `sealedSecret` field for the command that sets a new secret. @throws {DepositoError} `encryption-key-missing` */
   async seal(clientId: ClientId, secret: string): Promise<{ readonly sealedSecret?: Uint8Array }> {
     const { sealedSecrets, replication } = this.#options;
-    if (sealedSecrets === undefined || readLevel(replication.catalog) < sealingLevel) return {};
+    if (sealedSecrets === undefined || !hasFeature(readLevel(replication.catalog), "sealedSecrets")) return {};
     return { sealedSecret: await sealedSecrets.seal({ clientId }, secret) };
   }
 

@@ -162,7 +162,7 @@ export function nameFromPath(folder: string): string {
 /** @throws {DepositoError} `forbidden` if nodes of the previous release could not apply the change */
 function requireLevelFor({ replication }: FolderOptions, change: PublicationChange): void {
   const level = readLevel(replication.catalog);
-  if (level < 3 || changeFields.levelOf(change) <= level) return;
+  if (!hasFeature(level, "publications") || changeFields.levelOf(change) <= level) return;
   throw new DepositoError(
     "forbidden",
     `a policy with a ?, with several * in a resource, or of over ${maxAttributeLength} characters needs feature level 4, and the cluster is at level ${level}: finish its upgrade first`,
