@@ -287,3 +287,42 @@ tests:
             exp_annotations:
               summary: The backlog of the remote slow has been growing for hours.
               description: Files arrive faster than they are uploaded. Check the remote's rate limit and the leader's bandwidth.
+  - name: webhooks that are behind, paused or losing events, beside a healthy one
+    interval: 1m
+    input_series:
+      - { series: 'deposito_webhook_oldest_age_seconds{job="depot", webhook="dead"}', values: "0+60x90" }
+      - { series: 'deposito_webhook_oldest_age_seconds{job="depot", webhook="well"}', values: "1x90" }
+      - { series: 'deposito_webhook_backlog_events{job="depot", webhook="well"}', values: "9x90" }
+      - { series: 'deposito_webhook_limit_events{job="depot", webhook="well"}', values: "100x90" }
+      - { series: 'deposito_webhook_paused{job="depot", webhook="well"}', values: "0x90" }
+      - { series: 'deposito_webhook_lost_events_total{job="depot", webhook="well", cause="dropped"}', values: "3x90" }
+      - { series: 'deposito_webhook_backlog_events{job="depot", webhook="held"}', values: "100x90" }
+      - { series: 'deposito_webhook_limit_events{job="depot", webhook="held"}', values: "100x90" }
+      - { series: 'deposito_webhook_paused{job="depot", webhook="held"}', values: "1x90" }
+      - { series: 'deposito_webhook_lost_events_total{job="depot", webhook="held", cause="dropped"}', values: "0+1x90" }
+    alert_rule_test:
+      - eval_time: 70m
+        alertname: DepositoWebhookBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, webhook: dead }
+            exp_annotations:
+              summary: Events for the webhook dead are piling up.
+              description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+          - exp_labels: { severity: warning, job: depot, webhook: held }
+            exp_annotations:
+              summary: Events for the webhook held are piling up.
+              description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+      - eval_time: 70m
+        alertname: DepositoWebhookPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, webhook: held }
+            exp_annotations:
+              summary: The webhook held is paused, and events wait for it.
+              description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
+      - eval_time: 70m
+        alertname: DepositoEventsLost
+        exp_alerts:
+          - exp_labels: { severity: critical, job: depot, webhook: held, cause: dropped }
+            exp_annotations:
+              summary: "The webhook held has lost events: dropped."
+              description: Its receiver has missed changes. The leader's log names the events that were given up.

@@ -6,6 +6,7 @@
 import type { LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { RemoteCommand } from "../commands/remote-commands.ts";
+import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
 import { refuse } from "../model/preconditions.ts";
 import {
@@ -27,6 +28,7 @@ import {
 } from "../remotes/read-remotes.ts";
 import { putRemote, putRemoteScanDue } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
+import { webhooksKey } from "../tables/event-keys.ts";
 import { migrationKey } from "../tables/keys.ts";
 import {
   decideAssignRemote,
@@ -113,6 +115,9 @@ function noteOwner(
   const movesUp = remote.contestedAt === undefined ? isContested : provenInTerm !== remote.provenInTerm;
   const contestedAt = movesUp ? index : remote.contestedAt;
   putRemote(draft, remote.id, { ...remote, isForeign: isForeign || undefined, provenInTerm, contestedAt });
+  // Another store writes to the remote, so this one may be a copy.
+  const webhooks = isForeign && remote.isForeign !== true ? pausedWebhooks(draft, "copied") : undefined;
+  if (webhooks !== undefined) draft.write(webhooksKey, webhooks);
   return { type: "done" };
 }
 

@@ -6,9 +6,11 @@
 import { type LogIndex, logIndex, term, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Configuration } from "../../raft/types.ts";
+import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { firstLevel, hasFeature } from "../model/level.ts";
 import type { CatalogView, Founding, MemberInfo, MemberRecord, Write } from "../model/types.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
+import { webhooksKey } from "../tables/event-keys.ts";
 import { ancestorsKey, levelKey, membersKey, storeSettingsKey } from "../tables/keys.ts";
 import { encodeAncestors, readLineage } from "../tables/lineage.ts";
 import { encodeMembers, levelOfMember } from "../tables/member-codec.ts";
@@ -65,7 +67,7 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
 /**
  * The writes that turn a backup's catalog into the initial catalog of a new cluster. The log index and the file
  * versions continue from the backup, but the memberships are new. Nodes that are not in the new cluster are marked as
- * lost, so that their replicas are reassigned.
+ * lost, so that their replicas are reassigned. The webhooks are paused.
  */
 export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
   const before = readMeta(backup);
@@ -77,6 +79,8 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
   const rows = [{ key: membersKey, value: encodeMembers(sorted([...current, ...lost])) }];
   if (hasFeature(founding.level, "lineage"))
     rows.push({ key: ancestorsKey, value: encodeAncestors(readLineage(backup)) });
+  const webhooks = pausedWebhooks(backup, "restored");
+  if (webhooks !== undefined) rows.push({ key: webhooksKey, value: webhooks });
   const digest = new DigestAccumulator(before.digest);
   for (const { key, value } of rows) {
     const replaced = backup.get(key);

@@ -13,6 +13,7 @@ import { type ClusterId, logIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { seal, unseal } from "../../base/sealing.ts";
 import { encodeFields } from "../../catalog/codec/fields.ts";
+import { encodeWebhooks, readWebhooks, type Webhook } from "../../catalog/events/webhooks.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { remotesRow } from "../../catalog/remotes/remote-codec.ts";
@@ -63,10 +64,22 @@ export function restoredRows(cover: BackupCover, changes: RowChanges): ReviseRow
       const accessKey = decodeAccessKey(parseAccessKeyKey(key), value);
       return encodeAccessKey({ ...accessKey, sealedSecret: reseal(accessKey.keyId, accessKey.sealedSecret) });
     }
+    if (key[0] === table.webhooks)
+      return encodeWebhooks(readWebhooks({ get: () => value }).map((each) => restoredWebhook(each, cover, changes)));
     if (!isRemotesKey(key)) return undefined;
     const remotes = readRemotes({ get: () => value }).map((remote) => restoredRemote(remote, cover, changes));
     return encodeFields([remotesRow.write(remotes)]);
   };
+}
+
+/** A token that the old cluster's secret does not open stays as it is. */
+function restoredWebhook(webhook: Webhook, cover: BackupCover, changes: RowChanges): Webhook {
+  const [newKey = Buffer.alloc(0)] = changes.sealingKeys.remotes;
+  const old = new RemoteSecrets(cover.sealingKeys.remotes.map(decodeKey), nonceFor(newKey, ""));
+  const sealedToken =
+    webhook.sealedToken &&
+    old.resealToken(webhook.sealedToken, (token) => new RemoteSecrets([newKey], nonceFor(newKey, `token ${token}`)));
+  return sealedToken === undefined ? webhook : { ...webhook, sealedToken };
 }
 
 function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowChanges): RemoteRecord {

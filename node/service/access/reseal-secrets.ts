@@ -1,12 +1,13 @@
 /**
- * A background job that re-encrypts (reseals) the stored secrets of all clients, access keys and remotes under the
- * current key: the encryption key, or else a new cluster secret, so that the operator can remove the old one.
+ * A background job that re-encrypts (reseals) the stored secrets of all clients, access keys, remotes and webhooks under
+ * the current key: the encryption key, or else a new cluster secret, so that the operator can remove the old one.
  */
 
 import { asExpectedError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
@@ -60,7 +61,7 @@ function hasEncryptionKey({ remotes }: Options): boolean {
 }
 
 async function resealAll(options: Options, signal: AbortSignal): Promise<number> {
-  let count = await resealRemotes(options);
+  let count = (await resealRemotes(options)) + (await resealTokens(options));
   if (options.sealedSecrets === undefined) return count;
   count += await resealKeys(options, signal);
   for (let after: ClientRecord["clientId"] | undefined; !signal.aborted; ) {
@@ -93,6 +94,17 @@ async function resealRemotes({ replication, remotes, logger }: Options): Promise
       ...sealed,
     });
     if (outcome.type === "refused") throw refusalError(outcome);
+    count += 1;
+  }
+  return count;
+}
+
+async function resealTokens({ replication, remotes }: Options): Promise<number> {
+  let count = 0;
+  for (const { name, sealedToken: replacesToken } of readWebhooks(replication.catalog)) {
+    const sealedToken = replacesToken && (await remotes.secrets()).resealToken(replacesToken);
+    if (sealedToken === undefined) continue;
+    await replication.propose({ type: "set-webhook", name, sealedToken });
     count += 1;
   }
   return count;

@@ -7,6 +7,7 @@ import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Signers } from "../access/signers.ts";
+import { type WebhookFigures, webhookFigures } from "../events/webhook-metrics.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, Signer } from "../types.ts";
 
@@ -29,6 +30,7 @@ export interface Monitoring {
   /** The client that has the root key, if there is one. */
   rootClient(): ClientId | undefined;
   capacity(status: Pick<ClusterStatus, "nodes">): Capacity;
+  webhooks(): readonly WebhookFigures[];
 }
 
 export function monitoring(
@@ -38,6 +40,7 @@ export function monitoring(
   return {
     signer: (accessKey) => signers.observer(accessKey),
     rootClient: () => readRootKey(replication.catalog)?.clientId,
+    webhooks: () => webhookFigures({ replication }),
     capacity({ nodes }) {
       const members = nodes.map(({ member }) => member);
       const disks = nodes.flatMap(({ member, state, status }) =>

@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { logIndex } from "../../../node/base/ids.ts";
 import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
+import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { maxRemotes, type RemoteId } from "../../../node/catalog/model/remote-types.ts";
 import { readRemote, readRemoteScanDue, readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
@@ -193,4 +194,14 @@ test("Remotes: a backup is listed from its beginning, and cannot be finished onc
   assert.match(detailOf(catalog, note({ finish: { id: "two", sizeBytes: 5 } })), /expired before it was finished/);
   applyAll(catalog, { type: "set-remote", remoteId, state: "draining" });
   assert.match(detailOf(catalog, note({ begin: { id: "three", at: 4 } })), /is being removed/);
+});
+
+test("Remotes: finding another store's mark pauses the webhooks, once", () => {
+  const catalog = new TestCatalog({ ...founding(nodes(1)), level: currentLevel });
+  const foreign = { type: "note-owner", remoteId: withRemote(catalog), isForeign: true } as const;
+  const hook = { type: "set-webhook", name: "hook" } as const;
+  applyAll(catalog, { ...hook, url: "http://hook.invalid", clientId: ann }, foreign);
+  assert.equal(readWebhooks(catalog)[0]?.pausedFor, "copied");
+  applyAll(catalog, { ...hook, pausedFor: null }, foreign);
+  assert.equal(readWebhooks(catalog)[0]?.pausedFor, undefined);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
 import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
@@ -32,7 +33,7 @@ async function remotesIn(plan: RestorePlan) {
     [plan.header.digest, plan.header.digest],
   );
   const [source = assert.fail(), other] = readRemotes(view);
-  return { source, other };
+  return { source, other, webhooks: readWebhooks(view) };
 }
 
 test("Restore plan: the newest backup, with the given address and credentials, the same on every node", async (t) => {
@@ -58,6 +59,17 @@ test("Restore plan: the newest backup, with the given address and credentials, t
   );
   assert.deepEqual((await plan()).header, chosen.header);
   assert.deepEqual(new Set(store.calls.map(({ method }) => method)), new Set(["get", "list"]));
+});
+
+test("Restore plan: a webhook's token is sealed under the new cluster's secret", async (t) => {
+  const { cluster, backUp, plan } = await clusterWithRemote(t);
+  const { webhooks } = cluster.node(0).service;
+  await webhooks.set({ name: "hook", url: "http://hook.invalid", token: "sesame", clientId: cluster.client });
+  await backUp();
+  const chosen = await plan();
+  const [webhook] = (await remotesIn(chosen)).webhooks;
+  assert.equal(newSecrets.openToken(webhook?.sealedToken ?? assert.fail()), "sesame");
+  assert.deepEqual((await plan()).header, chosen.header);
 });
 
 test("Restore plan: another remote whose secrets cannot be opened is named, and keeps them", async (t) => {

@@ -139,3 +139,24 @@ groups:
         annotations:
           summary: "The remote {{ $labels.remote }} has had no metadata backup for hours, although its files changed."
           description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+      - alert: DepositoWebhookBehind
+        expr: >
+          max by (job, webhook) (deposito_webhook_oldest_age_seconds) > 900
+          or max by (job, webhook) (deposito_webhook_backlog_events / deposito_webhook_limit_events) > 0.5
+        labels: { severity: warning }
+        annotations:
+          summary: "Events for the webhook {{ $labels.webhook }} are piling up."
+          description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+      - alert: DepositoWebhookPaused
+        expr: max by (job, webhook) (deposito_webhook_paused * deposito_webhook_backlog_events) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The webhook {{ $labels.webhook }} is paused, and events wait for it."
+          description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
+      - alert: DepositoEventsLost
+        expr: max by (job, webhook, cause) (increase(deposito_webhook_lost_events_total[1h])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The webhook {{ $labels.webhook }} has lost events: {{ $labels.cause }}."
+          description: Its receiver has missed changes. The leader's log names the events that were given up.

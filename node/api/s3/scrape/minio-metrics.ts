@@ -6,6 +6,7 @@
 import type { NodeId } from "../../../base/ids.ts";
 import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
 import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
+import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
 import { serverOf } from "../../../service/health/server-stop.ts";
@@ -19,6 +20,7 @@ export interface Figures {
   readonly capacity: Capacity;
   /** Undefined while their totals are unknown. */
   readonly buckets: readonly BucketUsage[] | undefined;
+  readonly webhooks: readonly WebhookFigures[];
   /** Rounds free space for a reader who must not learn the size of other clients' deposits. */
   readonly round: (freeBytes: number) => number;
 }
@@ -274,7 +276,30 @@ const usageFigures: readonly Figure[] = [
   },
 ];
 
-const figures = [...capacityFigures, ...clusterFigures, ...serverFigures, ...usageFigures];
+function perWebhook(read: (webhook: WebhookFigures) => number): Figure["read"] {
+  return ({ webhooks }) => webhooks.map((each) => [{ target_id: each.name, target_name: "webhook" }, read(each)]);
+}
+
+const eventFigures: readonly Figure[] = [
+  {
+    help: "Events that wait for the webhook",
+    read: perWebhook(({ count }) => count),
+    v2: ["minio_notify_target_queue_length", "cluster"],
+  },
+  {
+    help: "Events that were given up, because the webhook kept refusing them",
+    read: perWebhook(({ givenUp }) => givenUp),
+    v2: ["minio_notify_target_failed_events", "cluster"],
+  },
+  {
+    help: "Events that were dropped, because a backlog was at its limit",
+    read: ({ webhooks }) => (webhooks.length === 0 ? undefined : webhooks.reduce((sum, each) => sum + each.dropped, 0)),
+    v2: ["minio_notify_events_skipped_total", "cluster"],
+    v3: ["notification", "events_skipped_total"],
+  },
+];
+
+const figures = [...capacityFigures, ...clusterFigures, ...serverFigures, ...usageFigures, ...eventFigures];
 
 /** The other groups of version 3. They have no figure, but a job that scrapes them must not fail. */
 const emptyGroups = [
@@ -290,7 +315,6 @@ const emptyGroups = [
   "audit",
   "ilm",
   "logger/webhook",
-  "notification",
   "replication",
   "scanner",
 ];

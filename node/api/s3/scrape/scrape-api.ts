@@ -68,7 +68,7 @@ export class ScrapeApi {
     const own = await metrics.metrics();
     const pages = [
       isOperator ? own : publicMetrics(own),
-      await formatSeries(series, { self, status, capacity, buckets, round }),
+      await formatSeries(series, { self, status, capacity, buckets, round, webhooks: service.monitoring.webhooks() }),
     ];
     const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
     send(exchange, { status: 200, headers, body: pages.join("\n") });

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SendQueue } from "../../../node/service/events/send-queue.ts";
+
+const [minute, hour] = [60_000, 3_600_000];
+
+/** Drives a queue against a target that answers at once. Events are numbered from 1. */
+function target() {
+  const queue = new SendQueue();
+  const seen = { sent: 0, delivered: [] as number[], givenUp: [] as number[] };
+  let [nowMs, sequence] = [0, 0];
+  return {
+    seen,
+    add(...names: string[]) {
+      for (const name of names) queue.add(name, ++sequence);
+    },
+    run(durationMs: number, statusOf: (name: string) => number | undefined, stepMs = 500) {
+      for (const endMs = nowMs + durationMs; nowMs < endMs; nowMs += stepMs)
+        for (let attempt = queue.take(nowMs); attempt !== undefined; attempt = queue.take(nowMs)) {
+          const status = statusOf(attempt.lane.name);
+          const result = queue.settle(
+            attempt,
+            { status, failure: status === 200 ? undefined : "no", tookMs: 0 },
+            nowMs,
+          );
+          seen.sent += 1;
+          if (result !== "failed") seen[result].push(attempt.sequence);
+        }
+    },
+  };
+}
+
+const names = (count: number, prefix = "") => Array.from({ length: count }, (_, at) => `${prefix}${at}`);
+const refusingBad = (name: string) => (name.startsWith("bad") ? 400 : 200);
+
+for (const status of [undefined, 302, 401, 404, 429, 503])
+  test(`a target that answers ${status ?? "nothing"} for days loses nothing, and catches up within a minute`, () => {
+    const { add, run, seen } = target();
+    add(...names(100));
+    run(50 * hour, () => status, minute);
+    run(minute, () => 200);
+    assert.deepEqual([seen.delivered.length, seen.givenUp], [100, []]);
+  });
+
+test("a dead target gets a few requests a second, however long its backlog is", () => {
+  const { add, run, seen } = target();
+  add(...names(5000));
+  run(minute, () => undefined);
+  assert.ok(seen.sent > 0 && seen.sent <= 4 * 60, `${seen.sent}`);
+});
+
+test("a target that blames every record loses only its oldest event each day", () => {
+  const { add, run, seen } = target();
+  add("a", "b", "c");
+  run(50 * hour, () => 500, 10_000);
+  assert.deepEqual(seen.givenUp, [1, 2]);
+});
+
+test("a target that accepted others just before it broke, or just after, loses nothing", () => {
+  const { add, run, seen } = target();
+  add("bad", "a");
+  run(minute, refusingBad);
+  run(hour, () => 500);
+  add("b");
+  run(minute, refusingBad);
+  run(minute, () => 200);
+  assert.deepEqual([seen.delivered, seen.givenUp], [[2, 3, 1], []]);
+});
+
+test("a run of refused records does not delay those behind it, and is given up after ten minutes of others", () => {
+  const { add, run, seen } = target();
+  add(...names(50, "bad"), "good");
+  run(1, refusingBad);
+  assert.deepEqual(seen.delivered, [51]);
+  for (const name of names(15)) {
+    if (name === "9") assert.deepEqual(seen.givenUp, []);
+    add(name);
+    run(minute, refusingBad);
+  }
+  assert.deepEqual([seen.delivered.length, seen.givenUp.length], [16, 50]);
+});
+
+test("a quick target gets up to 64 requests at once, and a slow one fewer", () => {
+  const queue = new SendQueue();
+  for (const [sequence, name] of names(1000).entries()) queue.add(name, sequence);
+  const round = (tookMs: number) => {
+    const attempts = names(100).flatMap(() => queue.take(0) ?? []);
+    for (const attempt of attempts) queue.settle(attempt, { status: 200, failure: undefined, tookMs }, 0);
+    return attempts.length;
+  };
+  assert.deepEqual([1, 1, 1, 1, 1, 9000, 1].map(round), [4, 8, 16, 32, 64, 64, 4]);
+});
