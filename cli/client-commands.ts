@@ -40,6 +40,7 @@ import { addRule } from "./commands/files/rule.ts";
 import { addShare } from "./commands/files/share.ts";
 import { addStat } from "./commands/files/stat.ts";
 import { addSync } from "./commands/files/sync.ts";
+import { addWatch } from "./commands/files/watch.ts";
 import { addCompletion } from "./commands/machine/completion.ts";
 import { addDev } from "./commands/machine/dev.ts";
 import { addInit } from "./commands/machine/init.ts";
@@ -55,6 +56,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addCat,
     addLs,
     addDu,
+    addWatch,
     addStat,
     addMv,
     addCp,

@@ -43,6 +43,7 @@ import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
 import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 import { createBucket, deleteBucket, editBucket, listBuckets, readBucket } from "./operations/buckets.ts";
+import { followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { addGroup, listGroups, removeGroup, setGroup } from "./operations/groups.ts";
 import { withHealth } from "./operations/legacy-records.ts";
@@ -499,6 +500,14 @@ export class DepositoClient extends ClusterView {
         usagePage,
       ),
     );
+  }
+
+  /** Like `events`, and also yields each change of a file under `prefix` that this key may list. */
+  watch({
+    prefix = "",
+    signal,
+  }: { readonly prefix?: string | undefined } & Abortable = {}): AsyncGenerator<WatchEvent> {
+    return followCluster(this.connection, signal, prefix);
   }
 
   /** Yields every record in name order. With a delimiter, yields each folder once, as `{ prefix }`. */

@@ -43,7 +43,7 @@ export type { DomainCostJson, FailureCostJson } from "./failure-cost-wire.ts";
 export type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 export type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 export type { ClusterJobsJson, JobJson } from "./jobs-wire.ts";
-export type { ClusterEvent } from "./operations/cluster-events.ts";
+export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
 export type { RemotePruning, Remotes, RemoteVerification, RemoveRemoteOptions } from "./operations/remotes.ts";

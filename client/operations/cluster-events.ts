@@ -1,9 +1,10 @@
 /**
- * Implements `events()`: reads a node's server-sent events about the cluster, and reconnects to the next node when the
+ * Implements `events()` and `watch()`: reads a node's server-sent events about the cluster, and reconnects to the next node when the
  * stream ends.
  */
 
 import { sleep } from "../base/abortable.ts";
+import type { FileChange } from "../change-wire.ts";
 import { BodyReader } from "../connection/body-reader.ts";
 import type { Connection } from "../connection/connection.ts";
 import { IdleTimer } from "../connection/idle-timer.ts";
@@ -33,18 +34,32 @@ export type ClusterEvent =
   | ({ readonly type: "repair" } & RepairProgress)
   | ({ readonly type: "emptying" } & EmptyingJson);
 
+/** A cluster event, or a change of a file. Changes between `disconnected` and `connected` are missed. */
+export type WatchEvent = ClusterEvent | ({ readonly type: "change" } & FileChange);
+
 /** Nodes send data at least every 15 s. */
 const idleTimeoutMs = 40_000;
 /** If a stream lasted less than this, wait this long before reconnecting. */
 const reconnectDelayMs = 1000;
 
 /** Yields events from one node after another, until the signal aborts or the caller stops iterating. */
-export async function* followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent> {
+export function followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent>;
+export function followCluster(
+  connection: Connection,
+  signal: AbortSignal | undefined,
+  changesUnder: string,
+): AsyncGenerator<WatchEvent>;
+export async function* followCluster(
+  connection: Connection,
+  signal?: AbortSignal,
+  changesUnder?: string,
+): AsyncGenerator<WatchEvent> {
+  const query = changesUnder === undefined ? "" : `?${new URLSearchParams({ changes: changesUnder })}`;
   const isAborted = () => signal?.aborted === true;
   let wasConnected = false;
   while (!isAborted()) {
     try {
-      const request = { method: "GET", path: "/v1/cluster/events", signal };
+      const request = { method: "GET", path: `/v1/cluster/events${query}`, signal };
       const { response, endpoint } = await connection.open(request, requireEvents);
       const openedAtMs = performance.now();
       wasConnected = true;
@@ -73,7 +88,7 @@ function requireEvents({ response, endpoint }: OpenResponse): void {
 }
 
 /** Yields events until the connection closes or breaks. */
-async function* readEvents(body: BodyReader): AsyncGenerator<ClusterEvent> {
+async function* readEvents(body: BodyReader): AsyncGenerator<WatchEvent> {
   const parser = new EventStreamParser();
   const decoder = new TextDecoder();
   for (;;) {
@@ -86,22 +101,23 @@ async function* readEvents(body: BodyReader): AsyncGenerator<ClusterEvent> {
   }
 }
 
-const shapes: { readonly [Type in ClusterEvent["type"]]?: Shape<Extract<ClusterEvent, { type: Type }>> } = {
+const shapes: { readonly [Type in WatchEvent["type"]]?: Shape<Extract<WatchEvent, { type: Type }>> } = {
   leader: { term: "number" },
   node: { id: "string", state: "string" },
   member: { id: "string", membership: "string" },
   file: { name: "string", version: "number" },
+  change: { event: "string", name: "string", at: "string" },
   repair: { missing: "number" },
   emptying: { id: "string", condition: "string" },
 };
 
 /** Returns undefined for a malformed event, or for a type that only newer nodes send. */
-function parseEvent({ event, data }: ServerSentEvent): ClusterEvent | undefined {
+function parseEvent({ event, data }: ServerSentEvent): WatchEvent | undefined {
   const [, shape] = Object.entries(shapes).find(([type]) => type === event) ?? [];
   if (shape === undefined) return undefined;
   try {
     const value: unknown = JSON.parse(data);
-    return hasShape<object>(value, shape) ? ({ type: event, ...value } as ClusterEvent) : undefined;
+    return hasShape<object>(value, shape) ? ({ type: event, ...value } as WatchEvent) : undefined;
   } catch {
     return undefined; // not JSON
   }

@@ -1,10 +1,10 @@
 /**
  * Subscribes to the cluster's event stream. It builds the event log for the Cluster page, and notifies other modules
- * when the replicas of a file change.
+ * when a file or its replicas change.
  */
 
 import { signal } from "@preact/signals";
-import type { ClusterEvent } from "../../client/index.ts";
+import { type ClusterEvent, type DepositoClient, DepositoProblem, type WatchEvent } from "../../client/index.ts";
 import { client, operator, refreshAccount, session, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event with its arrival time. */
@@ -36,6 +36,14 @@ export function onFileEvent(listener: (event: FileEvent) => void): () => void {
   return () => fileListeners.delete(listener);
 }
 
+const changeListeners = new Set<(name: string) => void>();
+
+/** Calls `listener` when one of the client's files is created, changed or deleted. Returns a function that unsubscribes. */
+export function onFileChange(listener: (name: string) => void): () => void {
+  changeListeners.add(listener);
+  return () => changeListeners.delete(listener);
+}
+
 /**
  * The last event for each subject. Every connection starts by sending the current state, which must not be logged as a
  * change.
@@ -55,7 +63,11 @@ export function clearEvents(): void {
  */
 export function followEvents(onChange: () => void): () => void {
   const controller = new AbortController();
-  const onEvent = (event: ClusterEvent) => {
+  const onEvent = (event: WatchEvent) => {
+    if (event.type === "change") {
+      for (const listener of changeListeners) listener(event.name);
+      return;
+    }
     if (event.type === "file") for (const listener of fileListeners) listener(event);
     if (event.type === "connected") {
       connectedTo.value = event.endpoint;
@@ -67,14 +79,25 @@ export function followEvents(onChange: () => void): () => void {
     onChange();
   };
   // The root key's stream carries both kinds of event.
-  for (const source of [session.peek().isRoot === true ? undefined : operator.value, client.value])
-    if (source !== undefined) void follow((signal) => source.events({ signal }), onEvent, controller.signal);
+  const [asOperator, asClient] = [session.peek().isRoot === true ? undefined : operator.value, client.value];
+  if (asOperator !== undefined) void follow((signal) => asOperator.events({ signal }), onEvent, controller.signal);
+  if (asClient !== undefined) void follow((signal) => clientEvents(asClient, signal), onEvent, controller.signal);
   return () => controller.abort();
 }
 
+/** A key that may list nothing gets no changes of files, and an older node reports none. */
+async function* clientEvents(api: DepositoClient, signal: AbortSignal): AsyncGenerator<WatchEvent> {
+  try {
+    yield* api.watch({ signal });
+  } catch (error) {
+    if (!(error instanceof DepositoProblem && ["forbidden", "invalid-query"].includes(error.slug))) throw error;
+    yield* api.events({ signal });
+  }
+}
+
 async function follow(
-  open: (signal: AbortSignal) => AsyncIterable<ClusterEvent>,
-  onEvent: (event: ClusterEvent) => void,
+  open: (signal: AbortSignal) => AsyncIterable<WatchEvent>,
+  onEvent: (event: WatchEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {

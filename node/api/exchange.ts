@@ -5,6 +5,7 @@
 
 import type { Request, Response } from "express";
 import type { Clock } from "../base/clock.ts";
+import type { FairSharePool } from "../base/flow/fair-share-pool.ts";
 import type { ClientId } from "../base/ids.ts";
 import { type FileName, parseFileName } from "../catalog/model/names.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
@@ -78,6 +79,8 @@ export interface ResponseLocals {
   route: string;
   /** Set once a client is authenticated. */
   access: CredentialGuard | undefined;
+  /** The request slots that it holds. */
+  slots?: (readonly [pool: FairSharePool, owner: string])[];
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
   /** For the audit log. Set as soon as the sender is known, even if the request is refused later. */

@@ -147,7 +147,7 @@ export interface ApiLimits {
   readonly connections: number;
   /** One address, or one client, may use half of these slots. */
   readonly requestsInFlight: number;
-  /** Event streams opened by clients. One client may use half of them. */
+  /** Event streams opened by clients, on each port. One client may use half of them. */
   readonly eventStreams: number;
   /** The connection is reset if a client reads nothing of its response for this long. */
   readonly downloadIdleMs: number;

@@ -7,6 +7,7 @@ import { DepositoError } from "../base/errors.ts";
 import { TickLimiter } from "../base/flow/tick-limiter.ts";
 import type { FileName } from "../catalog/model/names.ts";
 import { readAccessKey } from "../catalog/tables/access-keys.ts";
+import { readMeta } from "../catalog/tables/meta.ts";
 import { readFile, readVersionByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
 import { currentRemotes } from "../maintenance/health/remote-state.ts";
@@ -48,13 +49,13 @@ import { hasReadableReplica } from "./deposit/replica-probe.ts";
 import { EncryptionJob } from "./encryption/encryption-job.ts";
 import { countPlainFiles, requestEncryption } from "./encryption/plain-files.ts";
 import { Deliveries } from "./events/deliveries.ts";
+import { fileChanges, replicaEvents } from "./events/listen.ts";
 import { registerWebhookMetrics } from "./events/webhook-metrics.ts";
 import { webhookOperations } from "./events/webhooks.ts";
 import { allBucketUsage, bucketTotalsFor } from "./folders/bucket-usage.ts";
 import { bucketOperations } from "./folders/buckets.ts";
 import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
-import { fileEvents } from "./health/file-events.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
 import { forecastStop } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
@@ -117,6 +118,7 @@ export function createService(node: ServiceOptions): RunningService {
   const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses };
   const closing = new AbortController();
   const events = new ClusterEvents({ ...options, status });
+  const listening = { ...options, barrier, ticks: new TickLimiter(clock) };
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
   const runDeposit = (request: DepositRequest) =>
     clients.track(() =>
@@ -199,7 +201,9 @@ export function createService(node: ServiceOptions): RunningService {
     },
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),
-    fileEvents: (grant, listener) => fileEvents(options, grant, listener),
+    replicaEvents: (grant, listener) => replicaEvents(options, grant, listener),
+    clusterName: () => readMeta(replication.catalog).clusterName,
+    fileChanges: (grant, prefix) => fileChanges(listening, grant, prefix),
     whenReplicated: (record, until) => whenReplicated(options, record, until),
     addMember: (id, peer, context) => addMember(options, id, peer, context),
     removeMember: (id, how) => removeMember(options, id, how),

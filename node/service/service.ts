@@ -29,6 +29,7 @@ import type { NodeJobs } from "./cluster/cluster-jobs.ts";
 import type { EncryptionKeyOperations } from "./cluster/encryption-keys.ts";
 import type { Monitoring } from "./cluster/monitoring.ts";
 import type { PlainFilesCursor, PlainFilesPage } from "./encryption/plain-files.ts";
+import type { Subscribe } from "./events/listen.ts";
 import type { WebhookOperations } from "./events/webhooks.ts";
 import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
@@ -49,12 +50,12 @@ import type {
   DepositResult,
   EditPlan,
   FileCursor,
-  FileEvent,
   HeldFilesRequest,
   NodeMembership,
   OptimisticGrant,
   RemoveRequest,
   RemoveResult,
+  ReplicaEvent,
   Retrieval,
   SetSecretOptions,
   Signer,
@@ -176,7 +177,10 @@ export interface Service extends KeyOperations, BatchOperations {
    */
   clusterEvents(listener: (event: ClusterEvent) => void): () => void;
   /** Reports the replication progress of the client's own files. Returns a function that unsubscribes. */
-  fileEvents(grant: Grant, listener: (event: FileEvent) => void): () => void;
+  replicaEvents(grant: Grant, listener: (event: ReplicaEvent) => void): () => void;
+  clusterName(): string;
+  /** See `events/listen.ts`. */
+  fileChanges(grant: Grant, prefix: string): Subscribe;
   addMember(id: NodeId, peer: Address, context?: MembershipContext): Promise<NodeMembership>;
   removeMember(id: NodeId, options: MembershipContext & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
   /** Removes all nodes of a machine. Returns those that have yet to leave. */

@@ -190,7 +190,7 @@ export type ClusterEvent =
   | { readonly type: "member"; readonly node: NodeId; readonly membership: Membership | "removed" };
 
 /** The replication progress of one of a client's files. */
-export interface FileEvent {
+export interface ReplicaEvent {
   readonly type: "file";
   readonly name: FileName;
   readonly version: Version;

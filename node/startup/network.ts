@@ -9,6 +9,7 @@ import { createStartupServer, type StartupServerOptions } from "../api/http/star
 import type { ApiOptions } from "../api/options.ts";
 import type { S3Options } from "../api/s3/exchange.ts";
 import { createS3Server } from "../api/s3/server.ts";
+import { EventStreams } from "../api/transfer/event-streams.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { createPeerClient, type PeerClientOptions } from "../peers/peer-client.ts";
@@ -63,17 +64,25 @@ export function createNetwork(open: OpenClientPort): Network {
     },
     openHttpApi: async (address, options) => {
       const { server, closeStreams } = createApi({ ...options, ...pages });
-      const close = await open(server, "api", address, options.logger);
-      return (timeoutMs) => {
-        closeStreams();
-        return close(timeoutMs);
-      };
+      return closingFirst(closeStreams, await open(server, "api", address, options.logger));
     },
-    openS3Api: (address, options) => open(createS3Server(options), "s3", address, options.logger),
+    openS3Api: async (address, options) => {
+      const streams = new EventStreams(options.limits.eventStreams);
+      const close = await open(createS3Server(options, streams), "s3", address, options.logger);
+      return closingFirst(() => streams.close(), close);
+    },
     peerClient: (options) => createPeerClient(options),
     peerStreams: (options) => new SocketPeerStreams(options),
     // Loaded on first use, so that a node without remotes does not spend memory on it.
     remoteStore: async (settings) => new (await import("../remote/s3/s3-store.ts")).S3Store(settings),
+  };
+}
+
+/** Event streams never finish by themselves. */
+function closingFirst(closeStreams: () => void, close: CloseServer): CloseServer {
+  return (timeoutMs) => {
+    closeStreams();
+    return close(timeoutMs);
   };
 }
 

@@ -7,7 +7,9 @@ import { FakePage, until } from "./support/fake-page.ts";
 test("Console: the folder listing", async (t) => {
   const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
-  const { listing, applyChange, sortOrder, readListing, rows } = await import("../../console/state/files/listing.ts");
+  const { listing, applyChange, followListing, sortOrder, readListing, rows } = await import(
+    "../../console/state/files/listing.ts"
+  );
   const { folderUsage } = await import("../../console/state/files/folder-usage.ts");
   const { route, search } = await import("../../console/state/route.ts");
   const { client } = await import("../../console/state/session.ts");
@@ -63,6 +65,20 @@ test("Console: the folder listing", async (t) => {
     await reading;
     assert.deepEqual(names(), ["new/", "b"]);
     page.before = () => undefined;
+  });
+
+  await t.test("reloads when the node reports a change, without waiting for the next poll", async (sub) => {
+    const { followEvents } = await import("../../console/state/events.ts");
+    sub.mock.timers.enable({ apis: ["setInterval"] });
+    await fill({ a: "1" });
+    const before = listing.value;
+    const stops = [followEvents(() => undefined), followListing()];
+    await until(() => page.streams.size === 1 && listing.value !== before);
+    page.store("ann", "b", "2");
+    const change = JSON.stringify({ event: "ObjectCreated:Put", name: "b", at: new Date().toISOString() });
+    for (const stream of page.streams) stream.write(`event: change\ndata: ${change}\n\n`);
+    await until(() => names().join() === "a,b");
+    for (const stop of stops) stop();
   });
 
   await t.test("searches for substrings ignoring case, and clears the search when the folder changes", async () => {

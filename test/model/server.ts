@@ -69,8 +69,8 @@ export interface Nodes extends Server {
   readonly httpRoutes: readonly Route[];
   /** `route` is the name of the route that responded, as in the metrics. */
   sendAs(request: Request, as: Credentials | undefined): Promise<Response & { readonly route: string }>;
-  /** Opens a response of the HTTP API that does not end. */
-  listen(path: string, as: Credentials): Promise<Stream & { readonly route: string }>;
+  /** Opens a response that does not end. */
+  listen(request: Request, as: Credentials): Promise<Stream & { readonly route: string }>;
   /** Opens the temporary key that has signed a link. No reader of the link can do that. */
   keyOfLink(link: URL): Promise<Credentials>;
   /** Grows with each change to the catalog. */
@@ -108,11 +108,11 @@ export class Connection {
     this.#client = new Client(`http://127.0.0.1:${port}`);
   }
 
-  async send(
+  #headersOf(
     { api, method, path, headers = {}, body = "", service }: Request,
     as: Credentials | undefined,
     nowMs: number,
-  ): Promise<Response> {
+  ) {
     let fields = headers;
     if (as !== undefined && api === "http") fields = { ...headers, ...basicAuthorization(as) };
     if (as !== undefined && api === "s3") {
@@ -128,20 +128,29 @@ export class Connection {
         ...(service && { service }),
       });
     }
+    return fields;
+  }
+
+  async send(request: Request, as: Credentials | undefined, nowMs: number): Promise<Response> {
+    const { method, path, body = "" } = request;
     const response = await this.#client.request({
       method,
       path,
-      headers: fields,
+      headers: this.#headersOf(request, as, nowMs),
       body: body === "" ? null : body,
       reset: this.#reset,
     });
     return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
   }
 
-  async listen(path: string, as: Credentials): Promise<Stream> {
+  async listen(request: Request, as: Credentials, nowMs: number): Promise<Stream> {
     const client = new Client(`http://127.0.0.1:${this.#port}`, { bodyTimeout: 0 });
     this.#streams.push(client);
-    const { statusCode, body } = await client.request({ method: "GET", path, headers: basicAuthorization(as) });
+    const { statusCode, body } = await client.request({
+      method: "GET",
+      path: request.path,
+      headers: this.#headersOf(request, as, nowMs),
+    });
     const chunks: Buffer[] = [];
     // `close` aborts the stream.
     body.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", () => undefined);
@@ -257,7 +266,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
     httpRoutes: api.routes,
     send,
     sendAs: async (request, as) => withRoute(await (request.api === "s3" ? s3 : http).send(request, as, wallMs)),
-    listen: async (path, as) => withRoute(await http.listen(path, as)),
+    listen: async (request, as) => withRoute(await (request.api === "s3" ? s3 : http).listen(request, as, wallMs)),
     async keyOfLink({ searchParams }) {
       const [clientId = ""] = String(searchParams.get("X-Amz-Credential")).split("/");
       const token = String(searchParams.get("X-Amz-Security-Token"));

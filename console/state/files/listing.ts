@@ -5,7 +5,7 @@
 
 import { computed, effect, signal, untracked } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson, type RecordPage } from "../../../client/index.ts";
-import { onFileEvent } from "../events.ts";
+import { onFileChange, onFileEvent } from "../events.ts";
 import { folder, search } from "../route.ts";
 import { client, owner, signOutIfUnauthenticated } from "../session.ts";
 import { byName, type Entry, entriesOf, folderEntry, type SortOrder, sortEntries } from "./entries.ts";
@@ -223,6 +223,9 @@ export function followListing(): () => void {
       // Subscribe to these signals, so that a change reloads the listing.
       void [folder.value, client.value, search.value, ownSubfolderNames.value];
       untracked(() => void readListing());
+    }),
+    onFileChange((name) => {
+      if (name.startsWith(folder.peek() ?? "")) refreshListing();
     }),
     onFileEvent(({ name }) => {
       changed.add(name);

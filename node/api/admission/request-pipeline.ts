@@ -119,11 +119,16 @@ function afterEarlierRequests(response: ServerResponse, start: () => void): void
   else start();
 }
 
-/** Holds a slot until the response closes. Returns false if the owner has used up its share. */
+/** Holds a slot until the response closes, or until `releaseSlots`. Returns false if the owner has used up its share. */
 export function acquireSlot(slots: FairSharePool, owner: string, response: ApiResponse): boolean {
   if (!slots.tryAcquire(owner)) return false;
-  response.once("close", () => slots.release(owner));
+  response.locals.slots ??= [];
+  if (response.locals.slots.push([slots, owner]) === 1) response.once("close", () => releaseSlots(response));
   return true;
+}
+
+export function releaseSlots(response: ApiResponse): void {
+  for (const [slots, owner] of response.locals.slots?.splice(0) ?? []) slots.release(owner);
 }
 
 /** The header checks that apply to both protocols. */

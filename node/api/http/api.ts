@@ -12,9 +12,9 @@ import { HttpMetrics } from "../observability/http-metrics.ts";
 import { type ApiOptions, createAdmissionControl } from "../options.ts";
 import type { PageOptions } from "../pages/page-files.ts";
 import { createApiServer } from "../server/server.ts";
+import { EventStreams } from "../transfer/event-streams.ts";
 import { apiRoutes } from "./api-routes.ts";
 import { Authenticator } from "./authenticator.ts";
-import { EventStreams } from "./event-streams.ts";
 import { httpProtocol } from "./http-protocol.ts";
 import { mountRoutes } from "./mount-routes.ts";
 import { ProblemHandler } from "./problems/problem-handler.ts";
@@ -69,5 +69,5 @@ export function createApi(options: ApiOptions & PageOptions): Api {
     httpMetrics: metrics,
     divert: options.shareLinks?.serve,
   });
-  return { app, routes, server, closeStreams: () => streams.closeAll() };
+  return { app, routes, server, closeStreams: () => streams.close() };
 }

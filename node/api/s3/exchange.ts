@@ -16,6 +16,7 @@ import type { Exchange } from "../exchange.ts";
 import type { HttpMetrics } from "../observability/http-metrics.ts";
 import type { ApiOptions } from "../options.ts";
 import { connectionStateOf } from "../request-context.ts";
+import type { EventStreams } from "../transfer/event-streams.ts";
 import type { SigningKey } from "./auth/signature-v4.ts";
 import { S3Error } from "./errors.ts";
 
@@ -42,6 +43,8 @@ export interface S3Exchange extends Exchange {
   readonly payload: string;
   /** The queue in which a request waits for the memory that a large document or response needs. */
   readonly largeRequests: RequestQueue;
+  /** Only a signed request may open one. */
+  readonly streams?: EventStreams;
 }
 
 export type Operation = (options: S3Options, exchange: S3Exchange) => Promise<void>;

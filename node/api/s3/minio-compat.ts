@@ -1,6 +1,6 @@
 /**
  * MinIO's extensions to S3 that `mc` and other MinIO clients rely on: health probes, error headers, and metadata in
- * listings. Also rejects the unsupported extensions with a helpful message.
+ * listings.
  */
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
@@ -13,7 +13,6 @@ import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import type { S3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
-import { unsupportedSubresource } from "./operations/unsupported.ts";
 import { sendEmpty } from "./response/send.ts";
 import { escapeXml } from "./xml/writer.ts";
 
@@ -55,14 +54,6 @@ export async function handleHealthProbe(
 /** The name of a server for MinIO's tools, which also probe it. It is the S3 address, where that is known. */
 export function endpointOf({ member, status }: ClusterStatus["nodes"][number]): string {
   return formatAddress(status?.s3 ?? status?.api ?? member.api);
-}
-
-/**
- * Rejects the event stream that `mc watch` and `mc mirror --watch` request, with one `events` parameter per event type.
- * @throws {S3Error} `NotImplemented`
- */
-export function refuseWatch({ target }: Exchange): void {
-  if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw unsupportedSubresource("GET ?events", "events");
 }
 
 /** The headers from which MinIO clients read an error when the response has no body, as for HEAD. */

@@ -20,6 +20,7 @@ function setting(subresource: string, get: Name, put: Name, remove: Name = put):
 }
 
 export const listBucketsActions: Declaration = needs("ListAllMyBuckets");
+export const listenToAllActions: Declaration = needs("ListenNotification");
 export const listUploadsActions: Declaration = needs("ListBucketMultipartUploads");
 export const uploadActions: Declaration = needs("PutObject", "PutObjectAcl");
 
@@ -29,6 +30,7 @@ export const bucketActions: Declarations = {
   "GET versions": needs("ListBucketVersions"),
   "GET location": needs("GetBucketLocation"),
   "GET uploads": listUploadsActions,
+  "GET events": needs("ListenBucketNotification"),
   "GET policyStatus": needs("GetBucketPolicyStatus"),
   "HEAD ": { ...needs("ListBucket"), or: "s3:HeadBucket" },
   "PUT ": needs("CreateBucket"),

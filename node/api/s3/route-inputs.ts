@@ -47,7 +47,10 @@ export const listBucketsInputs: Inputs = {
   ],
 };
 
+export const listenInputs: Inputs = { parameters: ["prefix", "suffix", "ping"] };
+
 export const bucketInputs: Table = {
+  "GET events": listenInputs,
   "GET ": { parameters: [...ownedListing, "marker"] },
   "HEAD ": { parameters: listing },
   "GET list-type": { parameters: [...ownedListing, "continuation-token", "start-after"] },

@@ -21,6 +21,7 @@ import { deleteBucketCors, getBucketCors, putBucketCors } from "./operations/buc
 import { createBucket } from "./operations/bucket/create-bucket.ts";
 import { deleteBucketEncryption, getBucketEncryption, putBucketEncryption } from "./operations/bucket/encryption.ts";
 import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket/lifecycle.ts";
+import { listen } from "./operations/bucket/listen.ts";
 import { getBucketLock, putBucketLock } from "./operations/bucket/lock.ts";
 import { getNotification, putNotification } from "./operations/bucket/notification.ts";
 import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket/policy.ts";
@@ -54,8 +55,15 @@ import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/u
 import { adoptLinkedHeaders } from "./request/presigned-headers.ts";
 import { findSubresource } from "./request/subresource.ts";
 import { type DeclaredOperation, dropEmptyHeaders, refuseUnreadInputs } from "./request/unread-inputs.ts";
-import { bucketActions, listBucketsActions, objectActions } from "./route-actions.ts";
-import { bucketInputs, defaultInputs, type Inputs, listBucketsInputs, objectInputs } from "./route-inputs.ts";
+import { bucketActions, listBucketsActions, listenToAllActions, objectActions } from "./route-actions.ts";
+import {
+  bucketInputs,
+  defaultInputs,
+  type Inputs,
+  listBucketsInputs,
+  listenInputs,
+  objectInputs,
+} from "./route-inputs.ts";
 
 /**
  * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
@@ -86,6 +94,7 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "GET versions": listVersions,
   "GET location": getLocation,
   "GET uploads": listUploads,
+  "GET events": listen,
   "HEAD ": headBucket,
   "PUT ": createBucket,
   "DELETE ": deleteBucket,
@@ -164,6 +173,11 @@ const listBucketsRoute: RoutedOperation = {
   run: admitted(listBucketsActions, { ...listBucketsInputs, description: "GET /", subresource: "" }, listBuckets),
 };
 
+const listenToAllRoute: RoutedOperation = {
+  route: "s3 GET /?events",
+  run: admitted(listenToAllActions, { ...listenInputs, description: "GET /?events", subresource: "events" }, listen),
+};
+
 function buildRoutes(
   path: string,
   declarations: Readonly<Record<string, Declaration>>,
@@ -237,6 +251,7 @@ export function routeRequest({
   // Clients that are configured without a bucket send `//key`. They must not mistake the bucket list for their object.
   if (bucket === "" && key !== "") throw invalidBucketName(bucket);
   if (bucket === "") {
+    if (method === "GET" && query.has("events")) return listenToAllRoute;
     if (method === "GET" || method === "HEAD") return listBucketsRoute;
     throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
   }

@@ -23,6 +23,7 @@ import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
+import { EventStreams } from "../transfer/event-streams.ts";
 import { AdminApi } from "./admin/admin-api.ts";
 import { sendAdminError } from "./admin/errors.ts";
 import { signInFailureOf } from "./auth/signature-mismatch.ts";
@@ -32,8 +33,9 @@ import { verifyAnySigner } from "./auth/verify-signer.ts";
 import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
-import { handleHealthProbe, isHealthProbe, refuseWatch } from "./minio-compat.ts";
+import { handleHealthProbe, isHealthProbe } from "./minio-compat.ts";
 import { applyCorsRules } from "./operations/bucket/cors.ts";
+import { unsignedListener } from "./operations/bucket/listen.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
 import { headerValue } from "./request/header-value.ts";
@@ -50,10 +52,10 @@ import { isStsCall, serveSts } from "./sts/sts-api.ts";
 const adminRoute = "s3 admin";
 const stsRoute = "s3 STS";
 
-/** Creates the S3 server. The caller makes it listen. */
-export function createS3Server(options: S3Options): Server {
+/** Creates the S3 server. The caller makes it listen, and closes `streams` before the server. */
+export function createS3Server(options: S3Options, streams = new EventStreams(options.limits.eventStreams)): Server {
   const admission = options.admission ?? createAdmissionControl(options);
-  const protocol = new S3Protocol(options, admission);
+  const protocol = new S3Protocol(options, admission, streams);
   const server = createApiServer({ ...options, app: express(), protocol, admission });
   options.shareLinks?.attach(server);
   return server;
@@ -64,6 +66,7 @@ class S3Protocol implements Protocol {
   readonly refusesExpectations = false;
   readonly #options: S3Options;
   readonly #admission: AdmissionControl;
+  readonly #streams: EventStreams;
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
   readonly #adminApi: AdminApi;
@@ -75,9 +78,10 @@ class S3Protocol implements Protocol {
   readonly #authFailures: AttemptLimit;
   readonly #failedSignIns: FailedSignIns;
 
-  constructor(options: S3Options, admission: AdmissionControl) {
+  constructor(options: S3Options, admission: AdmissionControl, streams: EventStreams) {
     this.#options = options;
     this.#admission = admission;
+    this.#streams = streams;
     this.#access = new ClientAccess({ ...options, admission });
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
     this.#adminApi = new AdminApi(options);
@@ -139,7 +143,8 @@ class S3Protocol implements Protocol {
     }
     if (this.#scrapeApi.isScrape(exchange)) return await this.#scrapeApi.serve(exchange);
     if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
-    refuseWatch(exchange);
+    // A public page's query may hold anything, so a listener would otherwise get a page or a listing.
+    if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query) && isUnsigned(exchange)) throw unsignedListener();
     const isRead = /^(?:GET|HEAD)$/.test(request.method);
     const isPublic = isRead && isUnsigned(exchange);
     const { domains } = this.#options.settings;
@@ -168,7 +173,7 @@ class S3Protocol implements Protocol {
     // The query of a public page may hold anything, so only the exact form of the two reads of uploads counts.
     if (isPublic && !/(?:^|&)(?:uploadId=|uploads=?(?:&|$))/.test(target.query))
       return await this.#publicHandler.serve(exchange, address);
-    const query = parseQuery(target.query);
+    const query = parseQuery(target.query, "events");
     if (isFormUpload(request, key)) {
       response.locals.route = "s3 POST /{bucket}";
       return postObject(this.#options, exchange, bucket, {
@@ -186,7 +191,7 @@ class S3Protocol implements Protocol {
     requireOwner(request, grant);
     const resolved = resolveKey(this.#options, { grant, bucket, key });
     if (resolved !== key) response.locals.files = () => [{ name: prefixOf(bucket) + resolved }];
-    if (key === "" && request.method === "GET") {
+    if (key === "" && request.method === "GET" && !operation.route.endsWith("?events")) {
       await this.#admission.largeRequests.acquire(grant.share, response, largeResponseBytes);
       await this.#admission.transfers.next();
     }
@@ -199,6 +204,7 @@ class S3Protocol implements Protocol {
       signing,
       payload,
       largeRequests: this.#admission.largeRequests,
+      streams: this.#streams,
     };
     if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
     await operation.run(this.#options, s3Exchange);

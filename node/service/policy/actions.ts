@@ -40,11 +40,8 @@ const rows = [
   ["bucket", [], ["GetBucketPublicAccessBlock", "GetBucketOwnershipControls", "GetBucketObjectLockConfiguration"]],
   ["bucket", [], ["GetBucketLogging", "GetBucketNotification", "GetBucketRequestPayment"]],
   ["bucket", [], ["GetAccelerateConfiguration", "GetEncryptionConfiguration", "GetReplicationConfiguration"]],
-  [
-    "bucket",
-    [],
-    ["ForceDeleteBucket", "ListenNotification", "ListenBucketNotification", "ResetBucketReplicationState"],
-  ],
+  ["bucket", [], ["ListenNotification", "ListenBucketNotification"]],
+  ["bucket", [], ["ForceDeleteBucket", "ResetBucketReplicationState"]],
   ["object", [], ["ReplicateObject", "ReplicateDelete", "ReplicateTags", "GetObjectVersionForReplication"]],
   ["object", [], ["RestoreObject", "PutObjectFanOut"]],
 ] as const satisfies readonly (readonly [Subject, readonly Action[], readonly string[]])[];

@@ -18,6 +18,8 @@ export interface RequestFacts {
   readonly copySource?: { readonly name: string } | "checked" | undefined;
   /** S3's `x-amz-` headers. `checked` for the later requests of an upload in parts, which do not repeat them. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | "checked";
+  /** The present time, for a request that lasts. */
+  readonly nowMs?: number;
   /** There is no request, only a question about one. What that request would bring is unknown. */
   readonly isHypothetical?: boolean;
 }

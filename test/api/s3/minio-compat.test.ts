@@ -50,13 +50,6 @@ test("MinIO compatibility: a bucket named minio works like any other", async () 
   assert.equal((await s3.request("DELETE", "/minio")).status, 204);
 });
 
-test("MinIO compatibility: mc watch, which sends several event types, gets a not-supported error", async () => {
-  const kinds = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*"].map((kind) => `events=${encodeURIComponent(kind)}`);
-  const { status, text } = await s3.request("GET", `/photos?${kinds.join("&")}&ping=10`);
-  assert.equal(status, 501);
-  assert.match(text, /poll for changes instead/);
-});
-
 test("MinIO compatibility: an error without a body has its code and message in headers", async () => {
   const { headers } = await s3.request("HEAD", "/photos", { as: { clientId: cluster.client, secret: "wrong secret" } });
   assert.equal(headers["x-minio-error-code"], "SignatureDoesNotMatch");

@@ -24,7 +24,7 @@ describe("Library: cluster events", async () => {
 
     assert.deepEqual(await next(), { type: "connected", endpoint: first });
     assert.deepEqual(await next(), leader);
-    api.closeStreams();
+    api.server.closeAllConnections();
     assert.deepEqual(await next(), { type: "disconnected", endpoint: first });
     assert.deepEqual(await next(), { type: "connected", endpoint: direct });
     assert.deepEqual(await next(), leader);

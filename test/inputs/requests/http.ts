@@ -417,7 +417,7 @@ const clients = [
 // In a cluster of one node, membership changes are refused by their last check.
 const cluster = [
   route("GET /v1/cluster"),
-  route("GET /v1/cluster/events"),
+  route("GET /v1/cluster/events", () => ({ query: { changes: optional("folder/") } })),
   route("GET /v1/cluster/traffic", () => ({ query: { after: optional(past) } })),
   route("GET /v1/cluster/unsafe-files"),
   route("GET /v1/cluster/what-if", () => ({ query: { nodes: "n1" } })),

@@ -34,6 +34,11 @@ const lists = [
     ({ version }) => ({ query: { "key-marker": objectKey, "version-id-marker": `${version}-1` } }),
     { name: "next page" },
   ),
+  ...["GET /?events", "GET /{bucket}?events"].map((call) =>
+    operation(call, () => ({
+      query: { events: "s3:ObjectCreated:*", ...allOptional({ prefix: "folder/", suffix: ".txt", ping: "10" }) },
+    })),
+  ),
   operation("GET /{bucket}?uploads", async (account) => {
     const page = { "key-marker": objectKey, "upload-id-marker": await createUpload(account), "max-uploads": "10" };
     return { query: allOptional({ ...names, ...page }) };

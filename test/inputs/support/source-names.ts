@@ -34,7 +34,7 @@ export function s3Operations(): readonly string[] {
       }),
     ),
   );
-  return ["s3 GET /", ...routes];
+  return ["s3 GET /", "s3 GET /?events", ...routes];
 }
 
 /** The header fields, query parameters and form fields that are read by name, as `Fields` names them. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Difference, text as textOf } from "../listings.ts";
-import { iso } from "../requests.ts";
+import { http, iso, s3 } from "../requests.ts";
 import { type Credentials, type Nodes, type Request, type Response, type Stream, startNodes } from "../server.ts";
 import { describe, type Failure, shrink } from "../shrink.ts";
 import { accountRequest } from "./account-requests.ts";
@@ -170,11 +170,22 @@ class Sequence {
 
   /** A stream stays open to the end of the sequence, unless the node ends it. */
   async #listen(by: Holder): Promise<void> {
-    const stream = await this.#nodes.listen("/v1/cluster/events", this.#accounts.credentials(by));
-    if ((stream.status === 200) !== this.#accounts.isActive(by))
-      throw new Difference(`the event stream returned ${stream.status}`, by);
-    this.#coverage.routes.add(`GET ${stream.route}`);
-    this.#streams.push({ by, id: this.#accounts.idOf(by), stream });
+    // Records of new files have their metadata, which a reader may see.
+    const removals = "?events=s3%3AObjectRemoved%3A%2A";
+    const ofCluster = http("GET", "cluster/events");
+    for (const request of [
+      ofCluster,
+      http("GET", "cluster/events?changes="),
+      s3("GET", removals),
+      s3("GET", `apricots${removals}`),
+    ]) {
+      const stream = await this.#nodes.listen(request, this.#accounts.credentials(by));
+      const isOpen = stream.status === 200;
+      if (this.#accounts.isActive(by) ? request === ofCluster && !isOpen : isOpen)
+        throw new Difference(`the event stream returned ${stream.status}`, by);
+      this.#coverage.routes.add(routeOf(request, stream.route));
+      if (isOpen) this.#streams.push({ by, id: this.#accounts.idOf(by), stream });
+    }
   }
 
   /** A link works exactly as long as its maker may read the file, and its maker's links have not been ended. */

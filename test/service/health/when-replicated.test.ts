@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
-import type { FileEvent } from "../../../node/service/types.ts";
+import type { ReplicaEvent } from "../../../node/service/types.ts";
 import { grantTo } from "../../support/grants.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nextPosition } from "../../support/report-positions.ts";
@@ -96,10 +96,10 @@ describe("waiting for replication", () => {
 
 describe("file events", () => {
   test("a client gets replication progress only for its own files, and nothing after it unsubscribes", async () => {
-    const [events, foreign]: [FileEvent[], FileEvent[]] = [[], []];
+    const [events, foreign]: [ReplicaEvent[], ReplicaEvent[]] = [[], []];
     const { service } = cluster.node(0);
-    const unsubscribe = service.fileEvents(cluster.grant, (event) => events.push(event));
-    service.fileEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
+    const unsubscribe = service.replicaEvents(cluster.grant, (event) => events.push(event));
+    service.replicaEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
     const record = await raised(3);
     await reportReplicasMade(record);
     const { name, version } = record;

@@ -60,7 +60,8 @@ function canonicalQuery(query: string): string {
     return canonical.name === unsignedParameter ? [] : [canonical];
   });
   const compareText = (one: string, other: string) => (one < other ? -1 : one > other ? 1 : 0);
-  pairs.sort((one, other) => compareText(one.name, other.name) || compareText(one.value, other.value));
+  // Only MinIO's `events` may be repeated, and its clients sign the values in the order in which they send them.
+  pairs.sort((one, other) => compareText(one.name, other.name));
   return pairs.map(({ name, value }) => `${name}=${value}`).join("&");
 }
 

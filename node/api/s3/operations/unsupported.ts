@@ -1,6 +1,6 @@
 /**
- * Rejects requests for S3 features that deposito does not support, such as event notifications. Each
- * `NotImplemented` error names the subresource or header and, where possible, an alternative.
+ * Rejects requests for S3 features that deposito does not support. Each `NotImplemented` error names the subresource or
+ * header and, where possible, an alternative.
  */
 
 import { S3Error } from "../errors.ts";
@@ -10,8 +10,7 @@ const unusedEncryption = "this operation has no such encryption option; leave it
 
 /** The explanation for each unsupported subresource, by name. */
 const reasons: Readonly<Record<string, string>> = {
-  notification: "nodes do not send event notifications",
-  events: "nodes do not send event notifications; poll for changes instead",
+  notification: "PUT an empty NotificationConfiguration to remove the subscriptions",
   select: "nodes do not query the contents of objects",
   replication: "a cluster replicates only among its own nodes; copy to another cluster with mc mirror or rclone sync",
 };

@@ -426,7 +426,7 @@ test("Keys: file events cover only the key's folder", async () => {
   const { service } = cluster.node(0);
   const reported: string[] = [];
   const grant = await service.authenticate(await makeKey({ can: "read", folder: "photos/" }));
-  const unsubscribe = service.fileEvents(grant, ({ name }) => reported.push(name));
+  const unsubscribe = service.replicaEvents(grant, ({ name }) => reported.push(name));
   await depositAll();
   for (const name of [names.foreign, names.there]) await cluster.setReplicas(name, 1);
   unsubscribe();

@@ -240,3 +240,15 @@ test("S3 signature: a signed Host that names a bucket cannot be swapped for anot
   ])
     assert.throws(() => verify(changed(signed, other)), { code: "SignatureDoesNotMatch", message: /proxy.*Host/ });
 });
+
+test("Signature version 4: the values of a repeated parameter are signed in their order, as mc does", () => {
+  const target = { path: "/", query: "ping=10&events=put&events=get" };
+  const canonical = canonicalRequest({
+    method: "GET",
+    target,
+    rawHeaders: [],
+    signedHeaders: [],
+    payload: emptySha256,
+  });
+  assert.equal(canonical.split("\n")[2], "events=put&events=get&ping=10");
+});

@@ -277,7 +277,7 @@ test("Events and predictions name only the files that the user may list", async 
   await allow({ "listed/": ["list"], "read/": ["get"] });
   assert.deepEqual(await whatIf(), ["listed/a"]);
   const seen = new Set<string>();
-  const stop = service.fileEvents(await service.authenticate(as), ({ name }) => seen.add(name));
+  const stop = service.replicaEvents(await service.authenticate(as), ({ name }) => seen.add(name));
   for (const name of names.toReversed()) await owner(`PATCH /v1/records/${name}`, { body: { replicas: 2 } });
   stop();
   assert.deepEqual([...seen], ["listed/a"]);

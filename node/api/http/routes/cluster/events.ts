@@ -1,10 +1,11 @@
 /**
  * The HTTP route that streams changes of the cluster's state, as seen by this node, as server-sent events. A client
- * also receives the replication progress of its own files; an operator receives the progress of all repairs and of
+ * also receives the replication progress of its own files, and on request their changes; an operator receives the progress of all repairs and of
  * nodes that are being emptied.
  */
 
 import { z } from "zod";
+import { eventsQuery, type FileChange, fileChange } from "../../../../../client/change-wire.ts";
 import {
   type EmptyingJson,
   emptying,
@@ -19,11 +20,22 @@ import {
   type RepairProgress,
   repairProgress,
 } from "../../../../../client/wire.ts";
-import type { ClusterEvent, FileEvent } from "../../../../service/types.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import type { FileEvent } from "../../../../catalog/events/file-events.ts";
+import { sizeOf } from "../../../../catalog/model/seal.ts";
+import type { ClusterEvent, ReplicaEvent } from "../../../../service/types.ts";
+import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
-import type { EventStreams, ServerSentEvent } from "../../event-streams.ts";
+import type { EventStreams } from "../../../transfer/event-streams.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
 import type { Route } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+const format = {
+  opening: "retry: 1000\n\n",
+  keepAlive: { text: ": keep-alive\n\n", everyMs: 15_000 },
+  breaksAtEnd: false,
+};
 
 /** `GET /v1/cluster/events`. */
 export function clusterEventsRoute({ service }: ApiOptions, streams: EventStreams): Route {
@@ -32,43 +44,71 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
     path: "/v1/cluster/events",
     auth: "either",
     doc: {
-      summary: "Stream changes of the leader, nodes, membership and replicas, as seen by this node",
+      summary: "Stream changes of the leader, nodes, membership, replicas and files, as seen by this node",
+      request: { query: eventsQuery },
       responses: {
         200: {
           description:
-            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected",
+            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated",
           content: {
             "text/event-stream": {
-              schema: z.union([leadership, nodeStateChange, nodeMembership, repairProgress, emptying, fileProgress]),
+              schema: z.union([
+                leadership,
+                nodeStateChange,
+                nodeMembership,
+                repairProgress,
+                emptying,
+                fileProgress,
+                fileChange,
+              ]),
             },
           },
         },
       },
-      problems: ["too-many-requests"],
+      problems: ["invalid-query", "forbidden", "too-many-requests"],
     },
     handle(exchange, client, root) {
       const grant = client ?? root;
-      if (grant === undefined)
-        return streams.serve(exchange, { client: undefined, isAuthorized: () => true }, (emit) =>
-          service.clusterEvents((event) => emit(toServerSentEvent(event))),
-        );
+      const { changes: prefix } = readQuery(exchange, eventsQuery);
+      if (prefix !== undefined && grant === undefined)
+        throw new DepositoError("forbidden", "the admin token may not list files: use a key, or leave out `changes`");
+      const changes = prefix === undefined ? undefined : grant && service.fileChanges(grant, prefix);
       // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
-      streams.serve(exchange, { client: client?.share, isAuthorized: () => service.isValid(grant) }, (send) => {
-        const emit = (event: ClusterEvent | FileEvent) => send(toServerSentEvent(event));
+      const isAuthorized = () => grant === undefined || service.isValid(grant);
+      // An operator can always watch the cluster.
+      const share = (changes === undefined ? client : grant)?.share;
+      streams.serve(exchange, { ...format, share, isAuthorized }, ({ send, end }) => {
+        const emit = (event: ClusterEvent | ReplicaEvent) => send(textOf(toServerSentEvent(event)));
         const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
         const unsubscribers = [
-          service.clusterEvents((event) => (root === undefined && isForOperators(event) ? undefined : emit(event))),
-          service.fileEvents(grant, emit),
+          service.clusterEvents((event) => (client !== undefined && isForOperators(event) ? undefined : emit(event))),
+          grant && service.replicaEvents(grant, emit),
+          changes?.({ onEvents: (events) => send(events.map(changeText).join("")), onLost: end }),
         ];
         return () => {
-          for (const unsubscribe of unsubscribers) unsubscribe();
+          for (const unsubscribe of unsubscribers) unsubscribe?.();
         };
       });
     },
   };
 }
 
-function toServerSentEvent(event: ClusterEvent | FileEvent): ServerSentEvent {
+/** One event of a `text/event-stream` (WHATWG HTML §9.2); `data` is sent as one line of JSON. */
+interface ServerSentEvent {
+  readonly event: string;
+  readonly data: unknown;
+}
+
+function textOf({ event, data }: ServerSentEvent): string {
+  return `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
+}
+
+function changeText({ name: event, file: name, at, record, versionId }: FileEvent): string {
+  const data: FileChange = { event, name, at: isoTime(at), size: record && sizeOf(record), versionId };
+  return textOf({ event: "change", data });
+}
+
+function toServerSentEvent(event: ClusterEvent | ReplicaEvent): ServerSentEvent {
   switch (event.type) {
     case "leader": {
       const data: Leadership = { leader: event.leader ?? null, term: event.term };

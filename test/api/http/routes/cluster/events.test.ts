@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { describe, test } from "node:test";
 import type { NodeId, Version } from "../../../../../node/base/ids.ts";
 import type { FileName } from "../../../../../node/catalog/model/names.ts";
-import type { ClusterEvent, FileEvent } from "../../../../../node/service/types.ts";
+import type { ClusterEvent, ReplicaEvent } from "../../../../../node/service/types.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { head, RawConnection } from "../../../support/raw-http.ts";
@@ -18,8 +18,8 @@ describe("GET /v1/cluster/events", async () => {
   const { port, service, client } = api;
   // The tests call the service's listeners directly, to emit more events than a cluster would produce.
   const listeners = new Set<(event: ClusterEvent) => void>();
-  const fileListeners = new Map<(event: FileEvent) => void, string>();
-  const { clusterEvents, fileEvents } = service;
+  const fileListeners = new Map<(event: ReplicaEvent) => void, string>();
+  const { clusterEvents, replicaEvents } = service;
   service.clusterEvents = (listener) => {
     const unsubscribe = clusterEvents(listener);
     listeners.add(listener);
@@ -28,19 +28,19 @@ describe("GET /v1/cluster/events", async () => {
       unsubscribe();
     };
   };
-  service.fileEvents = (grant, listener) => {
-    const unsubscribe = fileEvents(grant, listener);
+  service.replicaEvents = (grant, listener) => {
+    const unsubscribe = replicaEvents(grant, listener);
     fileListeners.set(listener, grant.clientId);
     return () => {
       fileListeners.delete(listener);
       unsubscribe();
     };
   };
-  const request = (authorization: string) =>
-    head("GET /v1/cluster/events HTTP/1.1", "Host: x", `Authorization: ${authorization}`);
-  const open = async (authorization = `Bearer ${adminToken}`): Promise<RawConnection> => {
+  const request = (authorization: string, query = "") =>
+    head(`GET /v1/cluster/events${query} HTTP/1.1`, "Host: x", `Authorization: ${authorization}`);
+  const open = async (authorization = `Bearer ${adminToken}`, query = ""): Promise<RawConnection> => {
     const connection = await RawConnection.open(port);
-    connection.write(request(authorization));
+    connection.write(request(authorization, query));
     await connection.until('"term":1}\n\n');
     return connection;
   };
@@ -156,11 +156,32 @@ describe("GET /v1/cluster/events", async () => {
     assert.equal(listeners.size, 0);
   });
 
-  test("all streams close cleanly when the node stops", async () => {
+  test("sends changes of files only on request, and not for the admin token", async () => {
+    const [plain, watching] = [await open(client.basic), await open(client.basic, "?changes=a")];
+    await api.http.put("/v1/files/a").set("Authorization", client.basic).send("abc");
+    const change = /event: change\ndata: {"event":"ObjectCreated:Put","name":"a","at":"[^"]+","size":3}\n\n/;
+    assert.match(await watching.until('"size":3}\n\n'), change);
+    emitNodeEvents(1);
+    assert.doesNotMatch(await plain.until('"down"}\n\n'), /event: change/);
+    for (const { socket } of [plain, watching]) socket.destroy();
+    await waitForNoListeners();
+    assertProblem(
+      await api.http.get("/v1/cluster/events?changes=").set("Authorization", `Bearer ${adminToken}`),
+      "forbidden",
+    );
+  });
+
+  test("all streams close when the node stops, also those that are not read or that open later", async () => {
+    const stalled = await open();
+    stalled.socket.pause();
+    emitNodeEvents(150_000);
     const connection = await open();
     api.closeStreams();
     await connection.until("\r\n0\r\n\r\n");
     await waitForNoListeners();
+    const late = await RawConnection.open(port);
+    late.write(request(client.basic));
+    await once(late.socket, "close");
   });
 
   test("HEAD returns the content type and does not stream", async () => {

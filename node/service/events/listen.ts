@@ -1,0 +1,111 @@
+/** Tells a listener what happens to a client's files, as this node applies it. It sees only names that it may list. */
+
+import { repeatEvery } from "../../base/clock.ts";
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import type { FileEvent } from "../../catalog/events/file-events.ts";
+import { isHidden } from "../../catalog/model/names.ts";
+import { healthOf } from "../health/file-health.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { scanScope } from "../request/scan-scope.ts";
+import type { SharedBarrier } from "../request/shared-barrier.ts";
+import type { ReplicaEvent } from "../types.ts";
+
+type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;
+type ChangeOptions = Options & { readonly barrier: SharedBarrier; readonly ticks: TickLimiter };
+
+/** A node without a leader would stay silent, and would not learn that the listener's key was removed. */
+const confirmEveryMs = 5000;
+const eventsPerStep = 256;
+const maxWaitingEvents = 20_000;
+
+export interface Listener {
+  /** In the order of the log; never empty. */
+  readonly onEvents: (events: readonly FileEvent[]) => void;
+  /** The listener has missed events, or may miss some, and gets no more. */
+  readonly onLost: () => void;
+}
+
+/** Subscribes a listener, and returns the function that unsubscribes it. */
+export type Subscribe = (listener: Listener) => () => void;
+
+/**
+ * Offers the changes of the files under `prefix`. The caller must stop once the grant is no longer valid.
+ * @throws {DepositoError} `forbidden` if the key may list none of them
+ */
+export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string): Subscribe {
+  const { replication, clock, barrier, ticks } = options;
+  const requireListing = () => scanScope(replication.catalog, atPresent(options, grant), prefix);
+  requireListing();
+  return ({ onEvents, onLost }) => {
+    const waiting: FileEvent[] = [];
+    let isSending = false;
+    // In steps, because a large batch times many listeners would stall the node.
+    const sendWaiting = async () => {
+      isSending = true;
+      while (waiting.length > 0) {
+        await ticks.acquire();
+        atPresent(options, grant);
+        const shown = waiting.splice(0, eventsPerStep).filter(({ file }) => mayList(grant, file));
+        if (shown.length > 0) onEvents(shown.map((event) => redacted(grant, event)));
+      }
+      isSending = false;
+    };
+    const lose = () => {
+      stop();
+      onLost();
+    };
+    const stopEvents = replication.events.listen((events) => {
+      for (const event of events)
+        if (event.clientId === grant.clientId && event.file.startsWith(prefix)) waiting.push(event);
+      if (waiting.length > maxWaitingEvents) lose();
+      else if (!isSending && waiting.length > 0) void sendWaiting();
+    }, lose);
+    const stopTimer = repeatEvery(clock, confirmEveryMs, () => void barrier.pass().then(requireListing).catch(lose));
+    const stop = () => {
+      waiting.length = 0;
+      stopEvents();
+      stopTimer();
+    };
+    return stop;
+  };
+}
+
+/**
+ * Reports when replicas of the client's files are created, lost or dropped, except for new files that start with all
+ * their replicas. Returns the function that unsubscribes.
+ */
+export function replicaEvents(options: Options, grant: Grant, listener: (event: ReplicaEvent) => void): () => void {
+  return options.replication.files.watch(grant.clientId, undefined, ({ before, after }) => {
+    if (after === undefined || !mayList(atPresent(options, grant), after.name)) return;
+    const isNew = before?.blob.blobId !== after.blob.blobId;
+    const { state, placement } = healthOf(options, after);
+    if (isNew && state === "safe") return;
+    const countOf = (...states: readonly string[]) =>
+      placement.filter((replica) => states.includes(replica.state)).length;
+    const { name, version, replicas } = after;
+    const [present, missing] = [countOf("present"), countOf("missing", "damaged")];
+    listener({ type: "file", name, version, replicas, present, missing, state });
+  });
+}
+
+/** A stream outlives the time of its request, on which a policy's conditions may depend. */
+function atPresent({ clock }: Options, grant: Grant): Grant {
+  if (grant.hasDocuments) grant.access.describe({ nowMs: clock.wallMs() });
+  return grant;
+}
+
+function mayList(grant: Grant, name: string): boolean {
+  return !isHidden(name) && grant.may("list", name, { isPrefix: false });
+}
+
+/** A listing does not show a limited key who made a change, nor the metadata of a file that it may not read. */
+function redacted(grant: Grant, event: FileEvent): FileEvent {
+  if (grant.hasFullAccess && !grant.hasDocuments) return event;
+  const { principal: _principal, request: _request, ...shown } = event;
+  const { record, file } = shown;
+  const details = { isVersion: record?.ended !== undefined };
+  return record === undefined || grant.may("get", file, details)
+    ? shown
+    : { ...shown, record: { ...record, attributes: {} } };
+}
