@@ -63,6 +63,8 @@ function authorizeForBucket(store: Store, step: Extract<Step, { bucket: BucketNa
     return refuseIf(!isWhole || step.lock, "rights");
   }
   if (step.operation === "policy") refuseIf((step.pattern ?? published[`${bucket}/`]) === undefined, "idle");
+  if (step.operation === "bucketEncryption")
+    refuseIf(!(step.encryption ?? store.state.rules[`${bucket}/`].encryption), "idle");
   if (step.operation === "block") refuseIf((step.blocks ?? settings.blocks) === undefined, "idle");
   refuseIf(!isWhole || by === "adder", "rights");
   const inside = folders.filter((folder) => bucketOf(folder) === bucket);
