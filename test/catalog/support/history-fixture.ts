@@ -26,8 +26,8 @@ export function put(catalog: TestCatalog, name: string, content: string, blob: n
 
 /** The `copy` field of a move, for a file with this content. */
 export function copyOf(content: string, blob: number) {
-  const { blobId, sizeBytes, sha256, copies } = deposit(content, blob, [n1, n2]) as CommandOf<"deposit">;
-  return { copy: { blobId, sizeBytes, sha256, copies } };
+  const { sizeBytes, sha256, copies } = deposit(content, blob, [n1, n2]) as CommandOf<"deposit">;
+  return { copy: { blobId: id<BlobId>(blob), sizeBytes, sha256, copies } };
 }
 
 /** Adds an access key to the client, and returns the command fields that authenticate with it. */

@@ -9,10 +9,10 @@ import { hasSeveralMachines } from "../../placement/machines.ts";
 import { type AccessKey, readAccessKey, readKeyByName, readRootKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { replacedRootKeysKey } from "../../tables/keys.ts";
-import { encodeReplacedRootKeys, readReplacedRootKeys } from "../../tables/replaced-root-keys.ts";
 import { decideFolders } from "../decide-folders.ts";
 import { refuseTakenName } from "./decide-access-keys.ts";
 import { decideRegisterClient, isClientIdTaken } from "./decide-client.ts";
+import { encodeReplacedRootKeys, readReplacedRootKeys } from "./replaced-root-keys.ts";
 
 /**
  * The new key has a new generated id and a new secret hash even if its name stays, so commands that the previous key

@@ -1,11 +1,11 @@
 /** The catalog's one row of root keys that have been replaced. It keeps a machine's old variables from bringing one back. */
 
-import { booleanOf, decodeFields, encodeFields, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
-import { type Field, repeated, rowOf, verbatim } from "../codec/layouts.ts";
-import type { KeyName } from "../model/key-names.ts";
-import type { CatalogView } from "../model/types.ts";
-import { type AccessKey, chosenKeyFields } from "./access-keys.ts";
-import { replacedRootKeysKey } from "./keys.ts";
+import { booleanOf, decodeFields, encodeFields, idOf, sha256Field, sha256Of, uuidField } from "../../codec/fields.ts";
+import { type Field, repeated, rowOf, verbatim } from "../../codec/layouts.ts";
+import type { KeyName } from "../../model/key-names.ts";
+import type { CatalogView } from "../../model/types.ts";
+import { type AccessKey, chosenKeyFields } from "../../tables/access-keys.ts";
+import { replacedRootKeysKey } from "../../tables/keys.ts";
 
 export interface ReplacedRootKey extends Pick<AccessKey, "keyId" | "secretHash"> {
   readonly name: KeyName;
