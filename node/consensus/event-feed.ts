@@ -1,6 +1,7 @@
 /** Passes the events of applied log entries to the listeners on this node. */
 
-import { type DecidedChange, eventsOf, type FileEvent } from "../catalog/events/file-events.ts";
+import type { FileEvent } from "../catalog/events/event.ts";
+import { type DecidedChange, eventsOf } from "../catalog/events/file-events.ts";
 
 type EventsListener = (events: readonly FileEvent[]) => void;
 

@@ -5,7 +5,7 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import type { EventRequest } from "../../catalog/events/file-events.ts";
+import type { EventRequest } from "../../catalog/events/event.ts";
 import { maxRequestFactLength } from "../../catalog/events/outbox.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";

@@ -14,8 +14,8 @@ import type {
   Version,
   WriteSequence,
 } from "../../base/ids.ts";
-import type { EventRequest } from "../events/file-events.ts";
-import type { WebhookCommand } from "../events/webhooks.ts";
+import type { EventRequest } from "../events/event.ts";
+import type { WebhookCommand } from "../events/webhook-types.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { KeptPeriod } from "../folders/kept-periods.ts";
 import type { FileName, PublicName } from "../model/names.ts";

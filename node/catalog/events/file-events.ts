@@ -5,51 +5,15 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf, FileCommand } from "../commands/command-types.ts";
 import { type FileName, isHidden, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
-import type { DeleteMarker, FileRecord, WallMs } from "../model/types.ts";
+import type { DeleteMarker, FileRecord } from "../model/types.ts";
 import { hasReplica } from "../placement/remote-replica.ts";
 import { type AccessKey, publicIdOf } from "../tables/access-keys.ts";
 import { isS3Version } from "../versions/history-entries.ts";
 import { markerIdOf, versionIdOf } from "../versions/s3-version-id.ts";
-
-/** S3's names without their `s3:`. The array index is stored. */
-export const eventNames = [
-  "ObjectCreated:Put",
-  "ObjectCreated:Post",
-  "ObjectCreated:Copy",
-  "ObjectCreated:CompleteMultipartUpload",
-  "ObjectCreated:PutTagging",
-  "ObjectCreated:DeleteTagging",
-  "ObjectCreated:PutRetention",
-  "ObjectCreated:PutLegalHold",
-  "ObjectRemoved:Delete",
-  "ObjectRemoved:DeleteMarkerCreated",
-] as const;
-export type EventName = (typeof eventNames)[number];
-
-/** What only the coordinator knows about the request behind a command. */
-export interface EventRequest {
-  readonly id?: string | undefined;
-  readonly address?: string | undefined;
-  readonly userAgent?: string | undefined;
-}
-
-export interface FileEvent {
-  readonly name: EventName;
-  readonly clientId: ClientId;
-  /** The visible name, with its bucket, even if the version is noncurrent. */
-  readonly file: FileName;
-  readonly at: WallMs;
-  /** The version after the change, for `ObjectCreated`. In the outbox it has the visible name and no holders. */
-  readonly record?: FileRecord | undefined;
-  readonly versionId?: string | undefined;
-  /** The public id of the key that made the change. Expiry and anonymous requests have none. */
-  readonly principal?: string | undefined;
-  readonly request?: EventRequest | undefined;
-}
+import type { EventName, FileEvent } from "./event.ts";
 
 /** Undefined means that the entry did not exist before, or does not exist afterwards. */
 export interface Change<Entry> {

@@ -16,7 +16,8 @@ import { outboxKey, parseOutboxKey } from "../tables/event-keys.ts";
 import type { Row } from "../tables/read-rows.ts";
 import { fileFields, fileNameOf, fileOf } from "../tables/row-codec.ts";
 import { putBacklog, readBacklog } from "./backlog.ts";
-import { type DecidedChange, type EventRequest, eventNames, eventsOf, type FileEvent } from "./file-events.ts";
+import { type EventRequest, eventNames, type FileEvent } from "./event.ts";
+import { type DecidedChange, eventsOf } from "./file-events.ts";
 import { matchesEvent, type Subscription } from "./subscriptions.ts";
 import { readWebhooks } from "./webhooks.ts";
 

@@ -3,7 +3,7 @@
 import { textOf } from "../codec/fields.ts";
 import { type Field, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { maxNameBytes } from "../model/names.ts";
-import type { FileEvent } from "./file-events.ts";
+import type { FileEvent } from "./event.ts";
 
 export interface EventFilter {
   /** As S3 writes them: `s3:ObjectCreated:Put`, or `s3:ObjectCreated:*`. */

@@ -1,16 +1,17 @@
 /** The catalog's one row of the operator's webhooks, and the commands that change it. */
 
-import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, flagOf, idOf, malformed, textOf, uuidField } from "../codec/fields.ts";
 import { choice, integer, logIndex, repeated, verbatim } from "../codec/layouts.ts";
-import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
+import { type Definitions, OptionalFields, orNull } from "../codec/optional-fields.ts";
 import { applyPatch, nested } from "../folders/folder.ts";
+import { featureLevels } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { CatalogView, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { backlogKey, webhooksKey } from "../tables/event-keys.ts";
 import { readBacklog } from "./backlog.ts";
+import type { Webhook, WebhookCommand, WebhookOptions } from "./webhook-types.ts";
 
 export const maxWebhooks = 32;
 export const maxWebhookNameLength = 255;
@@ -18,46 +19,7 @@ export const maxWebhookUrlLength = 4096;
 export const maxSealedTokenBytes = 16_384;
 export const defaultBacklogLimit = 100_000;
 
-export interface Webhook extends WebhookOptions {
-  /** The log entry that added it. */
-  readonly id: LogIndex;
-  /** As in `arn:minio:sqs:REGION:NAME:webhook`. It is case-sensitive. */
-  readonly name: string;
-  readonly url: string;
-  /** The client whose buckets may subscribe. */
-  readonly clientId: ClientId;
-  /** While the backlog has this many events, new ones are dropped. */
-  readonly limit: number;
-}
-
-interface WebhookOptions {
-  readonly sealedToken?: Uint8Array | undefined;
-  /** The servers' variables define it. */
-  readonly isByConfig?: true | undefined;
-  /** A paused webhook collects events, but is sent none. */
-  readonly pausedFor?: "operator" | "restored" | "copied" | undefined;
-}
-
-export type WebhookCommand =
-  /** Adds or changes a webhook. An omitted field is kept, and null removes it. A new one needs `url` and `clientId`. */
-  | ({
-      readonly type: "set-webhook";
-      readonly name: string;
-      readonly url?: string | undefined;
-      readonly clientId?: ClientId | undefined;
-      readonly limit?: number | undefined;
-    } & OrNull<WebhookOptions>)
-  /** Refused if events are waiting, unless it discards them. The leader then deletes their rows with `note-delivered`. */
-  | { readonly type: "remove-webhook"; readonly name: string; readonly discardsBacklog?: true | undefined }
-  /** Deletes these events from the outbox. Those that are gone already are ignored. */
-  | {
-      readonly type: "note-delivered";
-      readonly webhookId: LogIndex;
-      readonly delivered: readonly number[];
-      readonly givenUp: readonly number[];
-    };
-
-const level = 6;
+const level = featureLevels.events;
 const name = verbatim((value) => textOf(value, maxWebhookNameLength));
 const required: Definitions<Pick<Webhook, "url" | "clientId" | "limit">> = {
   url: { number: 1, level, ...verbatim((value) => textOf(value, maxWebhookUrlLength)) },

@@ -9,7 +9,7 @@ import { unlessAborted } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
-import type { Webhook } from "../../catalog/events/webhooks.ts";
+import type { Webhook } from "../../catalog/events/webhook-types.ts";
 import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import type { ServiceOptions } from "../options.ts";

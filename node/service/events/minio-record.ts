@@ -1,7 +1,7 @@
 /** Turns an event into the JSON record that MinIO sends to webhooks and listeners. Receivers were written for that form. */
 
 import { isUtf8 } from "node:buffer";
-import type { FileEvent } from "../../catalog/events/file-events.ts";
+import type { FileEvent } from "../../catalog/events/event.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { shownS3Tag } from "../../encryption/digests.ts";

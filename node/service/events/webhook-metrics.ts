@@ -3,7 +3,8 @@
 import { asExpectedError } from "../../base/errors.ts";
 import { meterOf } from "../../base/telemetry/metrics.ts";
 import { type Backlog, readBacklog } from "../../catalog/events/backlog.ts";
-import { readWebhooks, type Webhook } from "../../catalog/events/webhooks.ts";
+import type { Webhook } from "../../catalog/events/webhook-types.ts";
+import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Deliveries } from "./deliveries.ts";
 

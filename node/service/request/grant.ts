@@ -9,7 +9,7 @@ import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, onlyAdding } from "../../catalog/apply/access/decide-access-keys.ts";
 import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
-import type { EventRequest } from "../../catalog/events/file-events.ts";
+import type { EventRequest } from "../../catalog/events/event.ts";
 import { hasSubscriptions } from "../../catalog/events/outbox.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
-import { eventsOf, type FileEvent } from "../../../node/catalog/events/file-events.ts";
+import type { FileEvent } from "../../../node/catalog/events/event.ts";
+import { eventsOf } from "../../../node/catalog/events/file-events.ts";
 import { hiddenName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import {

@@ -5,7 +5,8 @@ import type { CommandOf, FileCommand } from "../../../node/catalog/commands/comm
 import { readBacklog } from "../../../node/catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../../node/catalog/events/outbox.ts";
 import type { Subscription } from "../../../node/catalog/events/subscriptions.ts";
-import { maxWebhooks, readWebhooks, type Webhook } from "../../../node/catalog/events/webhooks.ts";
+import type { Webhook } from "../../../node/catalog/events/webhook-types.ts";
+import { maxWebhooks, readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { outboxRange, parseOutboxKey, wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
 import {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
-import type { FileEvent } from "../../../../node/catalog/events/file-events.ts";
+import type { FileEvent } from "../../../../node/catalog/events/event.ts";
 import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { uploadIdOf } from "../support/responses.ts";

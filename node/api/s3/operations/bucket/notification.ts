@@ -1,7 +1,7 @@
 /** The S3 operations on a bucket's subscriptions, which say what events go to which of the operator's webhooks. */
 
 import { isDeepStrictEqual } from "node:util";
-import { eventNames } from "../../../../catalog/events/file-events.ts";
+import { eventNames } from "../../../../catalog/events/event.ts";
 import type { Subscription } from "../../../../catalog/events/subscriptions.ts";
 import { webhookArn } from "../../../../catalog/events/webhooks.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";

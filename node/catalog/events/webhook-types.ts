@@ -1,0 +1,43 @@
+/** A webhook, and the commands that change it. */
+
+import type { ClientId, LogIndex } from "../../base/ids.ts";
+import type { OrNull } from "../codec/optional-fields.ts";
+
+export interface Webhook extends WebhookOptions {
+  /** The log entry that added it. */
+  readonly id: LogIndex;
+  /** As in `arn:minio:sqs:REGION:NAME:webhook`. It is case-sensitive. */
+  readonly name: string;
+  readonly url: string;
+  /** The client whose buckets may subscribe. */
+  readonly clientId: ClientId;
+  /** While the backlog has this many events, new ones are dropped. */
+  readonly limit: number;
+}
+
+export interface WebhookOptions {
+  readonly sealedToken?: Uint8Array | undefined;
+  /** The servers' variables define it. */
+  readonly isByConfig?: true | undefined;
+  /** A paused webhook collects events, but is sent none. */
+  readonly pausedFor?: "operator" | "restored" | "copied" | undefined;
+}
+
+export type WebhookCommand =
+  /** Adds or changes a webhook. An omitted field is kept, and null removes it. A new one needs `url` and `clientId`. */
+  | ({
+      readonly type: "set-webhook";
+      readonly name: string;
+      readonly url?: string | undefined;
+      readonly clientId?: ClientId | undefined;
+      readonly limit?: number | undefined;
+    } & OrNull<WebhookOptions>)
+  /** Refused if events are waiting, unless it discards them. The leader then deletes their rows with `note-delivered`. */
+  | { readonly type: "remove-webhook"; readonly name: string; readonly discardsBacklog?: true | undefined }
+  /** Deletes these events from the outbox. Those that are gone already are ignored. */
+  | {
+      readonly type: "note-delivered";
+      readonly webhookId: LogIndex;
+      readonly delivered: readonly number[];
+      readonly givenUp: readonly number[];
+    };
