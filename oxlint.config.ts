@@ -54,6 +54,7 @@ const protocols = [
 
 /** The only files of node/ that cli/ may import: the server's module, and helpers that load no node. */
 const sharedWithCli = [
+  "importer",
   "server/{server,flags}",
   "process/{exit-codes,exit-signals,force-exit}",
   "base/{addresses,encode-secret,errors,ids,media-type,version}",
@@ -65,7 +66,10 @@ const sharedWithCli = [
 ];
 
 const noCli = { regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." };
-const noImporter = { regex: "/minio-import/", message: "The importer is loaded on demand, by server/import-minio.ts." };
+const noImporter = {
+  regex: "/(minio-import/|importer\\.ts$)",
+  message: "The importer builds on the server, which gets it as an argument.",
+};
 
 interface Restriction {
   readonly regex?: string;
@@ -93,7 +97,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
     },
     {
       // api has a server/ folder of its own.
-      regex: `^(\\.\\./)+((node|main)\\.ts$|(startup|process|config|minio-import${layer === "api" ? "" : "|server"})/)`,
+      regex: `^(\\.\\./)+((node|main|importer)\\.ts$|(startup|process|config|minio-import${layer === "api" ? "" : "|server"})/)`,
       message: "The composition root imports the layers, never the other way round.",
     },
     ...foreign.map(([name, owners]) => ({
@@ -195,7 +199,7 @@ export default defineConfig({
       rules: { "no-restricted-imports": ["error", { patterns: [noCli, noImporter] }] as ["error", object] },
     },
     {
-      files: ["node/minio-import/**", "node/server/{server,import-minio}.ts"],
+      files: ["node/minio-import/**", "node/importer.ts"],
       rules: { "no-restricted-imports": ["error", { patterns: [noCli] }] as ["error", object] },
     },
     {

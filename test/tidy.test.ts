@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, posix, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { featureLevels as clientLevels } from "../client/base/feature-levels.ts";
+import { featureLevels } from "../node/catalog/model/level.ts";
 
 // Rules about the source that the linters cannot express, one test for each.
 
@@ -54,6 +56,35 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
     .filter(([, entries]) => entries.length > 30)
     .map(([folder, entries]) => `${folder}: ${entries.length} files`);
   assert.deepEqual(crowded, []);
+});
+
+test("Tidy: no import runs in a circle, even if it is dynamic, which the linter does not follow", () => {
+  const importsOf = ({ path, lines }: SourceFile) =>
+    [...lines.join("\n").matchAll(/(?:from |import |import\(\s*)"(\.[^"]+)"/g)].map(([, target]) =>
+      posix.join(posix.dirname(path), target!),
+    );
+  const unvisited = new Map(sources.map((file) => [file.path, importsOf(file)]));
+  const cyclesFrom = (path: string, trail: readonly string[]): string[] => {
+    if (trail.includes(path)) return [[...trail.slice(trail.indexOf(path)), path].join(" → ")];
+    const imports = unvisited.get(path) ?? [];
+    unvisited.delete(path);
+    return imports.flatMap((next) => cyclesFrom(next, [...trail, path]));
+  };
+  assert.deepEqual(
+    sources.flatMap(({ path }) => cyclesFrom(path, [])),
+    [],
+  );
+});
+
+test("Tidy: a feature level is a number only in the table of features, with which the clients' copy agrees", () => {
+  const numbered = /[lL]evel(\(\)|\([\w.]+\))?(:| [<>=]=?| [!=]==| \?\?) [1-9]\b/;
+  // `console-page.ts` sets gzip's level.
+  const exempt = ["node/catalog/model/level.ts", "node/startup/console-page.ts"];
+  assert.deepEqual(
+    findings(numbered, (path) => /^(node|cli|client|console)\//.test(path) && !exempt.includes(path)),
+    [],
+  );
+  assert.deepEqual({ ...featureLevels, ...clientLevels }, featureLevels);
 });
 
 test("Tidy: no log call passes a `node` field, which would name a node twice in one line", () => {

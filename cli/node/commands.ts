@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
+import * as importer from "../../node/importer.ts";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { LendFlags, ServerFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";
@@ -26,7 +27,7 @@ export type RestoreOptions = ({ readonly from: string } | RemoteRestoreFlags) & 
 const terminal: node.Terminal = { print, fail: exitWithError };
 
 export function server(directories: readonly string[], flags: ServerFlags): Promise<void> {
-  return node.server(directories, (words) => withMinioOptions(words, flags), terminal);
+  return node.server(directories, (words) => withMinioOptions(words, flags), terminal, importer);
 }
 
 export function lend(directory: string, flags: LendFlags): Promise<void> {

@@ -1,16 +1,8 @@
 /** Declares `deposito import`. The code that runs it is loaded on demand. */
 
 import type { Command } from "commander";
-import type { ServerFlags } from "../../node/server/flags.ts";
+import type { ImportFlags } from "../../node/server/flags.ts";
 import { withOptionRules } from "../options/option-rules.ts";
-
-export interface ImportFlags extends Pick<ServerFlags, "config" | "importSkip"> {
-  readonly dryRun?: boolean;
-  readonly verify?: boolean;
-  readonly removeMinio?: boolean;
-  readonly acceptDataLoss?: boolean;
-  readonly force?: boolean;
-}
 
 export function addImportCommand(program: Command): void {
   const command = program

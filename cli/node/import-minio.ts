@@ -3,12 +3,13 @@
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { DepositoError } from "../../node/base/errors.ts";
+import * as importer from "../../node/importer.ts";
+import type { ImportFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { localFetch } from "../local/local-operator.ts";
 import { canPrompt, confirm } from "../output/confirm.ts";
 import { inSession, type Session } from "../session.ts";
-import type { ImportFlags } from "./import-command.ts";
 import { withMinioOptions } from "./server-command.ts";
 
 export function importMinio(operands: readonly string[], flags: ImportFlags): Promise<void> {
@@ -33,8 +34,8 @@ async function report({ output }: Session, operands: readonly string[], flags: I
     );
   const settings = await readSettings(operands, flags);
   // Root could read files that the start cannot.
-  for (const warning of await node.readAsServer(settings)) output.warning({ warning }, warning);
-  return await node.dryRunImport(settings, {
+  for (const warning of await node.readAsServer(settings, importer)) output.warning({ warning }, warning);
+  return await importer.dryRun(settings, {
     verify: flags.verify === true,
     print: (lines) => output.result(undefined, lines),
   });
@@ -49,7 +50,7 @@ async function remove(session: Session, operands: readonly string[], flags: Impo
     throw new CommandError("usage", session.output.texts.joining.resetNeedsForce);
   const settings = { ...(await readSettings(operands, flags)), directories: operands };
   const { rootKey } = settings;
-  return await node.removeMinio(settings, {
+  return await importer.removeMinio(settings, {
     isDryRun,
     acceptsLoss: flags.acceptDataLoss === true,
     print: (lines) => session.output.result(undefined, lines),

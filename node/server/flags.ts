@@ -33,3 +33,11 @@ export interface LendFlags
   readonly newKey?: boolean | undefined;
   readonly show?: boolean | undefined;
 }
+
+export interface ImportFlags extends Pick<ServerFlags, "config" | "importSkip"> {
+  readonly dryRun?: boolean;
+  readonly verify?: boolean;
+  readonly removeMinio?: boolean;
+  readonly acceptDataLoss?: boolean;
+  readonly force?: boolean;
+}

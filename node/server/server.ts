@@ -35,10 +35,8 @@ export const readServerSettings = onDemand(
   async () => (await import("./settings/server-settings.ts")).readServerSettings,
 );
 export const readAsServer = onDemand(async () => (await import("./root/server-job.ts")).readAsServer);
-export const dryRunImport = onDemand(async () => (await import("../minio-import/dry-run.ts")).dryRun);
-export const removeMinio = onDemand(async () => (await import("../minio-import/remove/remove.ts")).removeMinio);
 
-function onDemand<Args extends unknown[], Result>(
+export function onDemand<Args extends unknown[], Result>(
   load: () => Promise<(...args: Args) => Result | Promise<Result>>,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => await (await load())(...args);

@@ -15,7 +15,7 @@ import { inspectDirectory } from "./directory/inspect-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { isDiskProcess } from "./disks/messages.ts";
 import type { ReadFlags } from "./flags.ts";
-import { importMinio } from "./import-minio.ts";
+import type { Importer } from "./import-minio.ts";
 import { locateMachine } from "./peer-list/locate-machine.ts";
 import { refuseNewStore } from "./refuse-new-store.ts";
 import { dropRootForServer } from "./root/server-job.ts";
@@ -27,15 +27,16 @@ export async function startServer(
   operands: readonly string[],
   readFlags: ReadFlags,
   terminal: Terminal,
+  importer: Importer,
 ): Promise<void> {
   if (isDiskProcess()) return await (await import("./disks/disk-node.ts")).runDiskNode(operands[0] as string, terminal);
   const typed = readServerSettings(operands, readFlags(minioOptions(process.env)), process.env);
   const given = await locateMachine(typed, { clock: systemClock, logger: serverLogger(typed) });
   const directories = expandDirectories(given.directories);
   refuseNewStore(given, directories);
-  const settings = await dropRootForServer(given, directories);
+  const settings = await dropRootForServer(given, directories, { importer });
   if (directories.length > 1)
-    return await (await import("./disks/supervisor.ts")).runDisks(settings, directories, terminal);
+    return await (await import("./disks/supervisor.ts")).runDisks(settings, directories, terminal, importer);
   const directory = directories[0] as string;
   // Loaded here, because the supervisor of several disks runs no node.
   const [{ systemEnvironment }, { openServer }, { openWithPeers }, { runWithPeers }] = await loadUnoptimized(() =>
@@ -49,7 +50,8 @@ export async function startServer(
   const logger = serverLogger(settings);
   await runNodeProcess(logger, terminal, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
-    if ((await inspectDirectory(directory, settings)).minio !== undefined) await importMinio(settings, logger, control);
+    if ((await inspectDirectory(directory, settings)).minio !== undefined)
+      await importer.importMinio(settings, logger, control);
     const options = { ...control, logger, environment: systemEnvironment };
     await runWithPeers(async () => {
       const inspection = await inspectDirectory(directory, settings);

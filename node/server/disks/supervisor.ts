@@ -14,7 +14,7 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { readyLines } from "../announce.ts";
-import { importMinio } from "../import-minio.ts";
+import type { Importer } from "../import-minio.ts";
 import { type MachineNetwork, probeNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
 import { onStopSignal, serverLogger, setUpNodeProcess, type Terminal } from "../run-process.ts";
@@ -44,6 +44,7 @@ export async function runDisks(
   settings: ServerSettings,
   directories: readonly string[],
   terminal: Terminal,
+  importer: Importer,
 ): Promise<void> {
   const logger = serverLogger(settings);
   const stop = new AbortController();
@@ -72,7 +73,8 @@ export async function runDisks(
   };
   const minio = new AbortController();
   let isClean = await supervise(AbortSignal.any([stop.signal, minio.signal]), () => minio.abort());
-  if (!stop.signal.aborted) await importMinio(settings, logger, setUpNodeProcess(logger, terminal, stop.signal));
+  if (!stop.signal.aborted)
+    await importer.importMinio(settings, logger, setUpNodeProcess(logger, terminal, stop.signal));
   if (!stop.signal.aborted) isClean = await supervise(stop.signal);
   process.exit(isClean ? exitCodes.done.code : exitCodes.failed.code);
 }

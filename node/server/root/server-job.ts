@@ -9,7 +9,7 @@ import { findsMinioFiles, minioBucketName, minioFolder } from "../directory/mini
 import { giveMountNote } from "../directory/mounted-state.ts";
 import { serverLayout } from "../directory/server-directory.ts";
 import { expandDirectories } from "../disks/ellipsis.ts";
-import { requireImportable } from "../import-minio.ts";
+import type { Importer } from "../import-minio.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { dropRoot, type Job } from "./drop-root.ts";
 import { giveFolder, hasNoLinks, isEmpty, nearestVisible } from "./node-folder.ts";
@@ -17,6 +17,8 @@ import { asUser, isImageRoot, runAs, testAs, type User } from "./users.ts";
 
 interface Start extends Partial<Pick<ServerSettings, "tls" | "node" | "peerList">>, Pick<Job, "isDryRun"> {
   readonly command?: "server" | "lend" | "restore";
+  /** Only `server` has one. The other commands refuse MinIO's directories. */
+  readonly importer?: Importer | undefined;
   /** Set if the command is going to refuse directories that are all blank. */
   readonly needsData?: boolean;
 }
@@ -31,6 +33,7 @@ export async function dropRootForServer(
     command = "server",
     needsData = settings.isExisting && (settings.join ?? settings.peerList) === undefined,
     isDryRun = false,
+    importer,
   }: Start = {},
 ): Promise<ServerSettings> {
   if (!isImageRoot()) return settings;
@@ -43,15 +46,16 @@ export async function dropRootForServer(
     peerList,
     command,
     needsData,
+    importer,
   });
   const warnings = await dropRoot({ ...job, isDryRun, ports: [s3.port, api.port, peer?.port] });
   return { ...settings, warnings: [...settings.warnings, ...warnings] };
 }
 
 /** Reads as the user that `deposito server` would become. Returns the warnings about that choice. */
-export async function readAsServer(settings: ServerSettings): Promise<readonly string[]> {
+export async function readAsServer(settings: ServerSettings, importer: Importer): Promise<readonly string[]> {
   const directories = expandDirectories(settings.directories);
-  return (await dropRootForServer({ ...settings, warnings: [] }, directories, { isDryRun: true })).warnings;
+  return (await dropRootForServer({ ...settings, warnings: [] }, directories, { isDryRun: true, importer })).warnings;
 }
 
 export function directoryJob(directories: readonly string[], files: Job["files"], start: Start): Job {
@@ -104,7 +108,9 @@ async function preparable(directories: readonly string[], start: Start, user: Us
     return all.filter(({ layout }) => existsSync(layout.state) || !known.has(layout.root) || isReplaced(layout.root));
   // The import decides whether it can do without a disk.
   const isImport = all.some(({ minio }) => minio === "unimported");
-  const checks = isImport ? await Promise.allSettled([requireImportable(directories, start.peerList)]) : results;
+  const checks = isImport
+    ? await Promise.allSettled([start.importer?.requireImportable(directories, start.peerList)])
+    : results;
   const failure = checks.find((result) => result.status === "rejected");
   // On NFS, the user may have rights that root lacks.
   if (failure !== undefined && directories.every((path) => testAs(user, "-w", path))) return [];
