@@ -8,6 +8,7 @@ import { hasCode } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { S3Settings } from "../../base/settings.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
+import { type ObjectName, prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import { fileNotFound } from "../../service/request/read-record.ts";
 import type { RequestContext } from "../../service/types.ts";
@@ -67,18 +68,13 @@ export function requireOwner({ headers }: S3Exchange["request"], { clientId }: G
       throw new S3Error("AccessDenied", `the bucket does not belong to the client named in ${field}`);
 }
 
-/** Returns the name prefix that all files of a bucket share. */
-export function prefixOf(bucket: string): string {
-  return bucket === allFilesBucket ? "" : `${bucket}/`;
-}
-
 const maxKeyBytes = 1024;
 
 /**
  * Returns the file name of an object.
  * @throws {S3Error} `KeyTooLongError`, `InvalidArgument`; {DepositoError} `invalid-name`
  */
-export function fileNameOf({ bucket, key }: { readonly bucket: string; readonly key: string }): FileName {
+export function fileNameOf({ bucket, key }: ObjectName): FileName {
   if (key === "") throw new S3Error("InvalidArgument", "the key must not be empty");
   if (Buffer.byteLength(key) > maxKeyBytes) throw new S3Error("KeyTooLongError", "Your key is too long");
   return parseFileName(prefixOf(bucket) + key);

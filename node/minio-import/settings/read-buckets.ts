@@ -2,7 +2,6 @@
 
 import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
 import { quotaDocument } from "../../api/s3/admin/quotas.ts";
-import { prefixOf } from "../../api/s3/exchange.ts";
 import { lifecycleDocument, type RuleElement } from "../../api/s3/lifecycle/document.ts";
 import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
 import { algorithmByKind } from "../../api/s3/object/encryption.ts";
@@ -21,6 +20,7 @@ import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
 import { checkRulesSize, folderLimits } from "../../service/folders/limits.ts";
+import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";

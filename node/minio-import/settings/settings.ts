@@ -3,12 +3,12 @@
  * admin routes, so that the service refuses nothing later. What it leaves out never gives access or shortens a period.
  */
 
-import { prefixOf } from "../../api/s3/exchange.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { BucketSettings } from "../../catalog/folders/folder.ts";
 import type { PublicName } from "../../catalog/model/names.ts";
 import { expiryInPast } from "../../service/access/service-accounts.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
+import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { Volume } from "../format/types.ts";

@@ -1,8 +1,9 @@
 /** `deposito lend DIR`: a server whose only user is the cluster that borrows its space as a remote. */
 
-import { bucketExists, prefixOf } from "../../api/s3/exchange.ts";
+import { bucketExists } from "../../api/s3/exchange.ts";
 import { invariant } from "../../base/invariant.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
+import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Service } from "../../service/service.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
 import type { LendFlags } from "../flags.ts";

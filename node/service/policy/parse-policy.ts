@@ -5,6 +5,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
+import { allFilesBucket } from "../folders/object-names.ts";
 import { isListing, metricsAction, type S3Action, s3Actions, versionActionOf } from "./actions.ts";
 import { claimNames, claimVariable } from "./claims.ts";
 import { type Condition, conditionKeyOf, listingKeys, problemOf } from "./conditions.ts";
@@ -71,8 +72,6 @@ type Written = z.infer<typeof statementSchema>;
 
 /** The manuals of backup programs put these beside S3's. They allow and deny nothing here. */
 const otherService = /^(?:arn:aws:)?(?:ec2|dynamodb):/;
-/** S3 shows all files in a bucket of this name, so it is no prefix of theirs. */
-const allFilesBucket = "all-files";
 const doNotRemove = "Do not just remove it: the policy could then allow more";
 
 /**

@@ -2,9 +2,9 @@
 
 import { z } from "zod";
 import { isBucketName } from "../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import { creationTimeOf } from "../../bucket-listing.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
-import { prefixOf } from "../exchange.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
 
 const bytes = z.int().nonnegative().default(0);

@@ -2,9 +2,10 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import { isListing, type S3Action, versionActionOf } from "../../../service/policy/actions.ts";
 import { forbiddenAction } from "../../../service/request/missing-right.ts";
-import { prefixOf, type S3Exchange } from "../exchange.ts";
+import type { S3Exchange } from "../exchange.ts";
 
 export interface Declaration {
   /** The first is needed in any case. The service asks for the others where the request's content calls for them. */

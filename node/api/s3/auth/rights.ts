@@ -4,13 +4,14 @@
  */
 
 import { requireBucketWrite } from "../../../service/folders/buckets.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import {
   requireAction,
   requireAnywhere,
   requireConfigure,
   requireDeposit,
 } from "../../../service/request/permissions.ts";
-import { fileNameOf, lookupNameOf, prefixOf, type S3Exchange } from "../exchange.ts";
+import { fileNameOf, lookupNameOf, type S3Exchange } from "../exchange.ts";
 
 /** @throws {DepositoError} `forbidden`; `file-not-found` for an object outside the key's folder */
 export type RightsCheck = (request: Pick<S3Exchange, "grant" | "bucket" | "key">) => void;

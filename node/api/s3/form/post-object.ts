@@ -2,6 +2,7 @@
 
 import { createHmac } from "node:crypto";
 import type { OutgoingHttpHeaders } from "node:http";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { ApiResponse, Exchange } from "../../exchange.ts";
 import { ignoredEncryptionHeader } from "../../headers/encryption-headers.ts";
@@ -17,7 +18,7 @@ import { checksumHeaders } from "../body/checksums.ts";
 import { requireType } from "../body/declared-checksum.ts";
 import { ObjectBody } from "../body/object-body.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, prefixOf, requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
+import { fileNameOf, requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata, toHeaders } from "../object/attributes.ts";
 import { encryptionHeaders, reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { attributesOf, etagOf, objectUrl } from "../object/info.ts";

@@ -13,6 +13,16 @@ import { firstBlobId, sizeOf } from "../../../catalog/model/seal.ts";
 import type { Checksum, FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
 import { hideDigests } from "../../../encryption/digests.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import { NoSuchUploadError } from "../../../service/multipart/no-such-upload.ts";
+import {
+  type ClientUploads,
+  completedUpload,
+  listParts,
+  partNumberOf,
+  removeUpload,
+  type Upload,
+  uploadFileOf,
+} from "../../../service/multipart/upload-store.ts";
 import { RequestIdempotency } from "../../../service/request/idempotency.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import {
@@ -38,20 +48,12 @@ import type { XmlFields } from "../xml/writer.ts";
 import { combinedCrc } from "./combined-crc.ts";
 import { joinParts } from "./joined-parts.ts";
 import {
-  type ClientUploads,
   clientUploads,
-  completedUpload,
   encryptionOfUpload,
-  listParts,
-  noSuchUpload,
-  partNumberOf,
-  removeUpload,
   requireProtections,
   requireUpload,
   requireUploadKey,
-  type Upload,
-  uploadFileOf,
-} from "./upload-store.ts";
+} from "./requested-upload.ts";
 
 const minPartBytes = 5 * 1024 * 1024;
 
@@ -152,10 +154,10 @@ async function complete(
     if (code !== undefined && overtakenCodes.includes(code))
       record = (await storedResult()) ?? (await findCompletedObject(options, exchange, id));
     if (record === undefined)
-      throw code === "NoSuchKey" ? noSuchUpload(id) : await refineIfMatchError(options, exchange, error);
+      throw code === "NoSuchKey" ? new NoSuchUploadError(id) : await refineIfMatchError(options, exchange, error);
   }
   // The upload was completed with a different list of parts, so this request is not a retry.
-  if (etagOf(options, record) !== multipartEtag(requestedParts.map(etagOfElement))) throw noSuchUpload(id);
+  if (etagOf(options, record) !== multipartEtag(requestedParts.map(etagOfElement))) throw new NoSuchUploadError(id);
   const { checksum } = attributesOf(options, record, requested?.key);
   if (isRetry) {
     encryptionOfUpload(uploads, { encryption: record.blob.seal }, requested);

@@ -3,6 +3,15 @@
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import {
+  type ClientUploads,
+  listParts,
+  maxParts,
+  partNumberOf,
+  type Upload,
+  uploadFileOf,
+  writePart,
+} from "../../../service/multipart/upload-store.ts";
 import { copyDepositFields, readSource } from "../../transfer/copy-source.ts";
 import { fileBody } from "../../transfer/file-body.ts";
 import {
@@ -24,19 +33,7 @@ import { lastModified } from "../operations/object/list-objects.ts";
 import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml, sendXmlWithKeepAlive } from "../response/send.ts";
 import type { XmlFields } from "../xml/writer.ts";
-import {
-  type ClientUploads,
-  clientUploads,
-  encryptionOfUpload,
-  listParts,
-  maxParts,
-  partNumberOf,
-  requireUpload,
-  requireUploadKey,
-  type Upload,
-  uploadFileOf,
-  writePart,
-} from "./upload-store.ts";
+import { clientUploads, encryptionOfUpload, requireUpload, requireUploadKey } from "./requested-upload.ts";
 
 /** UploadPart */
 export async function putPart(options: S3Options, exchange: S3Exchange): Promise<void> {

@@ -7,13 +7,22 @@ import { hasCode } from "../../../base/errors.ts";
 import { refusalError } from "../../../catalog/commands/refusal-error.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
+import {
+  abortAndRemove,
+  findUpload,
+  newUploadId,
+  pageOfUploads,
+  type Upload,
+  writeUpload,
+} from "../../../service/multipart/upload-store.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { admitAction } from "../auth/admit-action.ts";
 import { checksumType, parseAlgorithm } from "../body/checksums.ts";
 import { declaredType, requireType } from "../body/declared-checksum.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
@@ -23,15 +32,7 @@ import { resolveKey } from "../request/resolve-key.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
 import { listUploadsActions } from "../route-actions.ts";
 import type { XmlFields } from "../xml/writer.ts";
-import {
-  abortAndRemove,
-  clientUploads,
-  findUpload,
-  newUploadId,
-  pageOfUploads,
-  type Upload,
-  writeUpload,
-} from "./upload-store.ts";
+import { clientUploads } from "./requested-upload.ts";
 
 /** CreateMultipartUpload */
 export async function createUpload(options: S3Options, exchange: S3Exchange): Promise<void> {

@@ -5,8 +5,9 @@ import { isTime } from "../../../../client/wire.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
 import type { FileAttributes, Retention, WallMs } from "../../../catalog/model/types.ts";
 import type { Rules } from "../../../catalog/tables/rules.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import { S3Error } from "../errors.ts";
-import { prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import type { S3Exchange, S3Options } from "../exchange.ts";
 
 export type Lock = Pick<FileAttributes, "retention" | "isHeld">;
 type ObjectRef = Pick<S3Exchange, "grant" | "bucket" | "key">;

@@ -10,13 +10,14 @@ import { type FileName, originalName } from "../../../catalog/model/names.ts";
 import type { Action } from "../../../catalog/model/rights.ts";
 import type { FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
 import { parseVersionId, type VersionId, versionIdOf } from "../../../catalog/versions/s3-version-id.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import { requireSight } from "../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
 import type { S3Entry } from "../../../service/versions/s3-find.ts";
 import { conditionHeaders } from "../../headers/conditions.ts";
 import { noSuchVersion, S3Error } from "../errors.ts";
-import { lookupNameOf, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { lookupNameOf, type S3Exchange, type S3Options } from "../exchange.ts";
 import { editConditions } from "../request/conditions.ts";
 import { idempotentContext, isSdkRetry } from "../request/idempotency.ts";
 

@@ -6,11 +6,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import { refusalOf } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { requireAddObject, requireChangeBucketOrRules } from "../auth/rights.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object/info.ts";
 import { editRequestedVersion, requestedRecord } from "../object/versions.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newUploadId } from "../../../../node/api/s3/multipart/upload-store.ts";
+import { newUploadId } from "../../../../node/service/multipart/upload-store.ts";
 import type { Grant } from "../../../../node/service/request/grant.ts";
 
 test("S3: an upload id never starts with a dash, which the AWS CLI would parse as an option", () => {

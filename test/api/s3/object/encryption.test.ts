@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { hash, randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { crc32 } from "node:zlib";
-import { uploadFileOf } from "../../../../node/api/s3/multipart/upload-store.ts";
+import { uploadFileOf } from "../../../../node/service/multipart/upload-store.ts";
 import { collect, InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client, type S3Response } from "../support/s3-client.ts";

@@ -4,11 +4,13 @@
  */
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
+import { removeUploadsTo } from "../../../../service/multipart/upload-store.ts";
 import { listBucketPage } from "../../../bucket-listing.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { clientUploads, removeUploadsTo } from "../../multipart/upload-store.ts";
+import { requireBucket, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { clientUploads } from "../../multipart/requested-upload.ts";
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";

@@ -2,9 +2,10 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { algorithmByKind, parseServerKind } from "../../object/encryption.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";

@@ -15,9 +15,10 @@ import {
 } from "../../../../service/folders/lifecycle/configuration.ts";
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { lifecycleDocument } from "../../lifecycle/document.ts";
 import { parseLifecycleRules } from "../../lifecycle/parse-rules.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";

@@ -4,8 +4,9 @@
  */
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 
 /** Returns the settings to enforce on a request, regardless of which key signed it. The bucket need not exist. */

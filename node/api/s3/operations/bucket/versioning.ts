@@ -6,10 +6,11 @@
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
 import type { S3Versions } from "../../../../catalog/tables/rules.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
-import { prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
+import type { S3Exchange, S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { readDocument } from "../../xml/read-document.ts";

@@ -11,6 +11,7 @@ import type { Checksum, FileAttributes, FileRecord } from "../../../../catalog/m
 import { hideDigests } from "../../../../encryption/digests.ts";
 import type { FileKey } from "../../../../encryption/file-key.ts";
 import type { FileEncryption } from "../../../../encryption/types.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { DepositRequest } from "../../../../service/request/file-requests.ts";
 import { lackOf } from "../../../../service/request/missing-right.ts";
 import { requireDeposit } from "../../../../service/request/permissions.ts";
@@ -19,7 +20,7 @@ import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
 import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";
 import { S3Error } from "../../errors.ts";
-import { fileNameOf, lookupNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { fileNameOf, lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { keyToRead, reportEncryption, requestedEncryption } from "../../object/encryption.ts";
 import { attributesOf, etagOf } from "../../object/info.ts";

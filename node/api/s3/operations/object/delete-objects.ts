@@ -12,20 +12,14 @@ import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import { markerIdOf, parseVersionId, type VersionId } from "../../../../catalog/versions/s3-version-id.ts";
 import type { FileChange } from "../../../../service/batch/types.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { refusalOf, requireSight } from "../../../../service/request/permissions.ts";
 import type { RemoveResult } from "../../../../service/types.ts";
 import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";
 import { conditionHeaders, floorToSecondMs } from "../../../headers/conditions.ts";
 import { requireAnyDelete } from "../../auth/rights.ts";
 import { noSuchVersion, S3Error, toS3Error } from "../../errors.ts";
-import {
-  lookupNameOf,
-  prefixOf,
-  requestContextOf,
-  requireBucket,
-  type S3Exchange,
-  type S3Options,
-} from "../../exchange.ts";
+import { lookupNameOf, requestContextOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { bypassesGovernance } from "../../object/lock.ts";
 import {
   deleteMarkerHeaders,

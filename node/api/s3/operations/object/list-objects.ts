@@ -5,10 +5,11 @@
 
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
-import { prefixOf, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { ownerOf } from "../../object/info.ts";
 import {
   decodeContinuationToken,

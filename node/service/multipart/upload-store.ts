@@ -8,12 +8,11 @@
  * interrupted is still listed and the cleanup can be repeated.
  */
 
-import type { IncomingHttpHeaders } from "node:http";
-import { encodeSecret } from "../../../base/encode-secret.ts";
-import { hasCode } from "../../../base/errors.ts";
-import type { RandomSource } from "../../../base/random-source.ts";
-import type { CompletedUpload, Preconditions } from "../../../catalog/commands/command-types.ts";
-import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
+import { encodeSecret } from "../../base/encode-secret.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import type { RandomSource } from "../../base/random-source.ts";
+import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
+import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import {
   isSortedId,
   isUploadId,
@@ -27,29 +26,23 @@ import {
   uploadName,
   uploadOutcomeOf,
   withUploadOutcome,
-} from "../../../catalog/model/multipart-names.ts";
-import type { FileName } from "../../../catalog/model/names.ts";
-import { recordTag } from "../../../catalog/model/preconditions.ts";
-import { sizeOf } from "../../../catalog/model/seal.ts";
-import type { FileRecord, Seal } from "../../../catalog/model/types.ts";
-import type { FileEncryption } from "../../../encryption/types.ts";
-import type { UploadEntry, UploadListRequest, UploadPage } from "../../../service/multipart/list-uploads.ts";
-import type { DepositRequest } from "../../../service/request/file-requests.ts";
-import type { Grant } from "../../../service/request/grant.ts";
-import { requireDeposit } from "../../../service/request/permissions.ts";
-import type { Service } from "../../../service/service.ts";
-import type { RequestContext } from "../../../service/types.ts";
-import type { ChecksumAlgorithm } from "../body/checksums.ts";
-import { S3Error } from "../errors.ts";
-import { fileNameOf, prefixOf, requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
-import { parseLockHeaders } from "../object/lock.ts";
+} from "../../catalog/model/multipart-names.ts";
+import { type FileName, parseFileName } from "../../catalog/model/names.ts";
+import { recordTag } from "../../catalog/model/preconditions.ts";
+import { sizeOf } from "../../catalog/model/seal.ts";
+import type { Checksum, FileRecord, Seal } from "../../catalog/model/types.ts";
+import { type ObjectName, prefixOf } from "../folders/object-names.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
+import type { Grant } from "../request/grant.ts";
+import type { Service } from "../service.ts";
+import type { RequestContext } from "../types.ts";
+import type { UploadEntry, UploadListRequest, UploadPage } from "./list-uploads.ts";
+import { NoSuchUploadError } from "./no-such-upload.ts";
 
 /**
  * An unfinished upload: the target object's name and metadata. It is stored as JSON, so its keys must not be renamed.
  */
-export interface Upload extends FileMetadata {
-  readonly bucket: string;
-  readonly key: string;
+export interface Upload extends FileMetadata, ObjectName {
   /** When the upload was created, in milliseconds since the Unix epoch. */
   readonly startedAt: number;
   /**
@@ -58,7 +51,7 @@ export interface Upload extends FileMetadata {
    */
   readonly preconditions?: Partial<Preconditions>;
   /** The object's checksum. `of` is `bytes` for S3's type FULL_OBJECT and `parts` for COMPOSITE. */
-  readonly checksum: { readonly algorithm: ChecksumAlgorithm; readonly of: "bytes" | "parts" } | undefined;
+  readonly checksum: { readonly algorithm: Checksum["algorithm"]; readonly of: "bytes" | "parts" } | undefined;
   /** How the parts are encrypted, and so the object. */
   readonly encryption?: Pick<Seal, "kind" | "keyId"> | undefined;
 }
@@ -77,10 +70,6 @@ export interface ClientUploads {
   readonly context: Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes" | "grant">;
 }
 
-export function clientUploads({ service }: S3Options, exchange: S3Exchange): ClientUploads {
-  return { service, context: requestContextOf(exchange) };
-}
-
 /**
  * Returns an unguessable upload id. For a restricted key, the id has the key's tag, which confines the key to its
  * own uploads.
@@ -90,11 +79,11 @@ export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">
 }
 
 /** The name of the file of the requested object's upload `id`. */
-export function uploadFileOf(object: Pick<S3Exchange, "bucket" | "key">, id: string): FileName {
+export function uploadFileOf(object: ObjectName, id: string): FileName {
   return uploadName({ id, target: fullNameOf(object) });
 }
 
-/** Stores a new upload, and returns its id. @throws {S3Error} `InvalidRequest` if too many uploads are unfinished */
+/** Stores a new upload, and returns its id. @throws {DepositoError} `limit-reached` if too many uploads are unfinished */
 export async function writeUpload(uploads: ClientUploads, plainId: string, upload: Upload): Promise<string> {
   const id = uploads.service.multipart.sortsUploads() ? sortedUploadId(plainId, upload.startedAt) : plainId;
   if (!isSortedId(id)) await requireRoomForUnsorted(uploads);
@@ -115,8 +104,8 @@ export async function writeUpload(uploads: ClientUploads, plainId: string, uploa
 async function requireRoomForUnsorted(uploads: ClientUploads): Promise<void> {
   // The owner's limit counts everybody's uploads.
   if ((await listHidden(uploads, unsortedUploadsFolder + uploads.context.grant.tag)).length >= maxUnsortedUploads)
-    throw new S3Error(
-      "InvalidRequest",
+    throw new DepositoError(
+      "limit-reached",
       `${maxUnsortedUploads} multipart uploads are unfinished, which is the limit until all nodes are upgraded: abort some (aws s3api list-multipart-uploads --bucket all-files lists them), or finish the upgrade`,
     );
 }
@@ -127,7 +116,7 @@ async function requireRoomForUnsorted(uploads: ClientUploads): Promise<void> {
  * failed.
  */
 function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Upload): Upload["replicas"] {
-  const file = { clientId: context.grant.clientId, name: fileNameOf(upload) };
+  const file = { clientId: context.grant.clientId, name: parseFileName(fullNameOf(upload)) };
   const replicas = upload.replicas ?? service.rules.replicasOf(file);
   if (replicas === 1) return undefined;
   // Parts never go to a remote, so they lack the replica that the object will have there.
@@ -135,10 +124,10 @@ function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Up
   return replicas === total ? onNodes : replicas;
 }
 
-/** @throws {S3Error} `NoSuchUpload` */
+/** @throws {NoSuchUploadError} */
 async function readUpload({ service, context }: ClientUploads, ref: UploadRef): Promise<StoredUpload> {
   const { id } = ref;
-  if (!isUploadId(id)) throw noSuchUpload(id);
+  if (!isUploadId(id)) throw new NoSuchUploadError(id);
   try {
     const retrieval = await service.retrieve(context.grant, uploadName(ref));
     const range = { start: 0, end: retrieval.record.blob.sizeBytes };
@@ -148,80 +137,22 @@ async function readUpload({ service, context }: ClientUploads, ref: UploadRef): 
       for await (const chunk of retrieval.read(range, new AbortController().signal)) chunks.push(Buffer.from(chunk));
     return { ...(JSON.parse(Buffer.concat(chunks).toString("utf8")) as Upload), record: retrieval.record };
   } catch (error) {
-    if (hasCode(error, "file-not-found")) throw noSuchUpload(id);
+    if (hasCode(error, "file-not-found")) throw new NoSuchUploadError(id);
     throw error;
   }
 }
 
-/** Returns the upload `id`, which must belong to the requested object. @throws {S3Error} `NoSuchUpload` */
-async function readUploadOf(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<StoredUpload> {
-  const upload = await readUpload(uploads, { id, target: fullNameOf(exchange) });
-  if (fullNameOf(upload) === fullNameOf(exchange)) return upload;
-  throw noSuchUpload(id);
+/** Returns the upload `id`, which must belong to the requested object. @throws {NoSuchUploadError} */
+export async function readUploadOf(uploads: ClientUploads, object: ObjectName, id: string): Promise<StoredUpload> {
+  const upload = await readUpload(uploads, { id, target: fullNameOf(object) });
+  if (fullNameOf(upload) === fullNameOf(object)) return upload;
+  throw new NoSuchUploadError(id);
 }
 
-/**
- * Returns the upload `id` of the requested object, unless it was aborted.
- * @throws {S3Error} `NoSuchUpload`; `InvalidRequest` if the request asks for a protection that the upload lacks
- */
-export async function requireUpload(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<Upload> {
-  const upload = await readUploadOf(uploads, exchange, id);
-  if (uploadOutcomeOf(upload.record) === "aborted") throw noSuchUpload(id);
-  // The key may have lost its right since it started the upload.
-  requireDeposit(exchange.grant, fileNameOf(exchange));
-  requireProtections(upload, exchange.request.headers);
-  return upload;
-}
-
-/** Only CreateMultipartUpload sets the lock and the ACL. Some libraries repeat its headers with the later requests. */
-export function requireProtections(
-  { attributes: has = {} }: Pick<Upload, "attributes">,
-  headers: IncomingHttpHeaders,
-): void {
-  const { retention, isHeld } = parseLockHeaders(headers);
-  const isRetained =
-    retention === undefined || (has.retention?.mode === retention.mode && has.retention.until >= retention.until);
-  const isExposed = has.isPublic === true && (headers["x-amz-acl"] ?? "public-read") !== "public-read";
-  if (isRetained && !isExposed && (isHeld !== true || has.isHeld === true)) return;
-  throw new S3Error(
-    "InvalidRequest",
-    `this request asks for ${isExposed ? "an ACL" : "a lock"} that the upload was not created with: send those headers with CreateMultipartUpload`,
-  );
-}
-
-/**
- * The encryption of the upload's parts, for a later request that asks for `requested`. Undefined if the upload is plain,
- * or if the request lacks its customer's key.
- * @throws {S3Error} `InvalidRequest` if the request asks for another; as `ClusterKeys.require` does
- */
-export function encryptionOfUpload(
-  { service }: ClientUploads,
-  { encryption }: Pick<Upload, "encryption">,
-  requested: FileEncryption | undefined,
-): FileEncryption | undefined {
-  const isCustomers = encryption?.kind === "customer";
-  if (requested && (requested.kind !== encryption?.kind || (isCustomers && requested.key.id !== encryption.keyId)))
-    throw new S3Error(
-      "InvalidRequest",
-      "this request asks for an encryption or a key that the upload was not created with: send the same headers as with CreateMultipartUpload",
-    );
-  if (encryption === undefined || isCustomers) return requested;
-  return { kind: encryption.kind, key: service.clusterKeys.require(encryption.keyId) };
-}
-
-/** @throws {S3Error} `InvalidRequest` if the upload is encrypted, and the request has not brought its key */
-export function requireUploadKey(upload: Upload, encryption: FileEncryption | undefined): void {
-  if (upload.encryption !== undefined && encryption === undefined)
-    throw new S3Error(
-      "InvalidRequest",
-      "the upload was created with a customer's key (SSE-C): send it with this request too",
-    );
-}
-
-/** Aborts the upload and deletes it. @throws {S3Error} `NoSuchUpload`, also if it has been completed */
-export async function abortAndRemove(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<void> {
+/** Aborts the upload and deletes it. @throws {NoSuchUploadError} also if it has been completed */
+export async function abortAndRemove(uploads: ClientUploads, object: ObjectName, id: string): Promise<void> {
   const { service, context } = uploads;
-  let { record } = await readUploadOf(uploads, exchange, id);
+  let { record } = await readUploadOf(uploads, object, id);
   while (uploadOutcomeOf(record) === undefined)
     try {
       record = await service.edit({
@@ -232,24 +163,18 @@ export async function abortAndRemove(uploads: ClientUploads, exchange: S3Exchang
       });
     } catch (error) {
       if (!hasCode(error, "precondition-failed") && !hasCode(error, "file-not-found")) throw error;
-      ({ record } = await readUploadOf(uploads, exchange, id));
+      ({ record } = await readUploadOf(uploads, object, id));
     }
   await removeUpload(uploads, record.name);
-  if (uploadOutcomeOf(record) === "completed") throw noSuchUpload(id);
+  if (uploadOutcomeOf(record) === "completed") throw new NoSuchUploadError(id);
 }
 
 /**
  * Returns the object's full file name. Keys cannot be compared, because the same object has a different key in the
  * all-files bucket.
  */
-function fullNameOf({ bucket, key }: Pick<S3Exchange, "bucket" | "key">): string {
+function fullNameOf({ bucket, key }: ObjectName): string {
   return prefixOf(bucket) + key;
-}
-
-export function noSuchUpload(id: string): S3Error {
-  const message =
-    "The specified upload does not exist. The upload ID may be invalid, or the upload may have been aborted or completed.";
-  return new S3Error("NoSuchUpload", message, { UploadId: id });
 }
 
 /** Returns a page of the key's uploads. Targets and prefixes are full file names. */
@@ -270,7 +195,7 @@ export async function findUpload(uploads: ClientUploads, ref: UploadRef): Promis
   try {
     return await readUpload(uploads, ref);
   } catch (error) {
-    if (error instanceof S3Error) return undefined;
+    if (error instanceof NoSuchUploadError) return undefined;
     throw error;
   }
 }
@@ -304,7 +229,7 @@ export function completedUpload(name: FileName, parts: readonly FileRecord[]): C
   return { name, partsBytes };
 }
 
-/** @throws {S3Error} `NoSuchUpload` if the upload was completed or aborted while the part was in flight */
+/** @throws {NoSuchUploadError} if the upload was completed or aborted while the part was in flight */
 export async function writePart(
   uploads: ClientUploads,
   target: { readonly id: string; readonly part: number; readonly upload: Upload },
@@ -320,7 +245,7 @@ export async function writePart(
       depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes }),
     );
   } catch (error) {
-    if (hasCode(error, "file-not-found")) throw noSuchUpload(target.id);
+    if (hasCode(error, "file-not-found")) throw new NoSuchUploadError(target.id);
     throw error;
   }
 }
