@@ -18,6 +18,7 @@ const layers = [
   "consensus",
   "maintenance",
   "service",
+  "s3-format",
   "api",
 ] as const;
 type Layer = (typeof layers)[number];
@@ -66,6 +67,7 @@ const sharedWithCli = [
 ];
 
 const noCli = { regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." };
+const noApi = { regex: "^(\\.\\./)+api/", message: "What the importer shares with the S3 API belongs in s3-format/." };
 const noImporter = {
   regex: "/(minio-import/|importer\\.ts$)",
   message: "The importer builds on the server, which gets it as an argument.",
@@ -91,8 +93,8 @@ function restrictionsOf(layer: Layer): Restriction[] {
   const foreign = Object.entries(ownedPackages).filter(([, owners]) => !owners.includes(layer));
   return [
     {
-      // Only api may import from client/, for the wire types that it shares with clients.
-      regex: `^(\\.\\./)+(${[...above, ...(layer === "api" ? [] : ["client"]), "cli", "scripts", "test", "bench"].join("|")})/`,
+      // Only these two may import from client/, for the wire types that they share with clients.
+      regex: `^(\\.\\./)+(${[...above, ...(layer === "api" || layer === "s3-format" ? [] : ["client"]), "cli", "scripts", "test", "bench"].join("|")})/`,
       message: `${layer} imports only from the layers below it: ${layers.slice(0, layers.indexOf(layer)).join(", ")}.`,
     },
     {
@@ -200,7 +202,7 @@ export default defineConfig({
     },
     {
       files: ["node/minio-import/**", "node/importer.ts"],
-      rules: { "no-restricted-imports": ["error", { patterns: [noCli] }] as ["error", object] },
+      rules: { "no-restricted-imports": ["error", { patterns: [noCli, noApi] }] as ["error", object] },
     },
     {
       files: ["cli/**"],

@@ -2,10 +2,10 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { xmlDocumentWithoutNamespace } from "../api/s3/xml/writer.ts";
 import { systemClock as clock } from "../base/clock.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { listenAddress } from "../config/port-settings.ts";
+import { xmlDocumentWithoutNamespace } from "../s3-format/xml/writer.ts";
 import { openWaitingPort } from "../server/peer-list/waiting-port.ts";
 import { closeServer, listen, portNames } from "../startup/listen.ts";
 import { systemNetwork } from "../startup/network.ts";

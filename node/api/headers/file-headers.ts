@@ -1,19 +1,11 @@
 /** Builds the response headers that describe a downloaded file, for both the HTTP API and S3. */
 
-import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
+import { storedHeaders } from "../../s3-format/object/attributes.ts";
 import { metadataHeadersOf } from "./file-metadata.ts";
 import { formatReprDigest } from "./repr-digest.ts";
-
-/** Headers that an S3 upload stores verbatim with the file. */
-export const storedHeaders = {
-  cacheControl: "Cache-Control",
-  contentDisposition: "Content-Disposition",
-  contentEncoding: "Content-Encoding",
-  contentLanguage: "Content-Language",
-  expires: "Expires",
-} as const satisfies { readonly [Name in keyof FileAttributes]?: string };
 
 const storedHeaderKeys = Object.keys(storedHeaders) as (keyof typeof storedHeaders)[];
 

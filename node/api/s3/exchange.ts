@@ -7,8 +7,10 @@ import { allFilesBucket } from "../../../client/base/bucket-names.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { S3Settings } from "../../base/settings.ts";
-import { type FileName, parseFileName } from "../../catalog/model/names.ts";
-import { type ObjectName, prefixOf } from "../../service/folders/object-names.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { S3Error } from "../../s3-format/errors.ts";
+import { fileNameOf } from "../../s3-format/object/key.ts";
+import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import { fileNotFound } from "../../service/request/read-record.ts";
 import type { RequestContext } from "../../service/types.ts";
@@ -19,7 +21,6 @@ import type { ApiOptions } from "../options.ts";
 import { connectionStateOf } from "../request-context.ts";
 import type { EventStreams } from "../transfer/event-streams.ts";
 import type { SigningKey } from "./auth/signature-v4.ts";
-import { S3Error } from "./errors.ts";
 
 /** The dependencies and settings of the S3 operations. */
 export interface S3Options extends ApiOptions {
@@ -66,18 +67,6 @@ export function requireOwner({ headers }: S3Exchange["request"], { clientId }: G
   for (const field of ["x-amz-expected-bucket-owner", "x-amz-source-expected-bucket-owner"])
     if ((headers[field] ?? clientId) !== clientId)
       throw new S3Error("AccessDenied", `the bucket does not belong to the client named in ${field}`);
-}
-
-const maxKeyBytes = 1024;
-
-/**
- * Returns the file name of an object.
- * @throws {S3Error} `KeyTooLongError`, `InvalidArgument`; {DepositoError} `invalid-name`
- */
-export function fileNameOf({ bucket, key }: ObjectName): FileName {
-  if (key === "") throw new S3Error("InvalidArgument", "the key must not be empty");
-  if (Buffer.byteLength(key) > maxKeyBytes) throw new S3Error("KeyTooLongError", "Your key is too long");
-  return parseFileName(prefixOf(bucket) + key);
 }
 
 /**

@@ -7,14 +7,14 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { formatAddress } from "../../base/addresses.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { majority } from "../../raft/quorum.ts";
+import type { S3Error } from "../../s3-format/errors.ts";
+import { escapeXml } from "../../s3-format/xml/writer.ts";
 import { availabilityOf } from "../../service/health/availability.ts";
 import { nodesOfServer } from "../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
-import type { S3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
 import { sendEmpty } from "./response/send.ts";
-import { escapeXml } from "./xml/writer.ts";
 
 const probePathPattern = /^\/minio\/health\/(?:live|ready|cluster|cluster\/read)$/;
 const maintenanceQuery = "maintenance=true";

@@ -3,7 +3,7 @@
  * that is not listed reads no parameter; a PUT or POST then verifies the checksum of its document.
  */
 
-import { storedHeaders } from "../headers/file-headers.ts";
+import { storedHeaders } from "../../s3-format/object/attributes.ts";
 
 /** `value` is `x-amz-checksum-crc32` and the like; the others are the ends of their headers' names. */
 type ChecksumHeader = "value" | "algorithm" | "type" | "mode";

@@ -5,9 +5,9 @@
 
 import type { IncomingMessage } from "node:http";
 import { invariant } from "../../base/invariant.ts";
+import { invalidBucketName, S3Error } from "../../s3-format/errors.ts";
 import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import { admitAction, type Declaration } from "./auth/admit-action.ts";
-import { invalidBucketName, S3Error } from "./errors.ts";
 import type { Operation, S3Exchange } from "./exchange.ts";
 import { completeUpload } from "./multipart/complete.ts";
 import { copyPart, getParts, putPart } from "./multipart/parts.ts";

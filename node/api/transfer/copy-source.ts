@@ -4,10 +4,10 @@ import { DepositoError } from "../../base/errors.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
 import { recordAttributes } from "../../catalog/model/attributes.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import { storedHeaders } from "../../s3-format/object/attributes.ts";
 import type { DepositRequest } from "../../service/request/file-requests.ts";
 import type { Retrieval } from "../../service/types.ts";
 import type { ApiResponse } from "../exchange.ts";
-import { storedHeaders } from "../headers/file-headers.ts";
 import { delayForRemote } from "./slow-response.ts";
 
 /** Attribute values that clear all of a file's attributes except its tags. */

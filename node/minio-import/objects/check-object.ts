@@ -1,12 +1,12 @@
 /** Decides, without reading any bytes, what each version of a key becomes in deposito, or why it cannot be imported. */
 
-import { S3Error } from "../../api/s3/errors.ts";
-import { fileNameOf } from "../../api/s3/exchange.ts";
 import { hasCode } from "../../base/errors.ts";
 import { parseBlobId } from "../../base/ids.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Imported } from "../../catalog/model/types.ts";
+import { S3Error } from "../../s3-format/errors.ts";
+import { fileNameOf } from "../../s3-format/object/key.ts";
 import type { StoredObject, StoredVersion } from "../format/types.ts";
 import { type Problem, UnreadableError } from "../problems.ts";
 import { metadataOf } from "./metadata.ts";

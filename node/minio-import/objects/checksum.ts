@@ -4,8 +4,8 @@
  *   flags:varint  digest  [ number of parts:varint  [ the digest of each part ] ]
  */
 
-import { type ChecksumAlgorithm, digestBytes, joinPartChecksums } from "../../api/s3/body/checksums.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
+import { type ChecksumAlgorithm, digestBytes, joinPartChecksums } from "../../s3-format/object/checksums.ts";
 
 const flags = { trailer: 0x1, multipart: 0x40, partDigests: 0x80, fullObject: 0x200 } as const;
 /** By the flags that are left without those above. */

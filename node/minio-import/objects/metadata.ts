@@ -1,11 +1,10 @@
 /** Translates what MinIO stored with a version into a file's metadata, so that S3 answers with the same headers. */
 
-import { storedHeaders } from "../../api/headers/file-headers.ts";
-import { checkTags, parseUserMetadata, toHeaderValue } from "../../api/s3/object/attributes.ts";
-import { parseLockHeaders } from "../../api/s3/object/lock.ts";
 import { withAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength, maxFileParts } from "../../catalog/model/limits.ts";
+import { checkTags, parseUserMetadata, storedHeaders, toHeaderValue } from "../../s3-format/object/attributes.ts";
+import { parseLockHeaders } from "../../s3-format/object/lock.ts";
 import type { StoredVersion } from "../format/types.ts";
 import { type ProblemKind, UnreadableError } from "../problems.ts";
 import { checksumAttributes } from "./checksum.ts";

@@ -6,7 +6,7 @@
 
 import type { CipherGCMTypes } from "node:crypto";
 import { z } from "zod";
-import { openChunks } from "../../api/s3/admin/envelope.ts";
+import { openChunks } from "../../s3-format/admin/envelope.ts";
 import { ciphers } from "../format/dare.ts";
 import { base64Bytes, jsonOf, type MasterKey, openDataKey } from "../format/data-key.ts";
 import { systemBucket } from "../format/disks.ts";

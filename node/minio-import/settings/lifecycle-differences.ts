@@ -1,6 +1,6 @@
 /** Finds the lifecycle rules that would delete more here than they did at MinIO. */
 
-import type { RuleElement } from "../../api/s3/lifecycle/document.ts";
+import type { RuleElement } from "../../s3-format/lifecycle/document.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import type { ReportProblem } from "../problems.ts";
 import { Refusal } from "./system-files.ts";

@@ -4,9 +4,9 @@
  */
 
 import { z } from "zod";
-import { readEmbeddedPolicy } from "../../api/s3/admin/policies.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
+import { readEmbeddedPolicy } from "../../s3-format/admin/policy.ts";
 import { metricsAction } from "../../service/policy/actions.ts";
 import { storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Problem, ReportProblem } from "../problems.ts";

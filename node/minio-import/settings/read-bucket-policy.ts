@@ -3,8 +3,8 @@
  * rights to the users that it names, so it is changed to give everybody the rights that they had.
  */
 
-import { parseBucketPolicy } from "../../api/s3/public/bucket-policy.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import { parseBucketPolicy } from "../../s3-format/bucket/bucket-policy.ts";
 import { changeOfPolicy, type PolicyChange } from "../../service/folders/bucket-policies.ts";
 import { readBucketPolicy } from "../../service/policy/bucket-policy.ts";
 import type { ReportProblem } from "../problems.ts";

@@ -1,21 +1,20 @@
 /** Translates the settings of MinIO's buckets with the parsers of the S3 operations, and checks the limits on them. */
 
 import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
-import { quotaDocument } from "../../api/s3/admin/quotas.ts";
-import { lifecycleDocument, type RuleElement } from "../../api/s3/lifecycle/document.ts";
-import { parseLifecycleRules } from "../../api/s3/lifecycle/parse-rules.ts";
-import { algorithmByKind } from "../../api/s3/object/encryption.ts";
-import { encryptionDocument } from "../../api/s3/operations/bucket/encryption.ts";
-import { lockDocument, parseDefaultRetention } from "../../api/s3/operations/bucket/lock.ts";
-import { parseVersioning, versioningDocument } from "../../api/s3/operations/bucket/versioning.ts";
-import { parseTagSet, type Tags, taggingDocument } from "../../api/s3/operations/tagging.ts";
-import { parseStrictJson } from "../../api/s3/request/strict-json.ts";
-import { parseXml } from "../../api/s3/xml/reader.ts";
-import { documentShape, text } from "../../api/s3/xml/shape.ts";
 import type { Subscription } from "../../catalog/events/subscriptions.ts";
 import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
+import { quotaDocument } from "../../s3-format/admin/quota.ts";
+import { algorithmByKind, encryptionDocument } from "../../s3-format/bucket/encryption.ts";
+import { lockDocument, parseDefaultRetention } from "../../s3-format/bucket/lock.ts";
+import { parseVersioning, versioningDocument } from "../../s3-format/bucket/versioning.ts";
+import { lifecycleDocument, type RuleElement } from "../../s3-format/lifecycle/document.ts";
+import { parseLifecycleRules } from "../../s3-format/lifecycle/parse-rules.ts";
+import { parseStrictJson } from "../../s3-format/strict-json.ts";
+import { parseTagSet, type Tags, taggingDocument } from "../../s3-format/tagging.ts";
+import { parseXml } from "../../s3-format/xml/reader.ts";
+import { documentShape, text } from "../../s3-format/xml/shape.ts";
 import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";

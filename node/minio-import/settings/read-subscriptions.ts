@@ -1,13 +1,13 @@
 /** Keeps a bucket's subscriptions to the webhooks that the server's variables define, and reports the others. */
 
+import type { Subscription } from "../../catalog/events/subscriptions.ts";
 import {
   checkSubscriptions,
   isSentEvent,
   notificationDocument,
   parseSubscription,
-} from "../../api/s3/operations/bucket/notification.ts";
-import { parseXml } from "../../api/s3/xml/reader.ts";
-import type { Subscription } from "../../catalog/events/subscriptions.ts";
+} from "../../s3-format/bucket/notification.ts";
+import { parseXml } from "../../s3-format/xml/reader.ts";
 import type { ReportProblem } from "../problems.ts";
 import { attempt } from "./system-files.ts";
 

@@ -3,9 +3,9 @@
 import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import type { z } from "zod";
-import { AdminError } from "../../api/s3/admin/errors.ts";
-import { S3Error } from "../../api/s3/errors.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { AdminError } from "../../s3-format/admin/errors.ts";
+import { S3Error } from "../../s3-format/errors.ts";
 import { systemBucket } from "../format/disks.ts";
 import type { StoredObject, Volume } from "../format/types.ts";
 import { type ProblemKind, type ReportProblem, UnreadableError } from "../problems.ts";

@@ -1,6 +1,7 @@
 /** The calls of MinIO's admin API in the access sequences, and the policy documents that they carry. */
-import { Envelopes } from "../../../node/api/s3/admin/envelope.ts";
+
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { Envelopes } from "../../../node/s3-format/admin/envelope.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { adminPath } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";

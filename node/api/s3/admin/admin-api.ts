@@ -6,6 +6,9 @@
 
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
+import { Envelopes } from "../../../s3-format/admin/envelope.ts";
+import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { managesKeys } from "../../../service/access/access-keys.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { requireFullAccess } from "../../../service/request/permissions.ts";
@@ -15,13 +18,10 @@ import { send } from "../../response.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { UploadBody } from "../../transfer/upload-body.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
-import { S3Error } from "../errors.ts";
 import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import type { AdminCall } from "./call.ts";
-import { Envelopes } from "./envelope.ts";
-import { AdminError, invalidArgument } from "./errors.ts";
 import { groupCalls } from "./groups.ts";
 import { policyCalls } from "./policies.ts";
 import { quotaCalls } from "./quotas.ts";

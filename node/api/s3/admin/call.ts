@@ -2,11 +2,11 @@
 
 import { z } from "zod";
 import { missingMessage, settingsErrorMap } from "../../../base/settings-errors.ts";
+import { invalidArgument } from "../../../s3-format/admin/errors.ts";
+import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { RequestContext } from "../../../service/types.ts";
 import type { S3Options } from "../exchange.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
-import { invalidArgument } from "./errors.ts";
 
 /** A request that was signed with a full-access key, or by a user if the call is for users. */
 export interface AdminRequest {

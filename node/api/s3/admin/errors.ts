@@ -1,40 +1,10 @@
-/** The errors of MinIO's admin API, which are JSON. Programs branch on some of their codes. */
+/** Sends the errors of MinIO's admin API, which are JSON. */
 
 import { DepositoError } from "../../../base/errors.ts";
+import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
+import { toS3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { sendJson } from "../../response.ts";
-import { toS3Error } from "../errors.ts";
-
-const statusByCode = {
-  XMinioAdminGroupNotEmpty: 400,
-  XMinioAdminInvalidArgument: 400,
-  XMinioAdminNoSuchGroup: 404,
-  XMinioAdminNoSuchPolicy: 404,
-  XMinioAdminNoSuchUser: 404,
-  XMinioAdminPolicyChangeAlreadyApplied: 400,
-  XMinioAdminVersionMismatch: 426,
-  XMinioIAMPolicyInUse: 400,
-  XMinioInvalidIAMCredentials: 404,
-  XMinioMalformedIAMPolicy: 400,
-} as const;
-
-export class AdminError extends Error {
-  override readonly name = "AdminError";
-  readonly code: keyof typeof statusByCode;
-
-  constructor(code: keyof typeof statusByCode, message: string) {
-    super(message);
-    this.code = code;
-  }
-
-  get status(): number {
-    return statusByCode[this.code];
-  }
-}
-
-export function invalidArgument(message: string): AdminError {
-  return new AdminError("XMinioAdminInvalidArgument", message);
-}
 
 /** Responds to an expected failure. Returns false for any other error, and sends nothing then. */
 export function sendAdminError(exchange: Exchange, error: unknown): boolean {

@@ -2,10 +2,10 @@
 
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
+import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
 import type { Group } from "../../../service/access/groups.ts";
 import { isoTime } from "../../iso-time.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody, statusField } from "./call.ts";
-import { AdminError, invalidArgument } from "./errors.ts";
 
 const membersChange = z.strictObject({
   group: nameField,

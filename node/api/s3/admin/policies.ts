@@ -2,13 +2,13 @@
 
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
+import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
+import { malformed, readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
+import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 import type { GroupChange } from "../../../service/access/groups.ts";
 import type { Policy } from "../../../service/access/policies.ts";
-import { parsePolicy } from "../../../service/policy/parse-policy.ts";
 import { isoTime } from "../../iso-time.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
-import { AdminError, invalidArgument } from "./errors.ts";
 import { requireGroup } from "./groups.ts";
 
 const maxNames = 100;
@@ -65,21 +65,6 @@ export const policyCalls: AdminCalls = {
     },
   ),
 };
-
-/** Checks a parsed policy, and returns it as text. @throws {AdminError} `XMinioMalformedIAMPolicy` */
-export function readEmbeddedPolicy(json: unknown): string {
-  try {
-    parsePolicy(json, "user");
-  } catch (error) {
-    throw hasCode(error, "invalid-body") ? malformed(error.message) : error;
-  }
-  // Only now: the parser refuses JSON that is nested deeply enough to overflow the stack here.
-  return JSON.stringify(json);
-}
-
-function malformed(reason: string): AdminError {
-  return new AdminError("XMinioMalformedIAMPolicy", `the policy was refused: ${reason}`);
-}
 
 async function requirePolicy({ options, grant }: AdminRequest, name: string): Promise<Policy> {
   const policy = await options.service.policies.get(grant, name);

@@ -1,25 +1,11 @@
 /** The calls behind `mc quota`. */
 
-import { z } from "zod";
 import { isBucketName } from "../../../../client/base/bucket-names.ts";
+import { quotaDocument } from "../../../s3-format/admin/quota.ts";
+import { invalidBucketName, S3Error } from "../../../s3-format/errors.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import { creationTimeOf } from "../../bucket-listing.ts";
-import { invalidBucketName, S3Error } from "../errors.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
-
-const bytes = z.int().nonnegative().default(0);
-const noRate = z.literal(0, "must be 0: a quota limits only a bucket's size").optional();
-
-/** A quota as the admin API carries it and MinIO stores it. Older clients call the size `quota`. Zero means none. */
-export const quotaDocument = z
-  .strictObject({
-    size: bytes,
-    quota: bytes,
-    quotatype: z.enum(["", "hard"], "must be hard: a quota never deletes objects").optional(),
-    rate: noRate,
-    requests: noRate,
-  })
-  .transform(({ size, quota }) => size || quota || undefined);
 
 const query = { bucket: nameField };
 

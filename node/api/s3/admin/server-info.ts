@@ -5,11 +5,11 @@
 
 import { z } from "zod";
 import { webhookArn } from "../../../catalog/events/webhooks.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { availabilityOf } from "../../../service/health/availability.ts";
 import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
 import { isoTime } from "../../iso-time.ts";
-import { S3Error } from "../errors.ts";
 import { endpointOf } from "../minio-compat.ts";
 import { type AdminCalls, type AdminRequest, adminCall } from "./call.ts";
 

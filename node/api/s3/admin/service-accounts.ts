@@ -2,12 +2,12 @@
 
 import { z } from "zod";
 import { publicIdOf } from "../../../catalog/tables/access-keys.ts";
+import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
+import { readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
 import { notOwnKey } from "../../../service/access/access-keys.ts";
 import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
 import { isoTime } from "../../iso-time.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
-import { AdminError, invalidArgument } from "./errors.ts";
-import { readEmbeddedPolicy } from "./policies.ts";
 
 /** The protocol's expiry of an account that does not expire. */
 const never = 0;

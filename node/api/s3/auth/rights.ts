@@ -3,6 +3,7 @@
  * the document is read, so that an unauthorized request costs no parsing. The service still authorizes each change.
  */
 
+import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { requireBucketWrite } from "../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import {
@@ -11,7 +12,7 @@ import {
   requireConfigure,
   requireDeposit,
 } from "../../../service/request/permissions.ts";
-import { fileNameOf, lookupNameOf, type S3Exchange } from "../exchange.ts";
+import { lookupNameOf, type S3Exchange } from "../exchange.ts";
 
 /** @throws {DepositoError} `forbidden`; `file-not-found` for an object outside the key's folder */
 export type RightsCheck = (request: Pick<S3Exchange, "grant" | "bucket" | "key">) => void;

@@ -1,7 +1,7 @@
 /** Explains a signature that does not match. A proxy that changes the request breaks it just as a wrong secret does. */
 
+import { S3Error } from "../../../s3-format/errors.ts";
 import { forwardHostAdvice, type ProxiedRequest, seemsToHaveLostHost } from "../../proxy-signs.ts";
-import { S3Error } from "../errors.ts";
 
 /** The signature is right for HEAD, but the request arrived as GET. It is refused, but it is no guess at the secret. */
 export class HeadSentAsGet extends S3Error {

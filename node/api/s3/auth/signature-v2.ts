@@ -4,9 +4,9 @@
  */
 
 import { createHmac } from "node:crypto";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
-import { S3Error } from "../errors.ts";
 import { findSubresource } from "../request/subresource.ts";
 import { HeadSentAsGet } from "./signature-mismatch.ts";
 import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature-v4.ts";

@@ -5,10 +5,10 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import type { ProxiedRequest } from "../../proxy-signs.ts";
 import type { RequestTarget } from "../../request-target.ts";
-import { S3Error } from "../errors.ts";
 import { headerValue } from "../request/header-value.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
 import { HeadSentAsGet, hostOrSecretMismatch } from "./signature-mismatch.ts";

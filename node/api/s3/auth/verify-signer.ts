@@ -2,12 +2,12 @@
 
 import type { Request } from "express";
 import { hasCode } from "../../../base/errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Service } from "../../../service/service.ts";
 import { senderOf } from "../../admission/sender.ts";
 import { isTemporaryKey } from "../../admission/session-tokens.ts";
 import type { ApiOptions } from "../../options.ts";
-import { S3Error } from "../errors.ts";
 import { HeadSentAsGet } from "./signature-mismatch.ts";
 
 /** The key that a request names. `token` is its `X-Amz-Security-Token`. */

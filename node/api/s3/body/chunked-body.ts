@@ -7,8 +7,8 @@ import { createHash } from "node:crypto";
 import { systemClock } from "../../../base/clock.ts";
 import type { SectionHasher } from "../../../base/hash/digests.ts";
 import { copyTransient, isTransient, shortenTransient } from "../../../base/transient-buffers.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
-import { S3Error } from "../errors.ts";
 
 /** An `aws-chunked` body and the options for decoding it. */
 export interface ChunkedBody {

@@ -1,9 +1,9 @@
 /** Reads what the headers of an S3 request declare about a checksum, and refuses declarations that contradict it. */
 
 import type { Checksum } from "../../../catalog/model/types.ts";
-import { S3Error } from "../errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { type ChecksumAlgorithm, checksumType, parseAlgorithm } from "../../../s3-format/object/checksums.ts";
 import { headerValue } from "../request/header-value.ts";
-import { type ChecksumAlgorithm, checksumType, parseAlgorithm } from "./checksums.ts";
 
 type Headers = NodeJS.Dict<string | string[]>;
 

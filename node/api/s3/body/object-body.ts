@@ -7,12 +7,17 @@ import type { IncomingHttpHeaders } from "node:http";
 import { type DigestAlgorithm, type Digests, RunningDigests, type SectionHasher } from "../../../base/hash/digests.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
 import type { FileAttributes } from "../../../catalog/model/types.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import {
+  type ChecksumAlgorithm,
+  checksumHeader,
+  parseContentMd5,
+  parseDigest,
+} from "../../../s3-format/object/checksums.ts";
 import type { Body, DelegatedDigests } from "../../../service/request/file-requests.ts";
 import { type DeclaredDigest, declaredDigests } from "../../headers/repr-digest.ts";
 import { type SigningKey, unsignedPayload } from "../auth/signature-v4.ts";
-import { S3Error } from "../errors.ts";
 import { headerValue } from "../request/header-value.ts";
-import { type ChecksumAlgorithm, checksumHeader, parseContentMd5, parseDigest } from "./checksums.ts";
 import { decodeChunks, detectChunkFraming } from "./chunked-body.ts";
 import { declaredAlgorithm } from "./declared-checksum.ts";
 

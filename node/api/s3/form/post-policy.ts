@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import { settingsErrorMap } from "../../../base/settings-errors.ts";
-import { S3Error } from "../errors.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 
 /** What a bucket's owner allows a form to upload. The owner signs the policy, and the form carries it. */
 export interface PostPolicy {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import type { Busboy, BusboyFileStream, BusboyHeaders, BusboyInstance } from "@fastify/busboy";
 import { lazyPackage } from "../../../base/lazy-package.ts";
-import { S3Error } from "../errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 
 const busboy = lazyPackage<{ Busboy: typeof Busboy }>("@fastify/busboy");
 

@@ -5,7 +5,7 @@
 
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { Checksum, FileRecord } from "../../../catalog/model/types.ts";
-import type { ChecksumAlgorithm } from "../body/checksums.ts";
+import type { ChecksumAlgorithm } from "../../../s3-format/object/checksums.ts";
 
 /**
  * A polynomial over GF(2) in the bit order of a reflected CRC. It is held in two 32-bit words because `BigInt` is slow.

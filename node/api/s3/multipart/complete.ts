@@ -13,6 +13,18 @@ import { firstBlobId, sizeOf } from "../../../catalog/model/seal.ts";
 import type { Checksum, FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
 import { hideDigests } from "../../../encryption/digests.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import { type S3Code, S3Error, toS3Error } from "../../../s3-format/errors.ts";
+import {
+  checksumElement,
+  checksumElements,
+  checksumHeader,
+  createChecksum,
+  fullObjectChecksum,
+  joinPartChecksums,
+} from "../../../s3-format/object/checksums.ts";
+import { fileNameOf } from "../../../s3-format/object/key.ts";
+import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
+import type { XmlFields } from "../../../s3-format/xml/writer.ts";
 import { NoSuchUploadError } from "../../../service/multipart/no-such-upload.ts";
 import {
   type ClientUploads,
@@ -25,26 +37,15 @@ import {
 } from "../../../service/multipart/upload-store.ts";
 import { RequestIdempotency } from "../../../service/request/idempotency.ts";
 import { requireAddObject } from "../auth/rights.ts";
-import {
-  checksumElement,
-  checksumElements,
-  checksumHeader,
-  createChecksum,
-  fullObjectChecksum,
-  joinPartChecksums,
-} from "../body/checksums.ts";
 import { declaredAlgorithm, declaredType, requireType } from "../body/declared-checksum.ts";
 import { badDigest } from "../body/object-body.ts";
-import { type S3Code, S3Error, toS3Error } from "../errors.ts";
-import { fileNameOf, refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
+import { refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { attributesOf, etagOf, objectUrl } from "../object/info.ts";
 import { createVersion, ignoreNotFound, setVersionIdHeader } from "../object/versions.ts";
 import { writeConditions } from "../request/conditions.ts";
+import { readDocument } from "../request/read-document.ts";
 import { sendXmlWithKeepAlive } from "../response/send.ts";
-import { readDocument } from "../xml/read-document.ts";
-import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
-import type { XmlFields } from "../xml/writer.ts";
 import { combinedCrc } from "./combined-crc.ts";
 import { joinParts } from "./joined-parts.ts";
 import {

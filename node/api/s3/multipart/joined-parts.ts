@@ -6,10 +6,10 @@ import { copyTransient } from "../../../base/transient-buffers.ts";
 import { contentOf, hasSameContent, joinSeals, sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord, Seal } from "../../../catalog/model/types.ts";
 import type { FileKey } from "../../../encryption/file-key.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { type ClientUploads, partNumberOf } from "../../../service/multipart/upload-store.ts";
 import type { DepositRequest } from "../../../service/request/file-requests.ts";
 import type { Retrieval } from "../../../service/types.ts";
-import { S3Error } from "../errors.ts";
 
 /** A smaller object is rewritten, which costs less than the directory and the syncs of a linked blob. */
 const minLinkedBytes = 1024 * 1024;

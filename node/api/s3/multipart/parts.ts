@@ -3,6 +3,16 @@
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import {
+  type ChecksumAlgorithm,
+  checksumElement,
+  checksumHeader,
+  checksumType,
+  createChecksum,
+  fullObjectChecksum,
+} from "../../../s3-format/object/checksums.ts";
+import type { XmlFields } from "../../../s3-format/xml/writer.ts";
 import {
   type ClientUploads,
   listParts,
@@ -14,17 +24,8 @@ import {
 } from "../../../service/multipart/upload-store.ts";
 import { copyDepositFields, readSource } from "../../transfer/copy-source.ts";
 import { fileBody } from "../../transfer/file-body.ts";
-import {
-  type ChecksumAlgorithm,
-  checksumElement,
-  checksumHeader,
-  checksumType,
-  createChecksum,
-  fullObjectChecksum,
-} from "../body/checksums.ts";
 import { declaredAlgorithm, declaredType, requireType } from "../body/declared-checksum.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
-import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { attributesOf, etagOf, ownerOf, storageClassOf } from "../object/info.ts";
@@ -32,7 +33,6 @@ import { openSource } from "../operations/object/copy-object.ts";
 import { lastModified } from "../operations/object/list-objects.ts";
 import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml, sendXmlWithKeepAlive } from "../response/send.ts";
-import type { XmlFields } from "../xml/writer.ts";
 import { clientUploads, encryptionOfUpload, requireUpload, requireUploadKey } from "./requested-upload.ts";
 
 /** UploadPart */

@@ -3,12 +3,13 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { uploadOutcomeOf } from "../../../catalog/model/multipart-names.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { fileNameOf } from "../../../s3-format/object/key.ts";
+import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
 import { NoSuchUploadError } from "../../../service/multipart/no-such-upload.ts";
 import { type ClientUploads, readUploadOf, type Upload } from "../../../service/multipart/upload-store.ts";
 import { requireDeposit } from "../../../service/request/permissions.ts";
-import { S3Error } from "../errors.ts";
-import { fileNameOf, requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
-import { parseLockHeaders } from "../object/lock.ts";
+import { requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
 
 export function clientUploads({ service }: S3Options, exchange: S3Exchange): ClientUploads {
   return { service, context: requestContextOf(exchange) };

@@ -7,6 +7,10 @@ import { hasCode } from "../../../base/errors.ts";
 import { refusalError } from "../../../catalog/commands/refusal-error.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { checksumType, parseAlgorithm } from "../../../s3-format/object/checksums.ts";
+import { fileNameOf } from "../../../s3-format/object/key.ts";
+import type { XmlFields } from "../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import {
@@ -19,10 +23,8 @@ import {
 } from "../../../service/multipart/upload-store.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { admitAction } from "../auth/admit-action.ts";
-import { checksumType, parseAlgorithm } from "../body/checksums.ts";
 import { declaredType, requireType } from "../body/declared-checksum.ts";
-import { S3Error } from "../errors.ts";
-import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
@@ -31,7 +33,6 @@ import { parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { resolveKey } from "../request/resolve-key.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
 import { listUploadsActions } from "../route-actions.ts";
-import type { XmlFields } from "../xml/writer.ts";
 import { clientUploads } from "./requested-upload.ts";
 
 /** CreateMultipartUpload */

@@ -9,20 +9,19 @@ import type { S3Settings } from "../../../base/settings.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength } from "../../../catalog/model/limits.ts";
 import type { Checksum, FileAttributes } from "../../../catalog/model/types.ts";
-import { storedHeaders } from "../../headers/file-headers.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import {
+  checkTags,
+  headerNamePattern,
+  metadataPrefix,
+  parseUserMetadata,
+  replicasOfClass,
+  storedHeaders,
+  toHeaderValue,
+} from "../../../s3-format/object/attributes.ts";
+import { checksumHeaders } from "../../../s3-format/object/checksums.ts";
+import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
 import { decodeHeaderValue, metadataFromHeaders } from "../../headers/file-metadata.ts";
-import { checksumHeaders } from "../body/checksums.ts";
-import { S3Error } from "../errors.ts";
-import { parseLockHeaders } from "./lock.ts";
-
-const maxMetadataBytes = 2048;
-const maxTags = 10;
-const maxBucketTags = 50;
-const metadataPrefix = "x-amz-meta-";
-/**
- * The characters of a header name (RFC 9110 §5.6.2). Forms and presigned URLs can supply names with other characters.
- */
-const headerNamePattern = /^[\w!#$%&'*+.^`|~-]*$/;
 
 const stored = Object.entries(storedHeaders) as [keyof typeof storedHeaders, string][];
 
@@ -37,13 +36,6 @@ export function toHeaders(
 ): Readonly<Record<string, string>> {
   const fields = [...pairs].filter(([name]) => names.test(name));
   return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), toHeaderValue(name, value)]));
-}
-
-/** Converts one value for `toHeaders`. @throws {S3Error} `InvalidArgument` */
-export function toHeaderValue(name: string, value: string): string {
-  if (/[^\t\x20-\x7e\x80-\u{10ffff}]/u.test(value))
-    throw new S3Error("InvalidArgument", `${name} contains characters that are not allowed in a header`);
-  return Buffer.from(value).toString("latin1");
 }
 
 /**
@@ -89,43 +81,6 @@ function stripAwsChunked(field: string): string | undefined {
   return codings.filter((coding) => coding !== "" && coding.toLowerCase() !== "aws-chunked").join(", ") || undefined;
 }
 
-/** @throws {S3Error} `MetadataTooLarge`, `InvalidArgument` */
-export function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
-  const fields = Object.entries(headers).flatMap(([name, value]) =>
-    name.startsWith(metadataPrefix) && typeof value === "string"
-      ? [[name.slice(metadataPrefix.length), value] as const]
-      : [],
-  );
-  const invalid = fields.find(([name]) => !headerNamePattern.test(name));
-  if (invalid !== undefined)
-    throw new S3Error(
-      "InvalidArgument",
-      `${metadataPrefix}${invalid[0]} contains characters that are not allowed in a header name`,
-    );
-  const sizeBytes = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
-  if (sizeBytes > maxMetadataBytes)
-    throw new S3Error("MetadataTooLarge", "Your metadata headers exceed the maximum allowed metadata size", {
-      Size: String(sizeBytes),
-      MaxSizeAllowed: String(maxMetadataBytes),
-    });
-  return fields.length === 0 ? undefined : Object.fromEntries(fields);
-}
-
-/** @throws {S3Error} `InvalidTag` */
-export function checkTags(
-  tags: readonly (readonly [name: string, value: string])[],
-  target: "object" | "bucket" = "object",
-): Readonly<Record<string, string>> {
-  const max = target === "object" ? maxTags : maxBucketTags;
-  if (tags.length > max) throw new S3Error("InvalidTag", `at most ${max} tags are allowed per ${target}`);
-  if (new Set(tags.map(([name]) => name)).size !== tags.length)
-    throw new S3Error("InvalidTag", "Cannot provide multiple Tags with the same key");
-  for (const [name, value] of tags)
-    if (name === "" || name.length > 128 || value.length > 256)
-      throw new S3Error("InvalidTag", "a tag must have a key of 1 to 128 characters and a value of up to 256");
-  return Object.fromEntries(tags);
-}
-
 /**
  * Adds an object's user metadata, tag count and checksum to response headers. `checksum` covers the bytes being sent.
  */
@@ -143,23 +98,4 @@ export function addAttributeHeaders(
   const tagCount = Object.keys(tags).length;
   if (tagCount > 0) headers["x-amz-tagging-count"] = tagCount;
   if (checksum !== undefined) Object.assign(headers, checksumHeaders(checksum));
-}
-
-/** `REDUCED_REDUNDANCY` allows a store to keep less, and does not ask for it. */
-const defaultClasses = ["", "STANDARD", "REDUCED_REDUNDANCY"];
-
-/**
- * Returns the replica count of a storage class, or undefined for the default count.
- * @throws {S3Error} `InvalidStorageClass`
- */
-export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
-  if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
-  return defaultClasses.includes(name) ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
-}
-
-function parseReplicaCount(text: string): number {
-  if (/^\d{1,3}$/.test(text)) return Number(text);
-  const message =
-    "The storage class you specified is not valid: use STANDARD, or REPLICAS_<n> for n replicas. Only a lifecycle transition can name a remote";
-  throw new S3Error("InvalidStorageClass", message);
 }

@@ -9,9 +9,10 @@ import type { FileRecord, SealKind, ServerSealKind } from "../../../catalog/mode
 import { requireKey } from "../../../encryption/digests.ts";
 import { FileKey, keyBytes } from "../../../encryption/file-key.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
+import { algorithmByKind } from "../../../s3-format/bucket/encryption.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
-import { S3Error } from "../errors.ts";
 import type { S3Options } from "../exchange.ts";
 import { headerValue } from "../request/header-value.ts";
 
@@ -35,7 +36,6 @@ export function isCustomerKeyHeader(name: string): boolean {
   return name === `${customerPrefix}key` || name === `${sourcePrefix}key`;
 }
 
-export const algorithmByKind = { s3: "AES256", kms: "aws:kms" } as const;
 const arnPrefix = "arn:aws:kms:";
 
 type Options = Pick<S3Options, "service">;

@@ -6,12 +6,14 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { fileNameOf } from "../../../s3-format/object/key.ts";
+import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import { refusalOf } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { requireAddObject, requireChangeBucketOrRules } from "../auth/rights.ts";
-import { S3Error } from "../errors.ts";
-import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object/info.ts";
 import { editRequestedVersion, requestedRecord } from "../object/versions.ts";
 import {
@@ -20,9 +22,8 @@ import {
   publicationOf,
   requireUnblocked,
 } from "../public/bucket-publication.ts";
+import { readDocument } from "../request/read-document.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
-import { readDocument } from "../xml/read-document.ts";
-import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
 import { bucketSettingsOf } from "./bucket/settings.ts";
 
 /** The owner always has full control. The ACL decides only whether everyone else may read. */

@@ -1,22 +1,14 @@
 /** The S3 operations that get, put and delete the tags of an object or a bucket. */
 
 import type { OutgoingHttpHeaders } from "node:http";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { parseTagSet, type Tags, taggingDocument } from "../../../s3-format/tagging.ts";
 import { requireChangeBucket, requireChangeObject } from "../auth/rights.ts";
-import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { checkTags } from "../object/attributes.ts";
 import { editRequestedVersion, requestedRecord, versionIdHeaders } from "../object/versions.ts";
+import { readDocument } from "../request/read-document.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
-import { readDocument } from "../xml/read-document.ts";
-import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
 import { changeSettings, readSettings, removeSetting } from "./bucket/settings.ts";
-
-export type Tags = Readonly<Record<string, string>>;
-
-/** S3's limit for a bucket. `checkTags` enforces the lower limit for an object. */
-const maxTags = 50;
-export const tagSet = group({ Tag: list(group({ Key: text(), Value: text() }), maxTags, "InvalidTag") });
-export const taggingDocument = documentShape("Tagging", { TagSet: tagSet });
 
 /** GetObjectTagging */
 export async function getTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -35,14 +27,6 @@ function sendTags(exchange: S3Exchange, tagMap: Tags, headers: OutgoingHttpHeade
 export async function putTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeObject);
   await changeTags(options, exchange, parseTagSet(TagSet), 200);
-}
-
-/** @throws {S3Error} `InvalidTag` */
-export function parseTagSet({ Tag = [] }: Parsed<typeof tagSet> = {}, target?: "bucket"): Tags {
-  return checkTags(
-    Tag.map(({ Key = "", Value = "" }) => [Key, Value]),
-    target,
-  );
 }
 
 /** DeleteObjectTagging */

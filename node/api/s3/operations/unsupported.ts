@@ -3,8 +3,8 @@
  * header and, where possible, an alternative.
  */
 
-import { S3Error } from "../errors.ts";
-import { eventHoldAdvice } from "../object/lock.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { eventHoldAdvice } from "../../../s3-format/object/lock.ts";
 
 const unusedEncryption = "this operation has no such encryption option; leave it out";
 

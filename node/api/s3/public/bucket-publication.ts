@@ -6,11 +6,11 @@
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import type { PublicBlock } from "../../../catalog/folders/folder.ts";
 import { type PublicationSettings, parsePublicName } from "../../../catalog/tables/publications.ts";
+import { invalidBucketName, S3Error } from "../../../s3-format/errors.ts";
 import type { PolicyChange } from "../../../service/folders/bucket-policies.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { SettingContext } from "../../../service/request/propose-once.ts";
 import { connectionStateOf } from "../../request-context.ts";
-import { invalidBucketName, S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { bucketSettingsOf } from "../operations/bucket/settings.ts";
 import { idempotentBucketContext } from "../request/idempotency.ts";

@@ -8,10 +8,11 @@ import type { Preconditions } from "../../../catalog/commands/command-types.ts";
 import { contentTag, recordTag } from "../../../catalog/model/preconditions.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
+import { preconditionFailedMessage, S3Error } from "../../../s3-format/errors.ts";
+import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { evaluateReadConditions, floorToSecondMs, resolveUnmodifiedSince } from "../../headers/conditions.ts";
 import { parseIfMatch, parsePreconditions, shownFileTag } from "../../headers/entity-tags.ts";
-import { preconditionFailedMessage, S3Error } from "../errors.ts";
-import { fileNameOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import type { S3Exchange, S3Options } from "../exchange.ts";
 import { etagOf } from "../object/info.ts";
 import { isSdkRetry } from "./idempotency.ts";
 

@@ -1,8 +1,8 @@
 /** Parses the query parameters that S3's list operations share: page sizes, `encoding-type` and continuation tokens. */
 
+import { S3Error } from "../../../s3-format/errors.ts";
+import { escapeXml } from "../../../s3-format/xml/writer.ts";
 import { createEscaping, type Escaping } from "../../document-writer.ts";
-import { S3Error } from "../errors.ts";
-import { escapeXml } from "../xml/writer.ts";
 
 /** Parses a numeric parameter such as `max-keys`. @throws {S3Error} `InvalidArgument` */
 export function parseNumberParam(query: ReadonlyMap<string, string>, name: string, fallback: number): number {

@@ -1,8 +1,9 @@
 /** The headers that SDKs move into the query of a presigned URL. */
 
-import { isChecksumOfNothing } from "../body/checksums.ts";
+import { toHeaderValue } from "../../../s3-format/object/attributes.ts";
+import { isChecksumOfNothing } from "../../../s3-format/object/checksums.ts";
 import type { S3Exchange } from "../exchange.ts";
-import { toHeaders, toHeaderValue } from "../object/attributes.ts";
+import { toHeaders } from "../object/attributes.ts";
 import { linkedHeaders } from "../route-inputs.ts";
 
 const headerPattern =

@@ -5,7 +5,7 @@
  * The prefixes and markers of listings of objects are not keys. They are literal in MinIO too, where `/` matches nothing.
  */
 
-import { S3Error } from "../errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { bucketSettingsOf } from "../operations/bucket/settings.ts";
 

@@ -1,8 +1,8 @@
 /** Refuses the query parameters and checksum headers that an S3 operation would ignore. */
 
 import type { IncomingHttpHeaders } from "node:http";
-import { isChecksumOfNothing } from "../body/checksums.ts";
-import { S3Error } from "../errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { isChecksumOfNothing } from "../../../s3-format/object/checksums.ts";
 import type { S3Exchange } from "../exchange.ts";
 import type { Inputs } from "../route-inputs.ts";
 import { isCommonParameter } from "./subresource.ts";

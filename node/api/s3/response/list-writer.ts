@@ -9,12 +9,12 @@ import { checksumAlgorithms, type FileRecord } from "../../../catalog/model/type
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
 import { shownS3Tag } from "../../../encryption/digests.ts";
 import type { ClusterKeys } from "../../../encryption/types.ts";
+import { type XmlFields, xmlBegin, xmlEnd } from "../../../s3-format/xml/writer.ts";
 import type { RemoteName } from "../../../service/remotes/types.ts";
 import { DocumentWriter, type Escaping } from "../../document-writer.ts";
 import { floorToSecondMs } from "../../headers/conditions.ts";
 import { listedMetadata } from "../minio-compat.ts";
 import { storageClassOf } from "../object/info.ts";
-import { type XmlFields, xmlBegin, xmlEnd } from "../xml/writer.ts";
 
 interface ListEnvelope {
   readonly root: string;

@@ -5,16 +5,16 @@ import { escapeUnprintable } from "../../../../client/display/invisible-characte
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
 import { ConditionError } from "../../../catalog/commands/refusal-error.ts";
+import { S3Error, toS3Error } from "../../../s3-format/errors.ts";
+import { xmlDocumentWithoutNamespace } from "../../../s3-format/xml/writer.ts";
 import type { Exchange } from "../../exchange.ts";
 import { isPageRequest } from "../../headers/browser-display.ts";
 import { escapeHtml, sendPlainPage, standalonePage } from "../../pages/plain-page.ts";
 import { send } from "../../response.ts";
 import type { FormatRawError } from "../../server/parser-errors.ts";
-import { S3Error, toS3Error } from "../errors.ts";
 import type { S3Options } from "../exchange.ts";
 import { minioErrorHeaders } from "../minio-compat.ts";
 import { isUnsigned } from "../request/unsigned.ts";
-import { xmlDocumentWithoutNamespace } from "../xml/writer.ts";
 import { requestIdHeader } from "./send.ts";
 
 const xmlType = "application/xml";

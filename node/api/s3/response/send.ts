@@ -4,10 +4,10 @@
  */
 
 import type { OutgoingHttpHeaders } from "node:http";
+import { type XmlFields, xmlDeclaration, xmlDocument } from "../../../s3-format/xml/writer.ts";
 import type { Exchange } from "../../exchange.ts";
 import { send } from "../../response.ts";
 import { respondWithKeepAlive } from "../../transfer/slow-response.ts";
-import { type XmlFields, xmlDeclaration, xmlDocument } from "../xml/writer.ts";
 
 /** Returns the request id header that SDKs expect on every response. */
 export function requestIdHeader({ response }: Pick<Exchange, "response">): OutgoingHttpHeaders {

@@ -1,6 +1,7 @@
 /** Serves MinIO's scrape paths on the S3 port: the node's own metrics, followed by those under MinIO's names. */
 
 import type { ClientId } from "../../../base/ids.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import { metricsAction } from "../../../service/policy/actions.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { clientAddressOf } from "../../admission/attempt-limit.ts";
@@ -9,7 +10,6 @@ import type { Exchange } from "../../exchange.ts";
 import { publicMetrics, roundToStep, scrapeQueue } from "../../observability/scrapes.ts";
 import { send } from "../../response.ts";
 import { verifySigner } from "../auth/verify-signer.ts";
-import { S3Error } from "../errors.ts";
 import type { S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { isUnsigned } from "../request/unsigned.ts";

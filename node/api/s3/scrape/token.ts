@@ -5,8 +5,8 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { z } from "zod";
-import { S3Error } from "../errors.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 
 const hashByAlgorithm = { HS256: "sha256", HS384: "sha384", HS512: "sha512" } as const;
 const compactForm = /^([\w-]{1,256})\.([\w-]{1,2048})\.([\w-]{1,86})$/;

@@ -2,12 +2,12 @@
 
 import { hasCode } from "../../../base/errors.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { parseStrictJson } from "../../../s3-format/strict-json.ts";
+import type { XmlFields } from "../../../s3-format/xml/writer.ts";
 import type { SessionLimits } from "../../../service/policy/session-limits.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { type Exchange, requesterOf } from "../../exchange.ts";
 import type { S3Options } from "../exchange.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
-import type { XmlFields } from "../xml/writer.ts";
 import { StsError } from "./errors.ts";
 
 export interface StsCall {

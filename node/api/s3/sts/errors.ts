@@ -1,9 +1,9 @@
 /** The errors of AWS STS, and the documents of its responses. Its SDKs cannot parse those of S3. */
 
+import { type S3Code, toS3Error } from "../../../s3-format/errors.ts";
+import { type XmlFields, xmlDocumentWithoutNamespace } from "../../../s3-format/xml/writer.ts";
 import type { Exchange } from "../../exchange.ts";
 import { send } from "../../response.ts";
-import { type S3Code, toS3Error } from "../errors.ts";
-import { type XmlFields, xmlDocumentWithoutNamespace } from "../xml/writer.ts";
 
 const statusByCode = {
   AccessDenied: 403,

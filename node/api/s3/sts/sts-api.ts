@@ -1,12 +1,12 @@
 /** Reads a call to AWS STS, which arrives on the S3 port, and runs its action. */
 
 import { hash } from "node:crypto";
+import { S3Error } from "../../../s3-format/errors.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Exchange } from "../../exchange.ts";
 import { parseQuery } from "../../request-target.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { UploadBody } from "../../transfer/upload-body.ts";
-import { S3Error } from "../errors.ts";
 import type { S3Options } from "../exchange.ts";
 import { assumeRole, getCallerIdentity } from "./assume-role.ts";
 import type { StsAction } from "./call.ts";

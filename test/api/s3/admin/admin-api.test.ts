@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import crypto from "node:crypto";
 import { test } from "node:test";
-import { Envelopes } from "../../../../node/api/s3/admin/envelope.ts";
 import { systemRandom } from "../../../../node/base/random-source.ts";
+import { Envelopes } from "../../../../node/s3-format/admin/envelope.ts";
 import { startS3Server } from "../support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(2);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { shareLink } from "../../../../client/operations/share-link.ts";
 import { requestTarget } from "../../../../node/api/request-target.ts";
 import { parseSignatureV4, verifySignatureV4 } from "../../../../node/api/s3/auth/signature-v4.ts";
-import { S3Error } from "../../../../node/api/s3/errors.ts";
+import { S3Error } from "../../../../node/s3-format/errors.ts";
 
 test("Share link: a link is valid until it expires, for any file name", () => {
   const now = new Date("2026-12-20T10:15:00Z");

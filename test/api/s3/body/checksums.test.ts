@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createChecksum } from "../../../../node/api/s3/body/checksums.ts";
 import { checksumAlgorithms } from "../../../../node/catalog/model/types.ts";
+import { createChecksum } from "../../../../node/s3-format/object/checksums.ts";
 
 /** Checksums of "123456789": the check values from the CRC catalogue and the standard hash functions. */
 const known = {

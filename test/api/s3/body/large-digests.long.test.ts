@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { type ChecksumAlgorithm, createChecksum } from "../../../../node/api/s3/body/checksums.ts";
 import { checksumAlgorithms } from "../../../../node/catalog/model/types.ts";
+import { type ChecksumAlgorithm, createChecksum } from "../../../../node/s3-format/object/checksums.ts";
 import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";

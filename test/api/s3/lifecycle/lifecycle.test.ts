@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AllRules } from "../../../../client/rules-wire.ts";
-import { S3Error } from "../../../../node/api/s3/errors.ts";
-import { lifecycleDocument } from "../../../../node/api/s3/lifecycle/document.ts";
-import { parseLifecycleRules } from "../../../../node/api/s3/lifecycle/parse-rules.ts";
-import { parseXml } from "../../../../node/api/s3/xml/reader.ts";
 import type { ReplicaCount } from "../../../../node/base/ids.ts";
 import { type FolderRules, patchRules, withOwnRules } from "../../../../node/catalog/tables/rules.ts";
 import { LifecycleScanner } from "../../../../node/maintenance/leader/lifecycle-scanner.ts";
+import { S3Error } from "../../../../node/s3-format/errors.ts";
+import { lifecycleDocument } from "../../../../node/s3-format/lifecycle/document.ts";
+import { parseLifecycleRules } from "../../../../node/s3-format/lifecycle/parse-rules.ts";
+import { parseXml } from "../../../../node/s3-format/xml/reader.ts";
 import { toS3Rules, withConfiguration } from "../../../../node/service/folders/lifecycle/folder-rules.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";

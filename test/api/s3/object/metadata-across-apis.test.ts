@@ -11,10 +11,10 @@ import {
 import { DepositoClient } from "../../../../client/index.ts";
 import type { FileRecordJson, RecordPage } from "../../../../client/wire.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
-import { parseIsoTime } from "../../../../node/api/s3/object/lock.ts";
 import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { readFile } from "../../../../node/catalog/tables/read-rows.ts";
+import { parseIsoTime } from "../../../../node/s3-format/object/lock.ts";
 import { backupOf, contentOf } from "../../../backup/support.ts";
 import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";

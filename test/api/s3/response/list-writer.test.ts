@@ -4,13 +4,13 @@ import fc from "fast-check";
 import { lastModified } from "../../../../node/api/s3/operations/object/list-objects.ts";
 import { parseEncodingType } from "../../../../node/api/s3/request/pagination.ts";
 import { writeObjectList } from "../../../../node/api/s3/response/list-writer.ts";
-import { parseXml } from "../../../../node/api/s3/xml/reader.ts";
-import { documentShape, group, list, text } from "../../../../node/api/s3/xml/shape.ts";
 import { sizeOf } from "../../../../node/catalog/model/seal.ts";
 import { fileKey } from "../../../../node/catalog/tables/keys.ts";
 import { listedFile } from "../../../../node/catalog/tables/listed-file.ts";
 import { encodeFile } from "../../../../node/catalog/tables/row-codec.ts";
 import { shownS3Tag } from "../../../../node/encryption/digests.ts";
+import { parseXml } from "../../../../node/s3-format/xml/reader.ts";
+import { documentShape, group, list, text } from "../../../../node/s3-format/xml/shape.ts";
 import { anyFile } from "../../../catalog/support/arbitraries.ts";
 import { testKeys } from "../../../support/test-keys.ts";
 

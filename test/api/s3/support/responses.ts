@@ -1,7 +1,7 @@
 /** Helpers for inspecting S3 responses and errors. */
 
 import assert from "node:assert/strict";
-import { S3Error } from "../../../../node/api/s3/errors.ts";
+import { S3Error } from "../../../../node/s3-format/errors.ts";
 import type { S3Response } from "./s3-client.ts";
 
 /** Returns the text of every element with this name, without unescaping it. */

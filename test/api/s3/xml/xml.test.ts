@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { S3Error } from "../../../../node/api/s3/errors.ts";
-import { parseXml, xmlReader } from "../../../../node/api/s3/xml/reader.ts";
-import { documentShape, flag, group, list, text } from "../../../../node/api/s3/xml/shape.ts";
-import { xmlDocument, xmlDocumentWithoutNamespace } from "../../../../node/api/s3/xml/writer.ts";
+import { S3Error } from "../../../../node/s3-format/errors.ts";
+import { parseXml, xmlReader } from "../../../../node/s3-format/xml/reader.ts";
+import { documentShape, flag, group, list, text } from "../../../../node/s3-format/xml/shape.ts";
+import { xmlDocument, xmlDocumentWithoutNamespace } from "../../../../node/s3-format/xml/writer.ts";
 
 const listShape = documentShape("List", { Contents: list(group({ Key: text() }), 2) });
 

@@ -4,18 +4,18 @@
  */
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import { escapeXml, xmlBegin, xmlEnd } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { removeUploadsTo } from "../../../../service/multipart/upload-store.ts";
 import { listBucketPage } from "../../../bucket-listing.ts";
 import { isoTime } from "../../../iso-time.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { clientUploads } from "../../multipart/requested-upload.ts";
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";
 import { sendEmpty, sendXml, sendXmlBytes } from "../../response/send.ts";
-import { escapeXml, xmlBegin, xmlEnd } from "../../xml/writer.ts";
 import { asBucketStateError } from "./versioning.ts";
 
 const defaultRegion = "us-east-1";

@@ -6,13 +6,13 @@
 import { z } from "zod";
 import { matchesWildcard } from "../../../../base/wildcard.ts";
 import type { BucketSettings } from "../../../../catalog/folders/folder.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import { documentShape, group, list, type Parsed, text } from "../../../../s3-format/xml/shape.ts";
 import { varyBy } from "../../../response.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import type { S3Exchange, S3Options } from "../../exchange.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, group, list, type Parsed, text } from "../../xml/shape.ts";
 import { bucketSettingsOf, changeSettings, readSettings, removeSetting } from "./settings.ts";
 
 /** One CORS rule: the requests that pages from certain origins may send. The keys are S3's XML element names. */

@@ -2,28 +2,17 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
+import { algorithmByKind, encryptionDocument } from "../../../../s3-format/bucket/encryption.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { algorithmByKind, parseServerKind } from "../../object/encryption.ts";
+import { parseServerKind } from "../../object/encryption.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, flag, group, text, unsupported } from "../../xml/shape.ts";
 import { requireRealBucket } from "./settings.ts";
 import { asBucketStateError } from "./versioning.ts";
-
-export const encryptionDocument = documentShape("ServerSideEncryptionConfiguration", {
-  Rule: group({
-    ApplyServerSideEncryptionByDefault: group({ SSEAlgorithm: text(), KMSMasterKeyID: text() }),
-    // A bucket key saves calls to a key service. Nodes make none, so both values hold.
-    BucketKeyEnabled: flag,
-    BlockedEncryptionTypes: group({
-      EncryptionType: unsupported("deny s3:x-amz-server-side-encryption-customer-algorithm in a policy", ["", "NONE"]),
-    }),
-  }),
-});
 
 function ruleOf({ service }: S3Options, { grant, bucket }: S3Exchange): ServerSealKind | undefined {
   return bucket === allFilesBucket ? undefined : service.buckets.row(grant, prefixOf(bucket))?.rules?.encryption;

@@ -8,6 +8,9 @@ import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { fileExpiry } from "../../../../catalog/folders/rule-actions.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { FileRules, FolderRules } from "../../../../catalog/tables/rules.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import { lifecycleDocument } from "../../../../s3-format/lifecycle/document.ts";
+import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
 import {
   findConfiguration,
   type LifecycleConfiguration,
@@ -17,13 +20,10 @@ import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecy
 import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { lifecycleDocument } from "../../lifecycle/document.ts";
-import { parseLifecycleRules } from "../../lifecycle/parse-rules.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
 import { asBucketStateError } from "./versioning.ts";
 
 /**

@@ -2,17 +2,17 @@
 
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
+import { asPolicyErrors, formatBucketPolicy, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
 import { policyInEffect } from "../../../../service/folders/bucket-policies.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { connectionStateOf } from "../../../request-context.ts";
 import { send } from "../../../response.ts";
 import { requirePublish } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { asPolicyErrors, formatBucketPolicy, parseBucketPolicy } from "../../public/bucket-policy.ts";
 import { changePublicationIdempotently, publicationOf, requireUnblocked } from "../../public/bucket-publication.ts";
+import { readText } from "../../request/read-document.ts";
 import { requestIdHeader, sendEmpty, sendXml } from "../../response/send.ts";
-import { readText } from "../../xml/read-document.ts";
 
 /** GetBucketPolicy */
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {

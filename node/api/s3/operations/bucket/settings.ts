@@ -4,8 +4,8 @@
  */
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 

@@ -5,15 +5,15 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { type Ownership, ownerships, publicBlocks } from "../../../../catalog/folders/folder.ts";
+import { type S3Code, S3Error } from "../../../../s3-format/errors.ts";
+import { type DocumentShape, documentShape, flag, group, text, unsupported } from "../../../../s3-format/xml/shape.ts";
+import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { hasBody } from "../../../transfer/unused-body.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
-import { type S3Code, S3Error } from "../../errors.ts";
 import { type Operation, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { publicationOf } from "../../public/bucket-publication.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { type DocumentShape, documentShape, flag, group, text, unsupported } from "../../xml/shape.ts";
-import type { XmlFields } from "../../xml/writer.ts";
 import { unsupportedSubresource } from "../unsupported.ts";
 import { changeSettings, readSettings, removeSetting } from "./settings.ts";
 

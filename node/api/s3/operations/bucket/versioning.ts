@@ -5,30 +5,16 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
-import type { S3Versions } from "../../../../catalog/tables/rules.ts";
+import { parseVersioning, versioningDocument } from "../../../../s3-format/bucket/versioning.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import type { S3Exchange, S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, type Parsed, text, unsupported } from "../../xml/shape.ts";
 import { changeSettings, readSettings, requireRealBucket } from "./settings.ts";
-
-const mfaDelete = unsupported("use an add-only key", ["", "Disabled"]);
-const wholeBucketAdvice =
-  "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
-export const versioningDocument = documentShape("VersioningConfiguration", {
-  Status: text(),
-  MfaDelete: mfaDelete,
-  // The remaining elements are MinIO extensions. Some MinIO libraries use this spelling of `MfaDelete`.
-  MFADelete: mfaDelete,
-  ExcludedPrefixes: unsupported(wholeBucketAdvice),
-  ExcludeFolders: unsupported(wholeBucketAdvice, ["", "false"]),
-  PurgeOnDelete: unsupported("delete versions by their ids", ["", "false"]),
-});
 
 /** GetBucketVersioning */
 export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -55,12 +41,6 @@ export async function putVersioning(options: S3Options, exchange: S3Exchange): P
       "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.",
     );
   sendEmpty(exchange, 200);
-}
-
-/** @throws {S3Error} `MalformedXML` */
-export function parseVersioning({ Status: status }: Parsed<typeof versioningDocument>): S3Versions {
-  if (status === "Enabled" || status === "Suspended") return status === "Enabled" ? "enabled" : "suspended";
-  throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
 }
 
 /**

@@ -3,13 +3,13 @@
  * supported, redirects are not.
  */
 
+import { S3Error } from "../../../../s3-format/errors.ts";
+import { documentShape, group, text, unsupported } from "../../../../s3-format/xml/shape.ts";
 import { requirePublish } from "../../auth/rights.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { changePublicationIdempotently, publicationOf } from "../../public/bucket-publication.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, group, text, unsupported } from "../../xml/shape.ts";
 
 const maxKeyLength = 1024;
 const redirect = unsupported("configure redirects in a reverse proxy in front of the nodes");

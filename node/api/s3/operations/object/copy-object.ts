@@ -11,6 +11,15 @@ import type { Checksum, FileAttributes, FileRecord } from "../../../../catalog/m
 import { hideDigests } from "../../../../encryption/digests.ts";
 import type { FileKey } from "../../../../encryption/file-key.ts";
 import type { FileEncryption } from "../../../../encryption/types.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import {
+  checksumElements,
+  createChecksum,
+  fullObjectChecksum,
+  parseAlgorithm,
+} from "../../../../s3-format/object/checksums.ts";
+import { fileNameOf } from "../../../../s3-format/object/key.ts";
+import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { DepositRequest } from "../../../../service/request/file-requests.ts";
 import { lackOf } from "../../../../service/request/missing-right.ts";
@@ -18,9 +27,7 @@ import { requireDeposit } from "../../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
-import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";
-import { S3Error } from "../../errors.ts";
-import { fileNameOf, lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { keyToRead, reportEncryption, requestedEncryption } from "../../object/encryption.ts";
 import { attributesOf, etagOf } from "../../object/info.ts";
@@ -36,7 +43,6 @@ import { checkReadConditions, editConditions, preconditionFailed, writeCondition
 import { idempotentContext } from "../../request/idempotency.ts";
 import { resolveKey } from "../../request/resolve-key.ts";
 import { sendXmlWithKeepAlive } from "../../response/send.ts";
-import type { XmlFields } from "../../xml/writer.ts";
 import { lastModified } from "./list-objects.ts";
 
 /**

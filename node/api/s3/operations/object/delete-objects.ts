@@ -11,6 +11,9 @@ import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import { markerIdOf, parseVersionId, type VersionId } from "../../../../catalog/versions/s3-version-id.ts";
+import { noSuchVersion, S3Error, toS3Error } from "../../../../s3-format/errors.ts";
+import { documentShape, flag, group, list, type Parsed, text } from "../../../../s3-format/xml/shape.ts";
+import { escapeXml, type XmlFields } from "../../../../s3-format/xml/writer.ts";
 import type { FileChange } from "../../../../service/batch/types.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { refusalOf, requireSight } from "../../../../service/request/permissions.ts";
@@ -18,7 +21,6 @@ import type { RemoveResult } from "../../../../service/types.ts";
 import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";
 import { conditionHeaders, floorToSecondMs } from "../../../headers/conditions.ts";
 import { requireAnyDelete } from "../../auth/rights.ts";
-import { noSuchVersion, S3Error, toS3Error } from "../../errors.ts";
 import { lookupNameOf, requestContextOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { bypassesGovernance } from "../../object/lock.ts";
 import {
@@ -31,11 +33,9 @@ import {
 import { editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
 import { headerValue } from "../../request/header-value.ts";
 import { idempotentBatchContext, idempotentContext, isSdkRetry } from "../../request/idempotency.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { resolveKey } from "../../request/resolve-key.ts";
 import { sendEmpty, sendXmlWithKeepAlive } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, flag, group, list, type Parsed, text } from "../../xml/shape.ts";
-import { escapeXml, type XmlFields } from "../../xml/writer.ts";
 
 const maxKeys = 1000;
 /** Upper bound for one entry of the response, without its key and version id: the XML tags and the error text. */

@@ -6,15 +6,15 @@
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { FileAttributes } from "../../../../catalog/model/types.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import { checksumElement, checksumElements, partChecksum } from "../../../../s3-format/object/checksums.ts";
+import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
-import { checksumElement, checksumElements, partChecksum } from "../../body/checksums.ts";
-import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { keyToRead } from "../../object/encryption.ts";
 import { attributesOf, etagOf, storageClassOf } from "../../object/info.ts";
 import { requestedRecord, versionIdHeaders } from "../../object/versions.ts";
 import { sendXml } from "../../response/send.ts";
-import type { XmlFields } from "../../xml/writer.ts";
 
 const maxPartsPerPage = 1000;
 

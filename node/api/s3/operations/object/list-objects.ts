@@ -5,6 +5,7 @@
 
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
@@ -20,7 +21,6 @@ import {
 } from "../../request/pagination.ts";
 import { writeObjectList } from "../../response/list-writer.ts";
 import { sendXmlBytes } from "../../response/send.ts";
-import type { XmlFields } from "../../xml/writer.ts";
 
 const maxKeysPerPage = 1000;
 

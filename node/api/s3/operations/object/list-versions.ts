@@ -4,18 +4,18 @@ import { version } from "../../../../base/ids.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
 import { markerIdOf, versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
+import { S3Error } from "../../../../s3-format/errors.ts";
+import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { versionRefOf } from "../../../../service/versions/list-versions.ts";
 import type { S3ListItem, S3VersionsCursor } from "../../../../service/versions/s3-list.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
-import { S3Error } from "../../errors.ts";
 import { requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { ownerOf } from "../../object/info.ts";
 import { ignoreNotFound, requireVersionId } from "../../object/versions.ts";
 import { type VersionListEntry, writeVersionList } from "../../response/list-writer.ts";
 import { sendXmlBytes } from "../../response/send.ts";
-import type { XmlFields } from "../../xml/writer.ts";
 import { commonListFields, commonPrefixFields, keyOf, parseListParams } from "./list-objects.ts";
 
 /** ListObjectVersions. Lists versions and delete markers, newest first for each key. */

@@ -3,11 +3,12 @@
  * which stores and replicates it, and responds with the ETag.
  */
 
+import { checksumHeaders } from "../../../../s3-format/object/checksums.ts";
+import { fileNameOf } from "../../../../s3-format/object/key.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
-import { checksumHeaders } from "../../body/checksums.ts";
 import { requireType } from "../../body/declared-checksum.ts";
 import { extraDigests, ObjectBody } from "../../body/object-body.ts";
-import { fileNameOf, refineIfMatchError, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { refineIfMatchError, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { reportEncryption, requestedEncryption } from "../../object/encryption.ts";
 import { attributesOf, etagOf } from "../../object/info.ts";

@@ -5,22 +5,16 @@
 
 import type { Retention } from "../../../../catalog/model/types.ts";
 import { versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
+import { noSuchVersion, S3Error } from "../../../../s3-format/errors.ts";
+import { eventHoldAdvice, type Lock, parseIsoTime, parseLockMode } from "../../../../s3-format/object/lock.ts";
+import { documentShape, type Parsed, text, unsupported } from "../../../../s3-format/xml/shape.ts";
 import { requireLockObject } from "../../auth/rights.ts";
-import { noSuchVersion, S3Error } from "../../errors.ts";
 import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import {
-  bypassesGovernance,
-  eventHoldAdvice,
-  type Lock,
-  parseIsoTime,
-  parseLockMode,
-  requireObjectLock,
-} from "../../object/lock.ts";
+import { bypassesGovernance, requireObjectLock } from "../../object/lock.ts";
 import { requestedRecord, requireVersionId } from "../../object/versions.ts";
 import { idempotentContext } from "../../request/idempotency.ts";
+import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { readDocument } from "../../xml/read-document.ts";
-import { documentShape, type Parsed, text, unsupported } from "../../xml/shape.ts";
 
 const retentionDocument = documentShape("Retention", {
   Mode: text(),

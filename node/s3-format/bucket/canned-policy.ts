@@ -1,8 +1,8 @@
 /** Edits the statements that `mc anonymous set` writes for a prefix, and keeps all others of a bucket policy as written. */
 
-import { publicReads, publicWrites, type S3Action } from "../../../service/policy/actions.ts";
-import { isPlain, publicPartOf, readBucketPolicy } from "../../../service/policy/bucket-policy.ts";
-import type { PolicyStatement } from "../../../service/policy/parse-policy.ts";
+import { publicReads, publicWrites, type S3Action } from "../../service/policy/actions.ts";
+import { isPlain, publicPartOf, readBucketPolicy } from "../../service/policy/bucket-policy.ts";
+import type { PolicyStatement } from "../../service/policy/parse-policy.ts";
 import { readStatements } from "./bucket-policy.ts";
 
 /** The patterns of the keys that everyone may read and write, and the prefixes that everyone may list. */

@@ -3,9 +3,9 @@
  * with a multipart object.
  */
 
-import { createChecksum, type RunningChecksum } from "../../../base/hash/digests.ts";
-import { maxAttributeLength } from "../../../catalog/model/limits.ts";
-import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../../catalog/model/types.ts";
+import { createChecksum, type RunningChecksum } from "../../base/hash/digests.ts";
+import { maxAttributeLength } from "../../catalog/model/limits.ts";
+import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../catalog/model/types.ts";
 import { S3Error } from "../errors.ts";
 
 export { createChecksum, type RunningChecksum };

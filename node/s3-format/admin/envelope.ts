@@ -9,11 +9,11 @@
 
 import crypto from "node:crypto";
 import { promisify } from "node:util";
-import type { Clock } from "../../../base/clock.ts";
-import { DepositoError } from "../../../base/errors.ts";
-import { FairSharePool } from "../../../base/flow/fair-share-pool.ts";
-import { type OnAbort, Semaphore } from "../../../base/flow/semaphore.ts";
-import type { RandomSource } from "../../../base/random-source.ts";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { type OnAbort, Semaphore } from "../../base/flow/semaphore.ts";
+import type { RandomSource } from "../../base/random-source.ts";
 import { S3Error } from "../errors.ts";
 
 const saltBytes = 32;

@@ -3,19 +3,15 @@
  * folder rules. Rejects unsupported features by name.
  */
 
-import type { ReplicaCount } from "../../../base/ids.ts";
-import type { S3Settings } from "../../../base/settings.ts";
-import { parseFileName } from "../../../catalog/model/names.ts";
-import { type FilteredRule, maxKeptNewest } from "../../../catalog/tables/filtered-rules.ts";
-import { foreverMs } from "../../../catalog/tables/rules.ts";
-import {
-  combineRules,
-  type Transition,
-  type TransitionRules,
-} from "../../../service/folders/lifecycle/combine-rules.ts";
-import { expiresMarkers, type LifecycleRule } from "../../../service/folders/lifecycle/configuration.ts";
-import { dayMs, maxRuleIdLength } from "../../../service/folders/lifecycle/folder-rules.ts";
-import type { RemoteName } from "../../../service/remotes/types.ts";
+import type { ReplicaCount } from "../../base/ids.ts";
+import type { S3Settings } from "../../base/settings.ts";
+import { parseFileName } from "../../catalog/model/names.ts";
+import { type FilteredRule, maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
+import { foreverMs } from "../../catalog/tables/rules.ts";
+import { combineRules, type Transition, type TransitionRules } from "../../service/folders/lifecycle/combine-rules.ts";
+import { expiresMarkers, type LifecycleRule } from "../../service/folders/lifecycle/configuration.ts";
+import { dayMs, maxRuleIdLength } from "../../service/folders/lifecycle/folder-rules.ts";
+import type { RemoteName } from "../../service/remotes/types.ts";
 import { S3Error } from "../errors.ts";
 import { replicasOfClass } from "../object/attributes.ts";
 import type { LifecycleDocument, RuleElement } from "./document.ts";

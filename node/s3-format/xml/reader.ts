@@ -4,7 +4,7 @@
  */
 
 import type { SaxesParser } from "saxes";
-import { lazyPackage } from "../../../base/lazy-package.ts";
+import { lazyPackage } from "../../base/lazy-package.ts";
 import { S3Error } from "../errors.ts";
 import type { DocumentShape, Parsed, Shape } from "./shape.ts";
 

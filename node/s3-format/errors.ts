@@ -1,8 +1,8 @@
 /** S3 error codes with their HTTP statuses, the `S3Error` class, and the mapping from service errors to S3 errors. */
 
-import { DepositoError, type ErrorCode } from "../../base/errors.ts";
-import { BucketQuotaError, ConditionError } from "../../catalog/commands/refusal-error.ts";
-import { NoSuchUploadError } from "../../service/multipart/no-such-upload.ts";
+import { DepositoError, type ErrorCode } from "../base/errors.ts";
+import { BucketQuotaError, ConditionError } from "../catalog/commands/refusal-error.ts";
+import { NoSuchUploadError } from "../service/multipart/no-such-upload.ts";
 
 /** The HTTP status of each S3 error code that this API returns. SDKs retry on a status of 500 or above. */
 const statusByCode = {

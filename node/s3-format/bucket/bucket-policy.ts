@@ -1,10 +1,10 @@
 /** Converts between the text of a bucket policy and the publication settings of a folder. */
 
-import { hasCode } from "../../../base/errors.ts";
-import type { Publication } from "../../../catalog/tables/publications.ts";
-import { type PublicPart, publicPartOf, readBucketPolicy } from "../../../service/policy/bucket-policy.ts";
+import { hasCode } from "../../base/errors.ts";
+import type { Publication } from "../../catalog/tables/publications.ts";
+import { type PublicPart, publicPartOf, readBucketPolicy } from "../../service/policy/bucket-policy.ts";
 import { S3Error } from "../errors.ts";
-import { parseStrictJson } from "../request/strict-json.ts";
+import { parseStrictJson } from "../strict-json.ts";
 
 /** @throws {S3Error} `MalformedPolicy` */
 export function parseBucketPolicy(text: string, bucket: string): PublicPart {

@@ -1,6 +1,6 @@
 /** Parses what a lifecycle rule selects: a key prefix, and perhaps tags and sizes. */
 
-import type { FilteredRule } from "../../../catalog/tables/filtered-rules.ts";
+import type { FilteredRule } from "../../catalog/tables/filtered-rules.ts";
 import { checkTags } from "../object/attributes.ts";
 import type { RuleElement } from "./document.ts";
 import { invalid, malformed, parseInteger } from "./values.ts";

@@ -5,13 +5,13 @@
 
 import { createHash } from "node:crypto";
 import { freeTransient } from "../../../base/transient-buffers.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
+import { xmlReader } from "../../../s3-format/xml/reader.ts";
+import type { DocumentShape, Parsed } from "../../../s3-format/xml/shape.ts";
 import { UploadBody } from "../../transfer/upload-body.ts";
 import type { RightsCheck } from "../auth/rights.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
-import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
-import { xmlReader } from "./reader.ts";
-import type { DocumentShape, Parsed } from "./shape.ts";
 
 const maxDocumentBytes = 4 * 1024 * 1024;
 
