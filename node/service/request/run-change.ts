@@ -10,6 +10,8 @@
  * A request passes it before it proposes only if a precondition in the command could not catch a stale read, or if a
  * second attempt would be impossible. For a deposit, the cases are:
  *
+ * - The request comes through S3, which passes the barrier to read the signer's secret (`access/signers.ts`).
+ * - Its rights can change, as a user's do, or its client has a bucket policy (`access/authentication.ts`).
  * - The body is large or chunked, so it may be streamed and cannot be read again (`deposit/deposit.ts`).
  * - `If-None-Match` has ETags. Only unconditional requests get an added precondition (`deposit/deposit.ts`).
  * - The content type was detected, and would replace that of the existing file (`deposit/pending-deposit.ts`).
