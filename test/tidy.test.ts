@@ -3,8 +3,10 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, posix, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { allFilesBucket as clientBucket } from "../client/base/bucket-names.ts";
 import { featureLevels as clientLevels } from "../client/base/feature-levels.ts";
 import { featureLevels } from "../node/catalog/model/level.ts";
+import { allFilesBucket } from "../node/service/folders/object-names.ts";
 
 // Rules about the source that the linters cannot express, one test for each.
 
@@ -85,6 +87,10 @@ test("Tidy: a feature level is a number only in the table of features, with whic
     [],
   );
   assert.deepEqual({ ...featureLevels, ...clientLevels }, featureLevels);
+});
+
+test("Tidy: the service, which cannot import the library, has the same name for the bucket of all files", () => {
+  assert.equal(allFilesBucket, clientBucket);
 });
 
 test("Tidy: no log call passes a `node` field, which would name a node twice in one line", () => {
