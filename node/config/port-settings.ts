@@ -60,3 +60,9 @@ export function wildcardAddressWarnings({
     ];
   });
 }
+
+/** Returns the address at which this machine reaches the port. */
+export function localAddress(settings: PortSettings): Address {
+  const { host, port } = listenAddress(settings);
+  return { host: isWildcardAddress(host) ? "127.0.0.1" : host, port };
+}

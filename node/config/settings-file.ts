@@ -102,3 +102,12 @@ function blankOut(text: string, pattern: RegExp): string {
     (found, string: string | undefined) => string ?? found.replaceAll(/[^\r\n]/g, " "),
   );
 }
+
+export function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
+  return path === undefined ? {} : readEnvironmentFile(path);
+}
+
+/** The environment, over the variables of a file for `--secrets`. */
+export function environmentWith(secretsFile: string | undefined): NodeJS.ProcessEnv {
+  return { ...fileSecrets(secretsFile), ...process.env };
+}

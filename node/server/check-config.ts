@@ -15,7 +15,7 @@ import { type CertificateFiles, readCertificate } from "../config/certificate.ts
 import { type Config, type NodeConfig, readConfig, secretVariables, startupWarnings } from "../config/config.ts";
 import { encryptionKeysOf } from "../config/encryption-key.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../config/port-settings.ts";
-import { readEnvironmentFile } from "../config/settings-file.ts";
+import { fileSecrets } from "../config/settings-file.ts";
 import { labelText, OperatorKey } from "../encryption/operator-key.ts";
 import { readEncryptionSettings } from "./settings/encryption-variables.ts";
 import { readRootKey } from "./settings/root-key.ts";
@@ -52,8 +52,8 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   };
   const { config: path, node, secrets } = options;
   attempt(() => createLogger({}, environment["DEPOSITO_LOG_LEVEL"]));
-  const fileSecrets = secrets === undefined ? {} : (attempt(() => readEnvironmentFile(secrets)) ?? {});
-  const variables = { ...fileSecrets, ...environment };
+  const fromFile = attempt(() => fileSecrets(secrets)) ?? {};
+  const variables = { ...fromFile, ...environment };
   const read = attempt(() => readConfig(path, variables, readEncryptionSettings(variables)));
   if (read !== undefined && "problems" in read) problems.push(...read.problems);
   if (read === undefined || "problems" in read) return { plan: [], warnings: [], problems };
@@ -66,7 +66,7 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   const sources = Object.entries(secretVariables).map(([variable, setting]) => {
     if (config[setting] === undefined) return `${setting}: none`;
     if (environment[variable] !== undefined) return `${setting}: found in ${variable}`;
-    const file = secrets !== undefined && fileSecrets[variable] !== undefined ? secrets : path;
+    const file = secrets !== undefined && fromFile[variable] !== undefined ? secrets : path;
     files.add(file);
     return `${setting}: found in ${file}`;
   });

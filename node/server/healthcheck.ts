@@ -7,11 +7,11 @@
 import type { IncomingMessage } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
-import { baseUrlOf, isWildcardAddress } from "../base/addresses.ts";
+import { baseUrlOf } from "../base/addresses.ts";
 import { asExpectedError } from "../base/errors.ts";
 import { parseJson } from "../base/json.ts";
-import { listenAddress } from "../config/port-settings.ts";
-import { readEnvironmentFile } from "../config/settings-file.ts";
+import { localAddress } from "../config/port-settings.ts";
+import { environmentWith } from "../config/settings-file.ts";
 import { findLastStart, readServerDirectory, serverLayout } from "./directory/server-directory.ts";
 import { refusal } from "./refusal.ts";
 import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
@@ -98,15 +98,10 @@ async function targetOf(running: RunningNode): Promise<Target> {
     return { apiUrl, s3Url, nodeIds: [manifest, ...manifest.disks].map(({ nodeId }) => nodeId) };
   }
   const { loadConfig } = await import("../config/config.ts");
-  const secrets = running.secrets === undefined ? {} : readEnvironmentFile(running.secrets);
-  const { nodes, tls } = loadConfig(running.config, { ...secrets, ...process.env });
+  const { nodes, tls } = loadConfig(running.config, environmentWith(running.secrets));
   const self = nodes.find(({ id }) => id === running.node);
   if (self === undefined) throw refusal(`${running.config} has no node ${running.node}, which is running`);
-  const urlOf = (settings: typeof self.api) => {
-    const { host, port } = listenAddress(settings);
-    const local = isWildcardAddress(host) ? "127.0.0.1" : host;
-    return baseUrlOf({ host: local, port }, { isSecure: tls !== undefined });
-  };
+  const urlOf = (port: typeof self.api) => baseUrlOf(localAddress(port), { isSecure: tls !== undefined });
   return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id] };
 }
 

@@ -3,7 +3,7 @@
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
 import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
-import { readEnvironmentFile } from "../config/settings-file.ts";
+import { environmentWith } from "../config/settings-file.ts";
 import { runUntilStopped } from "../node.ts";
 import { systemEnvironment } from "../startup/environment.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
@@ -38,16 +38,12 @@ export function loadNodeConfig({ config: path, node, secrets }: NodeSelection): 
   readonly self: NodeConfig;
 } {
   process.umask(privateUmask);
-  const environment = { ...fileSecrets(secrets), ...process.env };
+  const environment = environmentWith(secrets);
   const config = loadConfig(path, environment, readEncryptionSettings(environment));
   const self = config.nodes.find(({ id }) => id === node);
   if (self !== undefined) return { config, self };
   const names = config.nodes.map(({ id }) => id).join(", ");
   throw new DepositoError("config-invalid", `${path} has no node ${node}; its nodes are ${names}`);
-}
-
-export function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
-  return path === undefined ? {} : readEnvironmentFile(path);
 }
 
 /**
@@ -76,7 +72,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
       nodeId,
       logger,
       environment: systemEnvironment,
-      prepare: rootKeyPreparation({ ...fileSecrets(options.secrets), ...process.env }, logger),
+      prepare: rootKeyPreparation(environmentWith(options.secrets), logger),
       succession: { isSeparate: options.separate },
     });
   });

@@ -5,7 +5,7 @@ import { isLoopback, isWildcardAddress } from "../base/addresses.ts";
 import { parseNodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { type Config, type NodeConfig, validateConfig } from "../config/config.ts";
-import { advertisedAddress, listenAddress, type PortSettings } from "../config/port-settings.ts";
+import { advertisedAddress, listenAddress, localAddress, type PortSettings } from "../config/port-settings.ts";
 import { advertisedHost, peerBindHost } from "./choose-manifest.ts";
 import type { LastStart, ServerDirectory } from "./directory/server-directory.ts";
 import type { MachineNetwork } from "./machine-network.ts";
@@ -87,9 +87,4 @@ function refuseSharedPort(ports: Readonly<Record<string, PortSettings>>): void {
 export function lastStartOf({ config, self }: ServerConfig, { ownHost }: MachineNetwork): LastStart {
   const [api, s3, peer] = [localAddress(self.api), localAddress(self.s3), advertisedAddress(self.peer)];
   return { api, s3, peer, ownHost, certificate: config.tls?.certificate };
-}
-
-function localAddress(settings: PortSettings): Address {
-  const { host, port } = listenAddress(settings);
-  return { host: isWildcardAddress(host) ? "127.0.0.1" : host, port };
 }

@@ -3,13 +3,14 @@
 import { DepositoError } from "../../base/errors.ts";
 import { createLogger } from "../../base/telemetry/logger.ts";
 import { type EncryptionKey, encryptionKeysOf } from "../../config/encryption-key.ts";
+import { environmentWith, fileSecrets } from "../../config/settings-file.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { privateUmask } from "../../storage/system/private-folder.ts";
 import { configuredJob, dropRoot, type Job } from "../root/drop-root.ts";
 import { directoryJob } from "../root/server-job.ts";
 import { onStopSignal } from "../run-process.ts";
-import { fileSecrets, loadNodeConfig, type NodeSelection } from "../serve.ts";
+import { loadNodeConfig, type NodeSelection } from "../serve.ts";
 import { readEncryptionSettings } from "../settings/encryption-variables.ts";
 import { readVariables } from "../settings/variables.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
@@ -52,7 +53,7 @@ export async function backup(options: RecoveryTarget & BackupRequest): Promise<S
   process.umask(privateUmask);
   const source =
     "directory" in options
-      ? backupSourceOf(options.directory, { ...fileSecrets(options.secrets), ...process.env }, offline)
+      ? backupSourceOf(options.directory, environmentWith(options.secrets), offline)
       : configuredSource(options);
   const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
   return await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
@@ -82,7 +83,7 @@ export async function restore(options: RecoveryTarget & RestoreRequest): Promise
   // Read first, because only root may be able to read a key's file.
   const encryptionKeys = encryptionKeysOf(
     "directory" in options
-      ? readEncryptionSettings(readVariables({ ...fileSecrets(options.secrets), ...process.env }))
+      ? readEncryptionSettings(readVariables(environmentWith(options.secrets)))
       : loadNodeConfig(options).config,
   );
   await dropRootOrWarn(jobOf(options, typeof options.from === "string" ? options.from : undefined));
@@ -126,7 +127,7 @@ function withBackup<Result>(
 ): Promise<{ readonly result: Result; readonly remoteBackup?: RemoteBackup }> {
   return runUntilSignal(async (stop) => {
     if (typeof source === "string") return { result: await work(source, stop) };
-    const remote = await source({ ...fileSecrets(secrets), ...process.env }, stop);
+    const remote = await source(environmentWith(secrets), stop);
     const { restoreFromRemote } = await import("./remote-restore.ts");
     return await restoreFromRemote(remote, { secret, stop }, (from) => work(from, stop));
   });
