@@ -81,7 +81,7 @@ function parseArn(arn: string, webhooks: readonly string[]): string {
     );
   if (!webhooks.includes(name))
     throw invalid(
-      `this account has no webhook ${name}: the operator defines it with deposito webhook add, or with MINIO_NOTIFY_WEBHOOK_ variables`,
+      `this account has no webhook ${name}: the operator defines it with MINIO_NOTIFY_WEBHOOK_ variables, or on a running server with deposito webhook add`,
     );
   return name;
 }
