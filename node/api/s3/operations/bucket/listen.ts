@@ -5,12 +5,12 @@ import type { FileEvent } from "../../../../catalog/events/file-events.ts";
 import { matchesEvent } from "../../../../catalog/events/subscriptions.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
+import { isSentEvent } from "../../../../s3-format/bucket/notification.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { minioRecord } from "../../../../service/events/minio-record.ts";
 import { forbiddenAction } from "../../../../service/request/missing-right.ts";
 import { prefixOf, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseNumberParam } from "../../request/pagination.ts";
-import { isSentEvent } from "./notification.ts";
 
 /** MinIO's events that no node sends. `mc watch`, `mc mirror` and the SDKs ask for some of them by default. */
 const neverSent = /^s3:(?:ObjectAccessed|Bucket(?:Created|Removed)|Replication|Object(?:Restore|Transition)|Scanner):/;
