@@ -2,7 +2,7 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
-import type { FileEvent } from "../../catalog/events/file-events.ts";
+import type { FileEvent } from "../../catalog/events/event.ts";
 import { isHidden } from "../../catalog/model/names.ts";
 import { healthOf } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";

@@ -21,7 +21,7 @@ import {
   repairProgress,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import type { FileEvent } from "../../../../catalog/events/file-events.ts";
+import type { FileEvent } from "../../../../catalog/events/event.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { ClusterEvent, ReplicaEvent } from "../../../../service/types.ts";
 import { isoTime } from "../../../iso-time.ts";

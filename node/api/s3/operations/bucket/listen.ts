@@ -1,15 +1,16 @@
 /** MinIO's calls ListenBucketNotification and ListenNotification: a stream of records, one line of JSON for each. */
 
 import { allFilesBucket, isBucketName } from "../../../../../client/base/bucket-names.ts";
-import type { FileEvent } from "../../../../catalog/events/file-events.ts";
+import type { FileEvent } from "../../../../catalog/events/event.ts";
 import { matchesEvent } from "../../../../catalog/events/subscriptions.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { isSentEvent } from "../../../../s3-format/bucket/notification.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { minioRecord } from "../../../../service/events/minio-record.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { forbiddenAction } from "../../../../service/request/missing-right.ts";
-import { prefixOf, requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseNumberParam } from "../../request/pagination.ts";
 
 /** MinIO's events that no node sends. `mc watch`, `mc mirror` and the SDKs ask for some of them by default. */

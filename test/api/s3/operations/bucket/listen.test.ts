@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import type { FileEvent } from "../../../../../node/catalog/events/file-events.ts";
+import type { FileEvent } from "../../../../../node/catalog/events/event.ts";
 import type { minioRecord } from "../../../../../node/service/events/minio-record.ts";
 import { S3Client, type S3RequestOptions } from "../../support/s3-client.ts";
 import { openWithUser } from "../../support/users.ts";
