@@ -20,6 +20,7 @@ import { addNode } from "./commands/cluster/node.ts";
 import { addRemote } from "./commands/cluster/remote.ts";
 import { addSettings } from "./commands/cluster/settings.ts";
 import { addStatus } from "./commands/cluster/status.ts";
+import { addWebhook } from "./commands/cluster/webhook.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
 import { addBucket, addMb, addRb } from "./commands/files/buckets.ts";
 import { addCat } from "./commands/files/cat.ts";
@@ -81,6 +82,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addInvite,
     addNode,
     addRemote,
+    addWebhook,
     addLeader,
     addSettings,
     addEncryption,

@@ -58,6 +58,7 @@ export type {
   PurgeSums,
   Versions,
 } from "./operations/versions.ts";
+export type { Webhooks } from "./operations/webhooks.ts";
 export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./operator-client.ts";
 export type { PlainCountJson, PlainFilesJson } from "./plain-files-wire.ts";
 export type { PublicFolderJson } from "./publish-wire.ts";
@@ -78,6 +79,7 @@ export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
 export type { NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";
 export type { FileVersion, HistoryEvent, PastFile, PastPage } from "./versions-wire.ts";
+export type { WebhookDefinition, WebhookJson, WebhookTest } from "./webhook-wire.ts";
 export type { WhatIfJson } from "./what-if-wire.ts";
 export type {
   AddNodeRequest,

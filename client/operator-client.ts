@@ -22,6 +22,7 @@ import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 import type { ClusterJobsJson } from "./jobs-wire.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
+import { Webhooks } from "./operations/webhooks.ts";
 import type { EncryptionJobJson, PlainFilesJson, PlainFilesPage } from "./plain-files-wire.ts";
 import type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 import type {
@@ -57,12 +58,15 @@ export interface RootKeyOptions extends ConnectionOptions {
 export class OperatorClient extends ClusterView {
   /** The S3 buckets that hold encrypted replicas. */
   readonly remotes: Remotes;
+  /** The addresses that receive events. */
+  readonly webhooks: Webhooks;
 
   constructor(options: OperatorOptions | RootKeyOptions) {
     const authorization =
       "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
     super(new Connection(options, authorization));
     this.remotes = new Remotes(this.connection);
+    this.webhooks = new Webhooks(this.connection);
   }
 
   /** Issues a token with which one machine can join, by `deposito server DIR --join TOKEN`. */

@@ -19,10 +19,9 @@ export const webhookDefinition = z
       .optional()
       .meta({ description: "For the `Authorization` header. One word is sent after `Bearer`, several as they are" }),
     clientId: z
-      .string()
-      .max(128)
+      .uuidv4()
       .optional()
-      .meta({ description: "The client whose buckets may subscribe. By default, that of the root key" }),
+      .meta({ description: "The client whose buckets may subscribe. By default as before, or that of the root key" }),
     limit: z
       .int()
       .min(1)

@@ -9,6 +9,7 @@ import { failureCost, writes } from "./failure-cost-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
 import { rights } from "./right-wire.ts";
 import { storeSettings } from "./store-settings-wire.ts";
+import { webhookEntry } from "./webhook-wire.ts";
 
 export const time = z.iso
   .datetime()
@@ -746,6 +747,7 @@ export const clusterStatus = z
         "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size. Omitted by older nodes",
     }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
+    webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
     }),

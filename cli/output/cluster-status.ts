@@ -1,6 +1,6 @@
 /**
  * Formats the output of `deposito status`: leader, quorum, replica health, the cost of a failure, certificate expiry
- * and tables of the nodes and remotes.
+ * and tables of the nodes, remotes and webhooks.
  */
 
 import { failingWritesText } from "../../client/display/failing-writes.ts";
@@ -13,6 +13,7 @@ import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import type { Output } from "./output.ts";
+import { webhookTable } from "./webhook-table.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */
 export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
@@ -48,9 +49,10 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     [...head, ...more],
     nodes.map((node) => nodeRow(node, status, output)),
   );
-  const { remotes = [] } = status;
+  const { remotes = [], webhooks = [] } = status;
   const remoteLines = remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))];
-  return [...lines, "", ...table, ...remoteLines, ...unknownContentLines(remotes, texts.remoteStatus)];
+  const webhookLines = webhooks.length === 0 ? [] : ["", ...(await webhookTable(webhooks, output))];
+  return [...lines, "", ...table, ...remoteLines, ...unknownContentLines(remotes, texts.remoteStatus), ...webhookLines];
 }
 
 function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {

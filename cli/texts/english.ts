@@ -14,6 +14,7 @@ import { englishLocal } from "./local.ts";
 import { englishPlainFiles } from "./plain-files.ts";
 import { englishRemotes } from "./remotes.ts";
 import { englishUsers } from "./users.ts";
+import { englishWebhooks } from "./webhooks.ts";
 
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
 
@@ -556,6 +557,7 @@ export const english = {
   lending: englishLending,
   local: englishLocal,
   remotes: englishRemotes,
+  webhooks: englishWebhooks,
   menu: {
     role: "Run as",
     server: "server",

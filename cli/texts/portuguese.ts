@@ -12,6 +12,7 @@ import { portugueseLocal } from "./local.ts";
 import { portuguesePlainFiles } from "./plain-files.ts";
 import { portugueseRemotes } from "./remotes.ts";
 import { portugueseUsers } from "./users.ts";
+import { portugueseWebhooks } from "./webhooks.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
 
@@ -550,6 +551,7 @@ export const portuguese: Texts = {
   lending: portugueseLending,
   local: portugueseLocal,
   remotes: portugueseRemotes,
+  webhooks: portugueseWebhooks,
   menu: {
     role: "Executar como",
     server: "servidor",

@@ -8,6 +8,7 @@ import { failingWritesLabels } from "./failing-writes.ts";
 import { failureCostLabels } from "./failure-cost.ts";
 import { remoteStatusLabels } from "./remote-status.ts";
 import { setAsideLabels } from "./set-aside.ts";
+import { webhookLabels } from "./webhook-status.ts";
 
 /** The key of a file's label in `fileStates`. */
 export function fileLabelKey({ state, colocated }: Pick<FileRecordJson, "state" | "colocated">) {
@@ -27,6 +28,7 @@ export const stateLabels = {
     failingWrites: failingWritesLabels.en,
     failureCost: failureCostLabels.en,
     remoteStatus: remoteStatusLabels.en,
+    webhookStatus: webhookLabels.en,
     setAside: setAsideLabels.en,
     fileStates: {
       safe: "safe",
@@ -58,6 +60,7 @@ export const stateLabels = {
     failingWrites: failingWritesLabels.pt,
     failureCost: failureCostLabels.pt,
     remoteStatus: remoteStatusLabels.pt,
+    webhookStatus: webhookLabels.pt,
     setAside: setAsideLabels.pt,
     fileStates: {
       safe: "seguro",

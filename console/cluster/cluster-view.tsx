@@ -16,6 +16,7 @@ import { Nodes } from "./nodes.tsx";
 import { Remotes } from "./remotes.tsx";
 import { Traffic } from "./traffic.tsx";
 import { DrainBlockers, UnsafeFiles } from "./unsafe-files.tsx";
+import { Webhooks } from "./webhooks.tsx";
 import { WhatIf } from "./what-if.tsx";
 
 export function ClusterView() {
@@ -42,6 +43,7 @@ export function ClusterView() {
       <Totals status={status} />
       <Nodes status={status} />
       <Remotes status={status} />
+      <Webhooks status={status} />
       <UnsafeFiles status={status} />
       <DrainBlockers status={status} />
       {!isSingleServer(status) && <WhatIf status={status} />}

@@ -5,6 +5,7 @@ import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, failingRemoteText, isFailing } from "../../client/display/remote-status.ts";
 import { setAsideLines } from "../../client/display/set-aside.ts";
+import { webhookFindings } from "../../client/display/webhook-status.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { list } from "../format.ts";
 import { locale } from "../state/preferences.ts";
@@ -41,6 +42,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   // After its likely cause, and only if it adds to the findings above, whose files are under-replicated too.
   if (short > colocated + files.atRisk + files.unreadable) findings.push(["warn", strings.short(short - colocated)]);
   if (colocated > 0) findings.push(["warn", strings.colocated(colocated)]);
+  for (const finding of webhookFindings(status.webhooks, text.webhookStatus)) findings.push(["warn", finding]);
   if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
   const backlog = backlogFiles(status);
   if (backlog > 0) findings.push(["busy", remoteStatus.uploading(backlog)]);

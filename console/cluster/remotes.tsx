@@ -7,32 +7,18 @@ import { ago, count } from "../format.ts";
 import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
 import { Cell } from "./node-row.tsx";
+import { StatusTable } from "./status-table.tsx";
 
 export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
   const { remotes = [] } = status;
-  const { title, columns } = text.value.remoteStatus;
   if (remotes.length === 0) return null;
   return (
     <section aria-labelledby="remotes-title">
-      <div class="section-head">
-        <h2 id="remotes-title">{title}</h2>
-      </div>
-      <table class="nodes" aria-labelledby="remotes-title">
-        <thead>
-          <tr>
-            {Object.values(columns).map((column) => (
-              <th key={column} scope="col">
-                {column}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {remotes.map((remote) => (
-            <RemoteRow key={remote.name} remote={remote} status={status} />
-          ))}
-        </tbody>
-      </table>
+      <StatusTable id="remotes-title" labels={text.value.remoteStatus}>
+        {remotes.map((remote) => (
+          <RemoteRow key={remote.name} remote={remote} status={status} />
+        ))}
+      </StatusTable>
       {unknownContentLines(remotes, text.value.remoteStatus).map((line) => (
         <p key={line} class="dim">
           {line}

@@ -1,4 +1,4 @@
-/** Runs the node of an open server directory: gives it its root key and buckets, and announces it. */
+/** Runs the node of an open server directory: gives it its root key, buckets and webhooks, and announces it. */
 
 import type { Logger } from "../base/telemetry/logger.ts";
 import { rulesOf } from "../catalog/folders/read-folders.ts";
@@ -19,6 +19,7 @@ import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { applyRootKey } from "./apply-root-key.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
+import { defineWebhooks } from "./define-webhooks.ts";
 import { movedBucketFolders } from "./directory/bucket-folders.ts";
 import { MinioWatch } from "./directory/minio-watch.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
@@ -80,9 +81,8 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
 
 /** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
 function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
-  const hasBuckets =
-    [settings.buckets, inspection.bucketFolders, movedBucketFolders(directory.layout)].flat().length > 0;
-  return directory.manifest.joined === undefined || settings.rootKey !== undefined || hasBuckets;
+  const wanted = [settings.buckets, settings.webhooks, inspection.bucketFolders, movedBucketFolders(directory.layout)];
+  return directory.manifest.joined === undefined || settings.rootKey !== undefined || wanted.flat().length > 0;
 }
 
 /** What happens once per process, although the node may restart within it. */
@@ -109,6 +109,7 @@ class ServerStart {
     if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
+    await defineWebhooks({ service, onChange, logger: this.#options.logger }, settings.webhooks);
     this.#isPrepared = true;
     this.#options.logger.info("the root key and the buckets are ready");
   }

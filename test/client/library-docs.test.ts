@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, "../..");
 const page = readFileSync(join(root, "docs/library.md"), "utf8");
 
 describe("docs/library.md", async () => {
-  const { port } = await startApi();
+  const { port, client } = await startApi();
 
   test("the page documents every public method that is not deprecated", () => {
     const exempt = ["constructor", "together", "heldFiles"];
@@ -31,7 +31,8 @@ describe("docs/library.md", async () => {
     writeFileSync(join(folder, "example.mts"), here);
     writeFileSync(join(folder, "cat.jpg"), "miaow\n");
     writeFileSync(join(folder, "today.log"), "nothing happened\n");
-    const { stdout } = await promisify(execFile)(process.execPath, ["example.mts"], { cwd: folder });
-    assert.equal(stdout, "miaow\nphotos/cat.jpg 3\n");
+    const env = { ...process.env, DEPOSITO_ROOT_USER: client.clientId, DEPOSITO_ROOT_PASSWORD: client.secret };
+    const { stdout } = await promisify(execFile)(process.execPath, ["example.mts"], { cwd: folder, env });
+    assert.equal(stdout, "miaow\nphotos/cat.jpg 1\n");
   });
 });

@@ -1,10 +1,11 @@
-/** Browser test of how the console shows remotes. The node is real; the remotes are added to its responses. */
+/** Browser test of how the console shows remotes and webhooks. The node is real; they are added to its responses. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import type { ClusterStatusJson, RecordPage, RemoteStatusJson } from "../../client/index.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
+import { idleWebhook } from "../support/webhook-json.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
@@ -153,4 +154,20 @@ test("Console: with a remote, one server offers 2 replicas, and asks before it l
   await page.getByRole("button", { name: "Upload (1 replica)" }).waitFor();
   await page.unrouteAll({ behavior: "ignoreErrors" });
   user.assertNoErrors();
+});
+
+test("Console: the Cluster page names a failing webhook, and shows its backlog and last error", async (t) => {
+  const { browser, api, credentials } = await startSingleNode(t);
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  const lastError = { at, message: "the target responded with <b>503</b>" };
+  const failing = { ...idleWebhook, name: "index", backlog: 1200, oldestAgeMs: 90_000, dropped: 7, lastError };
+  await rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...status, webhooks: [failing, idleWebhook] }));
+  await user.signInAsClient(credentials);
+
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
+  await page.getByRole("heading", { name: "The webhook index is failing." }).waitFor();
+  const row = page.getByRole("table", { name: "Webhooks" }).getByRole("row", { name: "index" });
+  assert.match(await row.innerText(), /failing\s+1,200\s+1:30 min\s+7\s[^]*with <b>503<\/b>/);
+  await user.assertAccessible();
 });

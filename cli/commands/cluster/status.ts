@@ -9,6 +9,7 @@ import { timeText } from "../../../client/display/format.ts";
 import { isFailing } from "../../../client/display/remote-status.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
+import { webhookProblem } from "../../../client/display/webhook-status.ts";
 import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
 import { toFailure } from "../../errors/failure.ts";
@@ -35,7 +36,7 @@ export function addStatus(program: Command): void {
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
       .description(
-        "Shows the leader, the quorum, each node's role and usage, each remote's state and backlog, how many files lack replicas, whether writes fail, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
+        "Shows the leader, the quorum, each node's role and usage, each remote's and webhook's state and backlog, how many files lack replicas, whether writes fail, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
       )
       .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
       .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
@@ -108,7 +109,8 @@ function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts
 function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
   if (status.files.lost > 0) return "unsafe";
   const doWritesFail = (status.writes?.blockedBy ?? null) !== null;
-  const needsAttention = doWritesFail || status.trouble !== null || status.remotes?.some(isFailing) === true;
+  const { trouble, remotes = [], webhooks = [] } = status;
+  const needsAttention = doWritesFail || trouble !== null || remotes.some(isFailing) || webhooks.some(webhookProblem);
   return hasUnsafeFiles(status) || !status.files.isExact || needsAttention ? "unavailable" : "done";
 }
 

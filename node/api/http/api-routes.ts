@@ -38,6 +38,7 @@ import { remoteRoutes } from "./routes/cluster/remotes.ts";
 import { editSettingsRoute } from "./routes/cluster/settings.ts";
 import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status.ts";
 import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
+import { webhookRoutes } from "./routes/cluster/webhooks.ts";
 import { whatIfRoute } from "./routes/cluster/what-if.ts";
 import { batchChangesRoute } from "./routes/files/batch-changes.ts";
 import { bucketRoutes } from "./routes/files/buckets.ts";
@@ -128,6 +129,7 @@ export function apiRoutes(
     heldFilesRoute(options),
     pruneNodeRoute(options),
     ...remoteRoutes(options),
+    ...webhookRoutes(options),
     moveLeadershipRoute(options),
     raiseLevelRoute(options),
     editSettingsRoute(options),

@@ -35,6 +35,7 @@ export interface AuditChange {
     | "set-root-key"
     | "set-store"
     | "set-cluster-keys"
+    | `${"set" | "remove" | "pause" | "resume"}-webhook`
     | "add-remote"
     | "set-remote"
     | "rotate-remote-key"

@@ -242,6 +242,26 @@ const remotes = [
   route("POST /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
 ];
 
+// The client is unknown, and other routes use another name, so that the node never connects to a bad address.
+const webhook = {
+  url: "http://127.0.0.1:1/",
+  token: optional("word"),
+  limit: optional(10),
+  clientId: "00000000-0000-4000-8000-000000000000",
+};
+const webhookParams = () => ({ params: { webhook: "missing" } });
+const webhooks = [
+  route("GET /v1/cluster/webhooks", undefined, operator),
+  route("PUT /v1/cluster/webhooks/{webhook}", () => withJson(webhook, { params: { webhook: "thumbs" } }), {
+    ...operator,
+    refusal: "client-not-found",
+  }),
+  route("DELETE /v1/cluster/webhooks/{webhook}", webhookParams, { ...operator, refusal: "webhook-unknown" }),
+  ...["pause", "resume", "test"].map((verb) =>
+    route(`POST /v1/cluster/webhooks/{webhook}/${verb}`, webhookParams, { ...operator, refusal: "webhook-unknown" }),
+  ),
+];
+
 const settings = [
   route("GET /v1/buckets", () => ({ query: { after: optional("aaa") } })),
   route("PUT /v1/buckets/{name}", ({ bucket }) => withJson({ trashDays: 30 }, { params: { name: `new-${bucket}` } })),
@@ -445,6 +465,7 @@ const cluster = [
     operator,
   ),
   ...remotes,
+  ...webhooks,
   route("GET /v1/cluster/jobs", () => ({}), operator),
   route("GET /v1/cluster/plain-files", () => ({}), operator),
   route("PUT /v1/cluster/plain-files/job", () => withJson({ encrypting: false }), operator),

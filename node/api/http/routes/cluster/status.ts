@@ -37,6 +37,7 @@ import { linkAddress, s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
 import { storeSettingsJson } from "./settings.ts";
+import { webhookJson } from "./webhooks.ts";
 
 /** `GET /v1/cluster`: the members, the leader and the health of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
@@ -51,8 +52,10 @@ export function clusterStatusRoute(options: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const links = linkAddress(options, exchange.request);
+      const webhooks = grant === undefined ? await service.webhooks.list({ mayBeStale: true }) : [];
       const status = {
         ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? [], grant),
+        ...(webhooks.length > 0 && { webhooks: webhooks.map(webhookJson) }),
         s3: s3Url(options, exchange.request.headers.host),
         ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),
       };
