@@ -154,7 +154,22 @@ function putPolicy(name: string, statement: (arn: string) => Readonly<Record<str
   );
 }
 
+/** The webhook is the node itself, and no later request makes the subscription's event. */
+async function subscribe(account: Account) {
+  const body = JSON.stringify({ url: `http://127.0.0.1:${account.node.ports.http}/`, clientId: account.clientId });
+  const webhook = { params: { webhook: "own" }, headers: { "content-type": "application/json" }, body };
+  await account.setUp({ route: "PUT /v1/cluster/webhooks/{webhook}", ...webhook }, "operator");
+  const QueueConfiguration = {
+    Id: optional("uniq"),
+    Queue: "arn:minio:sqs::own:webhook",
+    Event: "s3:ObjectCreated:PutLegalHold",
+    Filter: { S3Key: { FilterRule: { Name: "suffix", Value: ".uniq" } } },
+  };
+  return withXml({ NotificationConfiguration: { QueueConfiguration } });
+}
+
 const configurations = [
+  operation("PUT /{bucket}?notification", subscribe, { name: "webhook" }),
   ...Object.entries({ ...settings, ...switches }).flatMap(([subresource, document]) => [
     operation(`PUT /{bucket}?${subresource}`, () => withXml(document)),
     operation(`GET /{bucket}?${subresource}`, after(subresource, document)),
