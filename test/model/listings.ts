@@ -56,7 +56,7 @@ export function withSharedReads(server: Server): Server {
     ...server,
     send(request) {
       if (request.method !== "GET") return server.send(request);
-      const key = `${request.by ?? "owner"} ${request.api} ${request.path}`;
+      const key = `${request.by ?? "owner"} ${request.api} ${request.path} ${JSON.stringify(request.headers ?? {})}`;
       const response = reads.get(key) ?? server.send(request);
       reads.set(key, response);
       return response;
