@@ -1,7 +1,7 @@
 /** Counts how often each fault, interesting state and disk event was reached, and reports those that never were. */
 
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
-import { faultNames } from "./faults/fault-names.ts";
+import { faultNames, receiverFaultNames } from "./faults/fault-names.ts";
 
 /** The states that a run of many seeds should reach. */
 const states = [
@@ -91,6 +91,10 @@ const states = [
   "encrypted files read",
   "cold encrypted files read",
   "existing files encrypted",
+  "events delivered",
+  "events repeated",
+  "events dropped at the limit",
+  "refused changes without events",
   "not-enough-space (507)",
   "not-enough-nodes (503)",
   "no-quorum (503)",
@@ -102,7 +106,7 @@ export type ReachedState = (typeof states)[number];
 
 /** Everything that should be reached, by kind. */
 const targets = {
-  fault: [...faultNames, ...networkFaultNames],
+  fault: [...faultNames, ...networkFaultNames, ...receiverFaultNames],
   state: states,
   disk: diskEvents,
 } as const;

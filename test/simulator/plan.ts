@@ -104,7 +104,14 @@ export interface PlanOverrides {
 }
 
 /** Clients that run only in some seeds, so that adding one leaves the runs of most seeds unchanged. */
-export const optionalClientNames = ["publishers", "archivist", "versioner", "joiner", "encrypter"] as const;
+export const optionalClientNames = [
+  "publishers",
+  "archivist",
+  "versioner",
+  "joiner",
+  "encrypter",
+  "subscriber",
+] as const;
 export type OptionalClientName = (typeof optionalClientNames)[number];
 
 /** Faults that affect one copy while another remains. */

@@ -81,6 +81,7 @@ export class World {
       trace: this.trace,
       ports: new Map(),
       apis: new Map(),
+      receivers: new Map(),
       connectToBucket: (name, process) => {
         const { timeline, trace, label } = this;
         const observer = () => this.checks.bucketObserver;

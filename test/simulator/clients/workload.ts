@@ -28,6 +28,7 @@ import { runRenameClient } from "./rename-client.ts";
 import { uploadInParts } from "./resumable-upload-client.ts";
 import { S3VersioningClient } from "./s3-versioning-client.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
+import { SubscribingClient } from "./subscribing-client.ts";
 import { TieringClient } from "./tiering-client.ts";
 import { VersionHistoryClient } from "./version-history-client.ts";
 
@@ -60,11 +61,12 @@ const unknown: Observation = { type: "unknown" };
 export class Workload {
   readonly history: Invocation[] = [];
   readonly versionHistoryClient: VersionHistoryClient;
-  /** This client and the next three are optional; the plan selects them. */
+  /** This client and the next four are optional; the plan selects them. */
   readonly publishingClients: PublishingClients | undefined;
   readonly objectLockClient: ObjectLockClient | undefined;
   readonly s3VersioningClient: S3VersioningClient | undefined;
   readonly encryptingClient: EncryptingClient | undefined;
+  readonly subscribingClient: SubscribingClient | undefined;
   /** Set if the run has remotes. */
   readonly tieringClient: TieringClient | undefined;
   readonly #world: World;
@@ -90,6 +92,7 @@ export class Workload {
     this.objectLockClient = others.includes("archivist") ? new ObjectLockClient(world) : undefined;
     this.s3VersioningClient = others.includes("versioner") ? new S3VersioningClient(world) : undefined;
     this.encryptingClient = others.includes("encrypter") ? new EncryptingClient(world) : undefined;
+    this.subscribingClient = others.includes("subscriber") ? new SubscribingClient(world) : undefined;
     this.tieringClient = world.plan.remotes > 0 ? new TieringClient(world) : undefined;
     this.#names = Array.from({ length: world.plan.names }, (_, at) => `f${at + 1}`);
     // The older release does not support this name, so it is refused until every node has been upgraded.
@@ -135,6 +138,7 @@ export class Workload {
       this.s3VersioningClient,
       this.encryptingClient,
       this.tieringClient,
+      this.subscribingClient,
     ])
       if (other !== undefined) tasks.push(other.run(() => this.#isDone));
     if (plan.remotes > 0) {
@@ -207,6 +211,7 @@ export class Workload {
   /** Checks the recorded history against the guarantees that clients rely on. */
   verify(): void {
     this.publishingClients?.verify();
+    this.subscribingClient?.verify();
     const stale = findStaleRead(this.#versionReads);
     assertCheck("MonotonicReads", stale === undefined, () => stale ?? "");
     const createViolation = findCreateOnlyViolation(this.history);

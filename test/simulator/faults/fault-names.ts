@@ -64,3 +64,12 @@ export const faultNames = [
   ...remoteFaultNames,
 ] as const;
 export type FaultName = (typeof faultNames)[number];
+
+/** A webhook's receiver draws these by itself, in every run that has one. */
+export const receiverFaultNames = [
+  "receiver dead",
+  "receiver hung",
+  "receiver slow",
+  "receiver refusing",
+  "receiver's response lost",
+] as const;

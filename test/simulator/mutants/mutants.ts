@@ -4,6 +4,7 @@
 
 import type { CheckName } from "../checkers/violation.ts";
 import { encryptionMutants } from "./encryption.ts";
+import { eventMutants } from "./events.ts";
 import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...journalMutants,
   ...linkedBlobMutants,
   ...encryptionMutants,
+  ...eventMutants,
   ...roleMutants,
   ...remoteMutants,
   {

@@ -13,6 +13,7 @@ import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import type { Timeline } from "../runtime/timeline.ts";
 import type { Trace } from "../runtime/trace.ts";
 import type { Links, NetworkProfile } from "./links.ts";
+import type { SimulatedReceiver } from "./receiver.ts";
 
 /** A process that listens for peers. */
 export interface PeerPort {
@@ -42,6 +43,8 @@ export interface SimulatedHosts {
   readonly trace: Trace;
   readonly ports: Map<NodeId, PeerPort>;
   readonly apis: Map<NodeId, ApiListener>;
+  /** The receivers of webhooks, by URL. */
+  readonly receivers: Map<string, SimulatedReceiver>;
   readonly connectToBucket: (name: string, process: SimulatedProcess) => RemoteStore;
   /** Called when a frame leaves its node. From then on, the vote or acknowledgement in it is binding. */
   readonly onSent: (from: NodeId, to: NodeId, frame: PeerFrame) => void;

@@ -178,7 +178,8 @@ export class SimulatedNode {
           clock,
           random,
           network: createNetwork(hosts, process),
-          postEvent: () => Promise.reject(new Error("no receiver")),
+          postEvent: (post, signal) =>
+            hosts.receivers.get(post.url)?.post(process, post, signal) ?? Promise.reject(new Error("ENOTFOUND")),
           disk: this.disk.boot(),
           newMetrics: createMetrics,
           deriveKeys: deriveKeysQuickly,

@@ -53,6 +53,8 @@ export async function runScenario(world: World): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "scenario");
   const credentials = await register(world, random);
   const workload = new Workload(world, credentials);
+  // Under faults, subscribing would take most of a short run.
+  if (world.plan.upgradesAfter === undefined) await workload.subscribingClient?.subscribe(() => false);
   const working = workload.run();
   const deadlineMs = world.timeline.nowMs + world.plan.durationMs;
   const isDone = () => world.timeline.nowMs >= deadlineMs;
@@ -170,6 +172,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
     () => isConverged(world, members),
     () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; "),
   );
+  await workload.subscribingClient?.verifyDelivery();
   await verifyChosenVoters(world, members);
   if (world.plan.remotes > 0) await awaitRemoteReplicas(world);
   await waitUntil(
