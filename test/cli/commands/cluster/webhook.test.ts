@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
+import { maxWebhooks } from "../../../../node/catalog/events/webhooks.ts";
 import { InProcessServer, root, rootVariables } from "../../../server/in-process-server.ts";
 import { useCheapScrypt } from "../../../support/cheap-scrypt.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
@@ -83,4 +84,15 @@ test("webhook: each start applies the variables, but neither ends a pause nor re
   await server.start({ ...rootVariables(), MINIO_NOTIFY_KAFKA_ENABLE: "on" });
   assert.deepEqual(await listed(), [[`${server.apiUrl}/second`, "operator"]]);
   assert.match(server.logged.join("\n"), /gets no events: MINIO_NOTIFY_KAFKA_ENABLE[^]*deposito webhook rm thumbs/);
+});
+
+test("webhook: a server logs a webhook that the cluster refuses, and serves", async (t) => {
+  const server = await InProcessServer.create(t);
+  const variables = Array.from({ length: maxWebhooks + 1 }, (_, name) => [
+    [`MINIO_NOTIFY_WEBHOOK_ENABLE_${name}`, "on"],
+    [`MINIO_NOTIFY_WEBHOOK_ENDPOINT_${name}`, server.apiUrl],
+  ]);
+  await server.start({ ...rootVariables(), ...Object.fromEntries(variables.flat()) });
+  assert.equal((await server.client().cluster()).webhooks?.length, maxWebhooks);
+  assert.match(server.log.join(), /at most 32 webhooks.*the webhook was not defined/);
 });
