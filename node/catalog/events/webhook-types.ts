@@ -31,6 +31,8 @@ export type WebhookCommand =
       readonly url?: string | undefined;
       readonly clientId?: ClientId | undefined;
       readonly limit?: number | undefined;
+      /** Refuses the command unless this is the present token, so that resealing undoes no newer change. */
+      readonly replacesToken?: Uint8Array | undefined;
     } & OrNull<WebhookOptions>)
   /** Refused if events are waiting, unless it discards them. The leader then deletes their rows with `note-delivered`. */
   | { readonly type: "remove-webhook"; readonly name: string; readonly discardsBacklog?: true | undefined }

@@ -37,7 +37,11 @@ const decodeCache = new DecodeCache<readonly Webhook[]>();
 const none: readonly Webhook[] = [];
 
 export const webhookCommandLayouts = {
-  "set-webhook": { level, fields: { name }, extras: { ...required, ...orNull(options) } },
+  "set-webhook": {
+    level,
+    fields: { name },
+    extras: { ...required, ...orNull(options), replacesToken: { number: 7, level, ...verbatim(sealedTokenOf) } },
+  },
   "remove-webhook": { level, fields: { name }, extras: { discardsBacklog: { number: 1, level, ...verbatim(flagOf) } } },
   "note-delivered": {
     level,
@@ -78,7 +82,9 @@ export function decideSetWebhook(draft: Draft, command: Extract<WebhookCommand, 
       "precondition-failed",
       `a store has at most ${maxWebhooks} webhooks: remove one with \`deposito webhook rm\``,
     );
-  const { type: _, ...change } = command;
+  const { type: _, replacesToken, ...change } = command;
+  if (replacesToken !== undefined && Buffer.compare(replacesToken, before?.sealedToken ?? Buffer.alloc(0)) !== 0)
+    return refuse("precondition-failed", `the token of the webhook ${command.name} has changed`);
   const after = applyPatch<Partial<Webhook>>(
     before ?? { id: draft.index, limit: defaultBacklogLimit },
     change,

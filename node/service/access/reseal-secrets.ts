@@ -99,12 +99,14 @@ async function resealRemotes({ replication, remotes, logger }: Options): Promise
   return count;
 }
 
+/** @throws {DepositoError} if a token was changed meanwhile. */
 async function resealTokens({ replication, remotes }: Options): Promise<number> {
   let count = 0;
   for (const { name, sealedToken: replacesToken } of readWebhooks(replication.catalog)) {
     const sealedToken = replacesToken && (await remotes.secrets()).resealToken(replacesToken);
     if (sealedToken === undefined) continue;
-    await replication.propose({ type: "set-webhook", name, sealedToken });
+    const outcome = await replication.propose({ type: "set-webhook", name, sealedToken, replacesToken });
+    if (outcome.type === "refused") throw refusalError(outcome);
     count += 1;
   }
   return count;

@@ -6,7 +6,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
 import type { Webhook, WebhookCommand } from "../../catalog/events/webhook-types.ts";
-import { defaultBacklogLimit, readWebhooks } from "../../catalog/events/webhooks.ts";
+import { defaultBacklogLimit, readWebhooks, webhookArn } from "../../catalog/events/webhooks.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { outboxRange } from "../../catalog/tables/event-keys.ts";
@@ -64,10 +64,6 @@ export interface WebhookOperations {
   test(name: string): Promise<{ readonly status: number; readonly tookMs: number }>;
 }
 
-export function webhookArn(region: string | undefined, name: string): string {
-  return `arn:minio:sqs:${region ?? ""}:${name}:webhook`;
-}
-
 export function webhookOperations(options: ServiceOptions): WebhookOperations {
   const change = async (command: WebhookCommand & { readonly name: string }) => {
     await requireWebhook(options, command.name);
@@ -109,7 +105,7 @@ async function listWebhooks(options: ServiceOptions, mayBeStale: boolean): Promi
       const { origin, pathname } = new URL(webhook.url);
       return {
         name,
-        arn: webhookArn(region, name),
+        arn: webhookArn(name, region),
         url: origin + pathname,
         hasToken: webhook.sealedToken !== undefined,
         clientId,

@@ -471,6 +471,7 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       url: anyText,
       clientId: anyClientId,
       limit: anyInteger,
+      replacesToken: fc.uint8Array().map((bytes) => Buffer.from(bytes)),
       sealedToken: orNull(fc.uint8Array().map((bytes) => Buffer.from(bytes))),
       isByConfig: orNull(anyTrue),
       pausedFor: orNull(fc.constantFrom("operator" as const, "restored" as const, "copied" as const)),

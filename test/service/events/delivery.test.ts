@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { unlessAborted } from "../../../node/base/flow/abort.ts";
+import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
+import { minioRecord } from "../../../node/service/events/minio-record.ts";
 import type { PostEvent } from "../../../node/service/events/post-event.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { testKeys } from "../../support/test-keys.ts";
 
 const url = "http://user:password@hook.invalid/in?secret=1";
 type Options = Partial<Parameters<typeof InProcessCluster.start>[0]>;
@@ -132,6 +135,31 @@ test("a test event reports the target's status, or why there is none", async (t)
   assert.equal((await webhooks.test("hook")).status, 401);
   target.statusOf = () => Promise.reject(new Error("connect ECONNREFUSED"));
   await assert.rejects(webhooks.test("hook"), { code: "webhook-unusable", message: /ECONNREFUSED/ });
+});
+
+test("a resealed token does not replace a newer one", async (t) => {
+  const { cluster, webhooks, definition } = await start(t);
+  const { replication } = cluster.node(1);
+  const { sealedToken } = readWebhooks(replication.catalog)[0] ?? assert.fail();
+  const reseal = { type: "set-webhook", name: "hook", sealedToken, replacesToken: sealedToken } as const;
+  assert.equal((await replication.propose(reseal)).type, "done");
+  await webhooks.set({ ...definition, token: "newer" });
+  assert.equal((await replication.propose(reseal)).type, "refused");
+});
+
+test("a record has MinIO's form", async (t) => {
+  const { cluster } = await start(t);
+  const attributes = { metadata: { "my-name": Buffer.from("é").toString("latin1") }, isHeld: true };
+  const { record } = await cluster.deposit(0, "bin/x/a b+é~*", Buffer.alloc(0), { contentType: "text/plain" });
+  const event = { ...record, name: "ObjectCreated:Put", file: record.name, at: record.createdAt } as const;
+  const options = { encodeKey: true, region: undefined, deploymentId: "test", clusterKeys: testKeys };
+  const { s3 } = minioRecord({ ...event, record: { ...record, attributes } }, 1_798_608_929_801_000, options);
+  assert.partialDeepStrictEqual(s3.object, {
+    key: "x%2Fa+b%2B%C3%A9~%2A",
+    size: undefined,
+    userMetadata: { "content-type": "text/plain", "X-Amz-Meta-My-Name": "é", "x-amz-object-lock-legal-hold": "ON" },
+    sequencer: "18F5F14ACEA25440",
+  });
 });
 
 for (const [copied, pausedFor, accepted] of [
