@@ -62,7 +62,7 @@ export async function startNginx(t: Pick<TestContext, "after">, sites: readonly 
 function serverBlock({ upstreamPort, path, isPlain = false, edit = (block) => block }: Site, port: number): string {
   const block = edit(manualBlock)
     .replace("location / ", `location ${path ?? ""}/ `)
-    .replace(":4001;", `:${upstreamPort}${path === undefined ? "" : "/"};`);
+    .replace(":9001;", `:${upstreamPort}${path === undefined ? "" : "/"};`);
   const rest = path === undefined ? "" : "merge_slashes off; location / { return 404; }";
   return `server { listen 127.0.0.1:${port}${isPlain ? "" : " ssl"}; ${rest}\n${block} }`;
 }
