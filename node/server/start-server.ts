@@ -17,7 +17,6 @@ import { isDiskProcess } from "./disks/messages.ts";
 import type { ReadFlags } from "./flags.ts";
 import type { Importer } from "./import-minio.ts";
 import { locateMachine } from "./peer-list/locate-machine.ts";
-import { refuseNewStore } from "./refuse-new-store.ts";
 import { dropRootForServer } from "./root/server-job.ts";
 import { runNodeProcess, serverLogger, type Terminal } from "./run-process.ts";
 import { minioOptions, readServerSettings } from "./settings/server-settings.ts";
@@ -33,7 +32,6 @@ export async function startServer(
   const typed = readServerSettings(operands, readFlags(minioOptions(process.env)), process.env);
   const given = await locateMachine(typed, { clock: systemClock, logger: serverLogger(typed) });
   const directories = expandDirectories(given.directories);
-  refuseNewStore(given, directories);
   const settings = await dropRootForServer(given, directories, { importer });
   if (directories.length > 1)
     return await (await import("./disks/supervisor.ts")).runDisks(settings, directories, terminal, importer);

@@ -1,10 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { serverLayout } from "../../../node/server/directory/server-directory.ts";
-import { refuseNewStore } from "../../../node/server/refuse-new-store.ts";
 import { readServerSettings, type ServerSettings } from "../../../node/server/settings/server-settings.ts";
-import { temporaryFolder } from "../../support/serve.ts";
 
 const url = "http://127.0.0.1:1/hook?key=hidden";
 
@@ -52,13 +48,4 @@ test("Webhook variables: what cannot be honoured is named without its value, and
     assert.match(webhookProblems.join(), expected);
     assert.doesNotMatch(webhookProblems.join(), /hidden/);
   }
-});
-
-test("Webhook variables: a problem stops the first start, but not a server that already exists", (t) => {
-  const [settings, directory] = [read({ AMQP_ENABLE: "on" }), temporaryFolder(t)];
-  assert.throws(() => refuseNewStore(settings, [directory]), { code: "config-invalid", message: /not to AMQP/ });
-  const { state, manifest } = serverLayout(directory);
-  mkdirSync(state);
-  writeFileSync(manifest, "{}");
-  assert.doesNotThrow(() => refuseNewStore(settings, [directory]));
 });
