@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
-import * as importer from "../../node/importer.ts";
+import { importer } from "../../node/importer.ts";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { LendFlags, ServerFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";

@@ -3,7 +3,7 @@
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import * as importer from "../../node/importer.ts";
+import { dryRun, importer, removeMinio } from "../../node/importer.ts";
 import type { ImportFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
@@ -35,7 +35,7 @@ async function report({ output }: Session, operands: readonly string[], flags: I
   const settings = await readSettings(operands, flags);
   // Root could read files that the start cannot.
   for (const warning of await node.readAsServer(settings, importer)) output.warning({ warning }, warning);
-  return await importer.dryRun(settings, {
+  return await dryRun(settings, {
     verify: flags.verify === true,
     print: (lines) => output.result(undefined, lines),
   });
@@ -50,7 +50,7 @@ async function remove(session: Session, operands: readonly string[], flags: Impo
     throw new CommandError("usage", session.output.texts.joining.resetNeedsForce);
   const settings = { ...(await readSettings(operands, flags)), directories: operands };
   const { rootKey } = settings;
-  return await importer.removeMinio(settings, {
+  return await removeMinio(settings, {
     isDryRun,
     acceptsLoss: flags.acceptDataLoss === true,
     print: (lines) => session.output.result(undefined, lines),
