@@ -216,7 +216,7 @@ test("Tidy: a class that implements a record with getters guards against being s
 
 test("Tidy: the service proposes clients' changes through `propose.ts`, which feeds the audit log", () => {
   const others =
-    /^node\/service\/(request\/(propose|propose-once|batch-proposer)|access\/(authentication|client-admin|key-use-recorder|people|reseal-secrets|signers)|cluster\/(members|invitations)|encryption\/(encrypt-version|encryption-job|plain-files))\.ts$/;
+    /^node\/service\/(request\/(propose|propose-once|batch-proposer)|access\/(authentication|client-admin|key-use-recorder|people|reseal-secrets|signers)|cluster\/(members|invitations)|events\/(deliveries|delivery|webhooks)|encryption\/(encrypt-version|encryption-job|plain-files))\.ts$/;
   assert.deepEqual(
     findings(/\.propose(?:All)?\(/, (path) => path.startsWith("node/service/") && !others.test(path)),
     [],
