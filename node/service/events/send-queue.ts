@@ -10,7 +10,7 @@
 import { backoffMs } from "../../base/flow/backoff.ts";
 import { type Answer, postDeadlineMs } from "./post-event.ts";
 
-/** The window: how much of the backlog is known here. */
+/** The window: how much of the backlog is known here. Blamed names do not count, or they could block all others. */
 const maxNames = 10_000;
 const maxEvents = 100_000;
 const minInFlight = 4;
@@ -22,6 +22,8 @@ const retries = { firstMs: 1000, maxMs: 20_000 };
 const refusedForMs = 10 * 60_000;
 /** One would do for a steady target. One that is going down or coming up accepts some events and fails others. */
 const minProofs = 3;
+/** An overloaded target also accepts some events and fails others. Against that, only a long run is evidence. */
+const minWeakProofs = 1000;
 const blamedForMs = 24 * 3_600_000;
 /** These tell of the address, the token or the target's state, as redirects do. Other statuses blame the record. */
 const targetStatuses: ReadonlySet<number> = new Set([401, 403, 404, 405, 408, 429, 502, 503, 504]);
@@ -36,7 +38,9 @@ interface Lane {
 interface Failing {
   count: number;
   lastMs: number;
-  /** How often the target has accepted another event between two failures of this one, and when it first did. */
+  /** How often the target has accepted another event between two failures of this one. */
+  weakProofs: number;
+  /** The latest run of those in which it blamed this event and accepted none that had failed, and when that began. */
   proofs: number;
   firstProofMs: number;
 }
@@ -51,19 +55,24 @@ export class SendQueue {
   readonly #fresh: Lane[] = [];
   readonly #due: Lane[] = [];
   #waiting: { readonly lane: Lane; readonly dueMs: number }[] = [];
+  /** The lanes whose last answer blamed the record. */
+  readonly #blamed = new Set<Lane>();
   #events = 0;
   #inFlight = 0;
   #limit = minInFlight;
   #isRetryNext = false;
   #restUntilMs = Number.NEGATIVE_INFINITY;
+  #restsOnlyRetries = false;
   #nextScanMs = Number.NEGATIVE_INFINITY;
   /** When the latest of the accepted requests began. */
   #acceptedMs = Number.NEGATIVE_INFINITY;
+  /** When an event that had failed was last accepted. */
+  #curedMs = Number.NEGATIVE_INFINITY;
   /** Since when every answer has blamed a record. */
   #blamedSinceMs: number | undefined;
 
   get isFull(): boolean {
-    return this.#lanes.size >= maxNames || this.#events >= maxEvents;
+    return this.#lanes.size - this.#blamed.size >= maxNames || this.#events >= maxEvents;
   }
 
   get isEmpty(): boolean {
@@ -87,7 +96,8 @@ export class SendQueue {
 
   /** The event to send now, if any. Each must be passed to `settle` or `drop`. */
   take(nowMs: number): Attempt | undefined {
-    if (this.#inFlight >= this.#limit || nowMs < this.#restUntilMs) return undefined;
+    const isResting = nowMs < this.#restUntilMs;
+    if (this.#inFlight >= this.#limit || (isResting && !this.#restsOnlyRetries)) return undefined;
     if (nowMs >= this.#nextScanMs) {
       this.#nextScanMs = nowMs + restMs / 2;
       for (const { lane, dueMs } of this.#waiting) if (dueMs <= nowMs) this.#due.push(lane);
@@ -95,7 +105,8 @@ export class SendQueue {
     }
     // They take turns, so that neither starves the other.
     this.#isRetryNext = !this.#isRetryNext;
-    const lane = (this.#isRetryNext ? this.#due.shift() : undefined) ?? this.#fresh.shift() ?? this.#due.shift();
+    const due = isResting ? [] : this.#due;
+    const lane = (this.#isRetryNext ? due.shift() : undefined) ?? this.#fresh.shift() ?? due.shift();
     const sequence = lane?.sequences[0];
     if (lane === undefined || sequence === undefined) return undefined;
     this.#inFlight += 1;
@@ -107,6 +118,7 @@ export class SendQueue {
       // A target that serves one request at a time must not be given more than it can answer within the deadline.
       this.#setLimit(this.#limit + (tookMs < postDeadlineMs / 6 ? 1 : -1));
       this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
+      if (attempt.lane.failing !== undefined) this.#curedMs = nowMs;
       this.#restUntilMs = nowMs;
       this.#blamedSinceMs = undefined;
       this.drop(attempt);
@@ -117,13 +129,19 @@ export class SendQueue {
     // A run of bad records says nothing about the target, and must not slow the good ones behind it.
     if (!isBlamed || lane.failing !== undefined) {
       if (this.#limit === minInFlight) this.#restUntilMs = nowMs + restMs;
+      this.#restsOnlyRetries = isBlamed;
       this.#setLimit(this.#limit >> 1);
     }
     this.#blamedSinceMs = isBlamed ? (this.#blamedSinceMs ?? nowMs) : undefined;
-    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, proofs: 0, firstProofMs: nowMs });
-    const isProof = this.#acceptedMs >= failing.lastMs;
-    if (isProof && ++failing.proofs === 1) failing.firstProofMs = nowMs;
-    const isRefused = isProof && failing.proofs >= minProofs && nowMs - failing.firstProofMs >= refusedForMs;
+    this.#blamed[isBlamed ? "add" : "delete"](lane);
+    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, weakProofs: 0, proofs: 0, firstProofMs: nowMs });
+    const isProof = this.#acceptedMs >= failing.lastMs && status !== 429;
+    if (isProof) failing.weakProofs += 1;
+    if (!isBlamed || this.#curedMs >= failing.lastMs) failing.proofs = 0;
+    else if (isProof && ++failing.proofs === 1) failing.firstProofMs = nowMs;
+    const isRefused =
+      failing.weakProofs >= minWeakProofs ||
+      (isProof && failing.proofs >= minProofs && nowMs - failing.firstProofMs >= refusedForMs);
     if (isRefused || (nowMs - (this.#blamedSinceMs ?? nowMs) >= blamedForMs && sequence === this.oldestSequence())) {
       // So a target that refuses everything loses one event a day.
       this.#blamedSinceMs = undefined;
@@ -142,6 +160,7 @@ export class SendQueue {
     this.#inFlight -= 1;
     this.#events -= 1;
     lane.failing = undefined;
+    this.#blamed.delete(lane);
     lane.sequences.shift();
     if (lane.sequences.length === 0) this.#lanes.delete(lane.name);
     else this.#fresh.push(lane);

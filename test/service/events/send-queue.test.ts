@@ -10,6 +10,7 @@ function target() {
   const seen = { sent: 0, delivered: [] as number[], givenUp: [] as number[] };
   let [nowMs, sequence] = [0, 0];
   return {
+    queue,
     seen,
     add(...names: string[]) {
       for (const name of names) queue.add(name, ++sequence);
@@ -89,4 +90,37 @@ test("a quick target gets up to 64 requests at once, and a slow one fewer", () =
     return attempts.length;
   };
   assert.deepEqual([1, 1, 1, 1, 1, 9000, 1].map(round), [4, 8, 16, 32, 64, 64, 4]);
+});
+
+for (const status of [429, 500, 503])
+  test(`a target that takes one event a second, and answers ${status} to the others, loses nothing`, () => {
+    const { add, run, seen } = target();
+    add(...names(2000));
+    for (let second = 0; second < 2100; second++) {
+      let requests = 0;
+      run(1000, () => (++requests === 1 ? 200 : status));
+    }
+    assert.deepEqual([seen.delivered.length, seen.givenUp.length], [2000, 0]);
+  });
+
+test("an event that always fails without being blamed is given up after a thousand others, unless with 429", () => {
+  const { add, run, seen } = target();
+  add("hangs", "later");
+  for (const name of names(1010)) {
+    if (name === "990") assert.deepEqual(seen.givenUp, []);
+    add(name);
+    run(minute, (each) => (each === "hangs" ? undefined : each === "later" ? 429 : 200));
+  }
+  assert.deepEqual(seen.givenUp, [1]);
+});
+
+test("refused records neither fill the window nor slow the events behind them", () => {
+  const { queue, add, run, seen } = target();
+  add(...names(10_000, "bad"));
+  assert.ok(queue.isFull);
+  run(5000, refusingBad);
+  assert.ok(!queue.isFull);
+  add(...names(500, "bad too"), "good");
+  run(1000, refusingBad);
+  assert.deepEqual(seen.delivered, [10_501]);
 });
