@@ -45,7 +45,7 @@ export interface ReplicaMaintenance {
 export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): ReplicaMaintenance {
   const { clients, replication, scanProgress: record, onReplicasCompared: onCompared } = options;
   const { backgroundThrottle: throttle, urgentThrottle, slowThrottle } = clients;
-  const localProver = new LocalProver({ ...options, reportLost: (lost) => void reconciler.reportLost(lost) });
+  const localProver = new LocalProver({ ...options, reportLost: (lost) => void reconciler.lost.add(lost) });
   const proofs = new ReplicaProofs({ ...options, localProver });
   const reconciler = new Reconciler({ ...options, proofs });
   const collector = new GarbageCollector({
@@ -53,7 +53,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     proofs,
     throttle: slowThrottle,
     urgentThrottle,
-    reportGone: (blobIds) => reconciler.reportGone(blobIds),
+    reportGone: (blobIds) => reconciler.lost.addGone(blobIds),
   });
   const nodeRemoval = createUnreachableNodeRemoval({ ...options, proofs, throttle: urgentThrottle });
   const scrub = new Scrub({
@@ -61,13 +61,13 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     throttle,
     record,
     onCompared,
-    reportFailed: (blobIds) => reconciler.reportFailed(blobIds),
+    reportFailed: (blobIds) => reconciler.lost.addNow(blobIds),
   });
   const remoteJobs = new RemoteJobs({
     ...options,
     proofs,
     sealedSecrets: options.sealedSecrets,
-    reportLost: (lost) => void reconciler.reportLost(lost),
+    reportLost: (lost) => void reconciler.lost.add(lost),
   });
   return {
     start: () => {
@@ -86,7 +86,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
       proofs.close();
       await Promise.all([reconciler, nodeRemoval, collector, scrub, remoteJobs].map((worker) => worker.close()));
     },
-    reportLost: (lost) => void reconciler.reportLost(lost),
+    reportLost: (lost) => void reconciler.lost.add(lost),
     prove: (blobs, signal) => localProver.prove(blobs, signal),
     prune: (isDryRun) => collector.prune(isDryRun),
     scrubProgress: () => scrub.progress,

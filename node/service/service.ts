@@ -28,7 +28,7 @@ import type { BatchOperations } from "./batch/types.ts";
 import type { NodeJobs } from "./cluster/cluster-jobs.ts";
 import type { EncryptionKeyOperations } from "./cluster/encryption-keys.ts";
 import type { Monitoring } from "./cluster/monitoring.ts";
-import type { PlainFilesCursor, PlainFilesPage } from "./encryption/plain-files.ts";
+import type { PlainFilesPage } from "./encryption/plain-files.ts";
 import type { Subscribe } from "./events/listen.ts";
 import type { WebhookOperations } from "./events/webhooks.ts";
 import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
@@ -41,7 +41,7 @@ import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { MultipartOperations } from "./multipart/operations.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
 import type { RemoteOperations } from "./remotes/types.ts";
-import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
+import type { DepositRequest, EditRequest, FileOperations } from "./request/file-requests.ts";
 import type { Grant, Proof } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
 import type {
@@ -53,8 +53,6 @@ import type {
   HeldFilesRequest,
   NodeMembership,
   OptimisticGrant,
-  RemoveRequest,
-  RemoveResult,
   ReplicaEvent,
   Retrieval,
   SetSecretOptions,
@@ -63,7 +61,7 @@ import type {
   UnsafePage,
   VerifiedFile,
 } from "./types.ts";
-import type { ClientUploads } from "./uploads/client-uploads.ts";
+import type { UploadRouter } from "./uploads/upload-router.ts";
 import type { VersionOperations } from "./versions/operations.ts";
 
 /**
@@ -77,7 +75,7 @@ import type { VersionOperations } from "./versions/operations.ts";
  * the barrier only if necessary (`request/run-change.ts`). An operator's changes need none for the same reason.
  * `clusterStatus` and `clusterEvents` need none because they report this node's own view.
  */
-export interface Service extends KeyOperations, BatchOperations {
+export interface Service extends FileOperations, KeyOperations, BatchOperations {
   /** @throws `invalid-header`: a client with the given id exists, but now has a different secret. */
   registerClient(
     label: string | undefined,
@@ -113,13 +111,12 @@ export interface Service extends KeyOperations, BatchOperations {
    */
   editClient(clientId: ClientId, edit: ClientEdit, requester?: Requester): Promise<ClientRecord>;
   readonly publications: PublicationOperations;
-  deposit(request: DepositRequest): Promise<DepositResult>;
   /**
    * The stored result of a retried deposit, without comparing its bytes. Undefined if the deposit is still to be done.
    */
   storedDeposit(request: Pick<DepositRequest, "grant" | "name" | "idempotency">): Promise<DepositResult | undefined>;
   /** Resumable uploads, whichever node stores them. */
-  readonly uploads: ClientUploads;
+  readonly uploads: Pick<UploadRouter, keyof UploadRouter>;
   readonly buckets: BucketOperations;
   readonly multipart: MultipartOperations;
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
@@ -142,7 +139,6 @@ export interface Service extends KeyOperations, BatchOperations {
    * @throws {DepositoError} `file-not-found` if the file was removed in the meantime; the signal's reason
    */
   verify(record: FileRecord, signal: AbortSignal): Promise<VerifiedFile>;
-  edit(request: EditRequest): Promise<FileRecord>;
   /**
    * Waits until the file has as many replicas as `record` wants, the file changes again, `withinMs` passes, or `signal`
    * aborts. Returns the file's current record.
@@ -153,7 +149,6 @@ export interface Service extends KeyOperations, BatchOperations {
   ): Promise<FileRecord>;
   /** A dry run of `edit`: returns its effect or throws its refusal, and changes nothing. */
   planEdit(request: EditRequest): Promise<EditPlan>;
-  remove(name: FileName, request: RemoveRequest): Promise<RemoveResult>;
   /** @throws {DepositoError} `upload-aborted` if the client disconnects. */
   list(request: ListRequest): Promise<ListPage>;
   /** The storage used by the files that `list` would return, per folder. @throws as `list` */
@@ -196,7 +191,7 @@ export interface Service extends KeyOperations, BatchOperations {
   setStoreSettings(change: StoreSettingsChange, context?: MembershipContext): Promise<StoreSettings>;
   readonly encryptionKeys: EncryptionKeyOperations;
   /** See `encryption/plain-files.ts`. */
-  plainFiles(after: PlainFilesCursor | undefined): Promise<PlainFilesPage>;
+  plainFiles(after: FileCursor | undefined): Promise<PlainFilesPage>;
   requestEncryption(isRunning: boolean): Promise<void>;
   raiseLevel(): Promise<{ readonly level: number }>;
 }

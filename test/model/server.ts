@@ -20,7 +20,7 @@ import { systemRandom } from "../../node/base/random-source.ts";
 import { silentLogger as logger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { LifecycleScanner } from "../../node/maintenance/leader/lifecycle-scanner.ts";
-import { RemoteAssignment } from "../../node/maintenance/leader/remote-assignment.ts";
+import { remoteAssignment } from "../../node/maintenance/leader/remote-assignment.ts";
 import { UploadExpiry } from "../../node/maintenance/leader/upload-expiry.ts";
 import { VersionExpiry } from "../../node/maintenance/leader/version-expiry.ts";
 import { RequestLatencies } from "../../node/service/cluster/request-latencies.ts";
@@ -280,7 +280,9 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
       // New scanners start without a pause. One pass may create work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
-        for (const Job of [RemoteAssignment, LifecycleScanner, UploadExpiry, VersionExpiry]) {
+        const assignRemotes = remoteAssignment(leader);
+        while (await assignRemotes());
+        for (const Job of [LifecycleScanner, UploadExpiry, VersionExpiry]) {
           const job = new Job(leader);
           while (await job.step());
         }

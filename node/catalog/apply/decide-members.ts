@@ -7,7 +7,7 @@
 import { type NodeId, writeSequence } from "../../base/ids.ts";
 import { isVoter } from "../../raft/configuration.ts";
 import type { Configuration } from "../../raft/types.ts";
-import type { Command } from "../commands/command-types.ts";
+import type { CommandOf } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { ClusterState, DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
@@ -31,7 +31,7 @@ import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
 export function decideAddMember(
   draft: Draft,
   { index, configuration }: DecisionContext,
-  { member: info }: Extract<Command, { type: "add-member" }>,
+  { member: info }: CommandOf<"add-member">,
 ): Outcome {
   const { members, level } = readCluster(draft);
   const known = members.find(({ id }) => id === info.id);
@@ -68,7 +68,7 @@ function alreadyMemberMessage({ id, incarnation }: MemberRecord, other: MemberRe
 export function decideRemoveMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, others = [], acceptLoss }: Extract<Command, { type: "remove-member" }>,
+  { node, others = [], acceptLoss }: CommandOf<"remove-member">,
 ): Outcome {
   const { members, level } = readCluster(draft);
   // Some of the nodes may have finished an earlier removal since the command was proposed.
@@ -95,7 +95,7 @@ export function decideRemoveMember(
 export function decideSetMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, membershipEpoch, ...settings }: Extract<Command, { type: "set-member" }>,
+  { node, membershipEpoch, ...settings }: CommandOf<"set-member">,
 ): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, membershipEpoch);
@@ -118,10 +118,7 @@ export function recordAutomaticRoles(draft: Draft, configuration: Configuration)
  * Starts or cancels the drain of a node. The Raft configuration does not change, so other membership changes may be in
  * progress.
  */
-export function decideDrainMember(
-  draft: Draft,
-  { node, membershipEpoch, cancel }: Extract<Command, { type: "drain-member" }>,
-): Outcome {
+export function decideDrainMember(draft: Draft, { node, membershipEpoch, cancel }: CommandOf<"drain-member">): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
@@ -132,10 +129,7 @@ export function decideDrainMember(
 }
 
 /** Records whether a node is away. Ignored if the command names a membership epoch that has ended. */
-export function decideNoteAway(
-  draft: Draft,
-  { node, membershipEpoch, away }: Extract<Command, { type: "note-away" }>,
-): Outcome {
+export function decideNoteAway(draft: Draft, { node, membershipEpoch, away }: CommandOf<"note-away">): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return { type: "done" };
@@ -189,7 +183,7 @@ function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean 
 /** Removes the pending deletions of a leaving node that will never report them as done. */
 export function decideForgetReplicas(
   draft: Draft,
-  { node, membershipEpoch, blobIds }: Extract<Command, { type: "forget-replicas" }>,
+  { node, membershipEpoch, blobIds }: CommandOf<"forget-replicas">,
 ): Outcome {
   const member = memberInEpoch(readMembers(draft), node, membershipEpoch);
   if (member === undefined || isStaying(member)) return { type: "done" };
@@ -204,7 +198,7 @@ export function decideForgetReplicas(
 export function decideForgetMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, membershipEpoch }: Extract<Command, { type: "forget-member" }>,
+  { node, membershipEpoch }: CommandOf<"forget-member">,
 ): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, membershipEpoch);

@@ -3,7 +3,7 @@
  * `move-replicas` (rebalancing).
  */
 
-import type { Command, Reassignment } from "../commands/command-types.ts";
+import type { CommandOf, Reassignment } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import { moveHolder, reconcileHolders } from "../placement/holders.ts";
@@ -12,7 +12,7 @@ import type { Draft } from "../tables/draft.ts";
 import { readCluster, readFile } from "../tables/read-rows.ts";
 
 /** Assigns new holders to each file. File versions do not change, because clients see no difference. */
-export function decideReassign(draft: Draft, { files }: Extract<Command, { type: "reassign-replicas" }>): Outcome {
+export function decideReassign(draft: Draft, { files }: CommandOf<"reassign-replicas">): Outcome {
   const cluster = readCluster(draft);
   for (const file of files) {
     const record = recordOf(draft, file);
@@ -26,7 +26,7 @@ export function decideReassign(draft: Draft, { files }: Extract<Command, { type:
 }
 
 /** Moves replicas between nodes, file by file. */
-export function decideMoveReplicas(draft: Draft, { files }: Extract<Command, { type: "move-replicas" }>): Outcome {
+export function decideMoveReplicas(draft: Draft, { files }: CommandOf<"move-replicas">): Outcome {
   const cluster = readCluster(draft);
   for (const file of files) {
     const record = recordOf(draft, file);

@@ -17,7 +17,7 @@
  */
 
 import { invariant } from "../../base/invariant.ts";
-import type { Command, ReplicaReport } from "../commands/command-types.ts";
+import type { CommandOf, ReplicaReport } from "../commands/command-types.ts";
 import type {
   CatalogView,
   ClusterState,
@@ -36,7 +36,7 @@ import { readCluster, readFileByBlob, readLastReport, readMembers, readReplica }
 
 export function decideReports(
   draft: Draft,
-  { node, membershipEpoch, position, reports }: Extract<Command, { type: "report-replicas" }>,
+  { node, membershipEpoch, position, reports }: CommandOf<"report-replicas">,
 ): Outcome {
   const cluster = readCluster(draft);
   const member = memberInEpoch(cluster.members, node, membershipEpoch);

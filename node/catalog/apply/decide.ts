@@ -9,7 +9,7 @@
 import type { LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import { isFileCommand } from "../commands/command-layouts.ts";
-import type { Command } from "../commands/command-types.ts";
+import type { Command, CommandOf } from "../commands/command-types.ts";
 import type { DecidedChange } from "../events/file-events.ts";
 import { addToOutbox, decideNoteDelivered } from "../events/outbox.ts";
 import { decideRemoveWebhook, decideSetWebhook } from "../events/webhooks.ts";
@@ -21,7 +21,7 @@ import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
 import { migrationKey, recountKey } from "../tables/keys.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
-import { decideAddKey, decideNoteUses, decideRemoveKey, resolveActor } from "./access/decide-access-keys.ts";
+import { decideAddKey, decideNoteUses, decideRemoveKey } from "./access/decide-access-keys.ts";
 import {
   decideEditClient,
   decideRegisterClient,
@@ -33,6 +33,7 @@ import { decideRemoveGroup, decideSetGroup } from "./access/decide-groups.ts";
 import { decideRemoveLapsed, decideSetPerson } from "./access/decide-people.ts";
 import { decideSetRootKey } from "./access/decide-root-key.ts";
 import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy } from "./access/decide-users.ts";
+import { resolveActor } from "./access/resolve-actor.ts";
 import { decideSetClusterKeys } from "./decide-cluster-keys.ts";
 import { decideCountFiles } from "./decide-count-files.ts";
 import { decideDeposit } from "./decide-deposit.ts";
@@ -216,7 +217,7 @@ function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand
  */
 export function decideCollectionFence(
   draft: Draft,
-  { node, membershipEpoch, upTo }: Extract<Command, { type: "collection-fence" }>,
+  { node, membershipEpoch, upTo }: CommandOf<"collection-fence">,
 ): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, membershipEpoch);
@@ -230,11 +231,7 @@ export function decideCollectionFence(
  * @throws {DepositoError} `data-directory-foreign` if this build does not know the level. The node must exit before it
  * decides any later entry.
  */
-export function decideRaiseLevel(
-  draft: Draft,
-  index: LogIndex,
-  { level }: Extract<Command, { type: "raise-level" }>,
-): Outcome {
+export function decideRaiseLevel(draft: Draft, index: LogIndex, { level }: CommandOf<"raise-level">): Outcome {
   const before = readLevel(draft);
   if (requireKnownLevel(level) <= before) return { type: "done" };
   draft.putLevel(level);

@@ -71,12 +71,27 @@ export interface KeyUse {
   readonly at: WallMs;
 }
 
-interface BucketCommandBase {
+/** What a command has if a client has requested it. */
+interface ClientRequest {
   readonly clientId: ClientId;
-  /** The bucket's name, with a trailing `/`. */
-  readonly folder: string;
+  /** Stores the response for retries, for as long as the command's id is remembered (`stored-responses.ts`). */
   readonly storesResponse?: true | undefined;
+  /** The fingerprint of the secret that authenticated the request. A secret that was replaced is refused. */
   readonly provenBy?: SecretFingerprint | undefined;
+}
+
+interface FolderRequest extends ClientRequest {
+  /** The folder's prefix. A bucket's is its name, with a trailing `/`. */
+  readonly folder: string;
+}
+
+interface FileRequest extends ClientRequest {
+  readonly name: FileName;
+  readonly at: WallMs;
+  /** Set if the nodes' clocks disagree: the earlier time, used to evaluate locks and ages. `at` is then the later time. */
+  readonly expiryAt?: WallMs | undefined;
+  /** For the event. Set only if the bucket has a subscription. */
+  readonly request?: EventRequest | undefined;
 }
 
 /**
@@ -119,27 +134,25 @@ export type Command =
       readonly isDisabled?: boolean | undefined;
     }
   /** Adds an access key to the client (`access-keys.ts`). */
-  | ({
-      readonly type: "add-key";
-      readonly at: WallMs;
-      readonly provenBy?: SecretFingerprint | undefined;
-      readonly storesResponse?: true | undefined;
-    } & Omit<
-      AccessKey,
-      "createdAt" | "usedAt" | "isRoot" | "sessionEpoch" | "linkEpoch" | "groups" | "madeKeys" | "person" | "isExternal"
-    >)
+  | ({ readonly type: "add-key"; readonly at: WallMs } & ClientRequest &
+      Omit<
+        AccessKey,
+        | "createdAt"
+        | "usedAt"
+        | "isRoot"
+        | "sessionEpoch"
+        | "linkEpoch"
+        | "groups"
+        | "madeKeys"
+        | "person"
+        | "isExternal"
+      >)
   | UserCommand
   | PersonCommand
   | SetRootKeyCommand
   | RemoteCommand
   | WebhookCommand
-  | {
-      readonly type: "remove-key";
-      readonly clientId: ClientId;
-      readonly keyId: KeyId;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
-    }
+  | ({ readonly type: "remove-key"; readonly keyId: KeyId } & ClientRequest)
   /** Refused while the client has files. */
   | { readonly type: "remove-client"; readonly clientId: ClientId; readonly at: WallMs }
   /** Records the key uses that a coordinator has collected over some time. */
@@ -147,42 +160,27 @@ export type Command =
   /** Changes the rules of a folder (`rules.ts`). */
   | ({
       readonly type: "set-rules";
-      readonly clientId: ClientId;
-      readonly folder: string;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
       /** Set from level 4 on. Omitted for a new client, which has no history that could have gaps. */
       readonly at?: WallMs | undefined;
       /** Another rule may take over and delete files or uploads earlier (`folders/periods.ts`). */
       readonly acceptsEarlierExpiry?: true | undefined;
-    } & RulesChange)
+    } & FolderRequest &
+      RulesChange)
   /** Forgets kept periods that apply to no entry any more (`folders/kept-periods.ts`). */
   | { readonly type: "forget-periods"; readonly clientId: ClientId; readonly periods: readonly KeptPeriod[] }
   /** Replaces all rules of a client, if they still match the digest `seen` that the coordinator read. */
-  | {
-      readonly type: "replace-rules";
-      readonly clientId: ClientId;
-      readonly seen: Sha256;
-      readonly rules: readonly FolderRules[];
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
-    }
+  | ({ readonly type: "replace-rules"; readonly seen: Sha256; readonly rules: readonly FolderRules[] } & ClientRequest)
   /** Changes public access to a folder (`publications.ts`). */
   | ({
       readonly type: "set-publication";
-      readonly clientId: ClientId;
-      readonly folder: string;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
       /** The proposer found no public ACL in the subfolder that it unpublishes, which therefore needs no epoch. */
       readonly hasNoAcls?: true | undefined;
       /** Sets or removes `Folder.policy` in the same step. */
       readonly bucketPolicy?: string | null | undefined;
-    } & PublicationChange)
-  | {
+    } & FolderRequest &
+      PublicationChange)
+  | ({
       readonly type: "deposit";
-      readonly clientId: ClientId;
-      readonly name: FileName;
       /**
        * The blob created for this command; no other deposit refers to it. Undefined if the coordinator has only a
        * digest and is checking whether the file already has identical bytes.
@@ -201,7 +199,6 @@ export type Command =
       /** Candidate nodes, in order of preference, for the replicas that `copies` does not cover. */
       readonly ranking: readonly NodeId[];
       readonly preconditions: Preconditions;
-      readonly at: WallMs;
       /**
        * The file's existing blob with the same bytes. The new copies replace that blob because it may be damaged. This
        * is unrelated to `FileRecord.renewedAt`, which resets a file's age.
@@ -218,19 +215,12 @@ export type Command =
       readonly completes?: CompletedUpload | undefined;
       /** How the bytes came, if not as the body of a request. It only selects the name of the event. */
       readonly via?: "copy" | "form" | undefined;
-      /** For the event. Set only if the bucket has a subscription. */
-      readonly request?: EventRequest | undefined;
       /** The deposit is refused if a file has the name. */
       readonly isAddOnly?: true | undefined;
       /** A token narrowed the key behind `provenBy`, so that key counts as a restricted one. */
       readonly isLimited?: true | undefined;
       /** Read as "preserves noncurrent versions": the deposit is refused if it needs an eviction to make space. */
       readonly keepsNoncurrent?: true | undefined;
-      /**
-       * Set if the nodes' clocks disagree: the earlier time, used to evaluate locks and ages. `at` is then the later
-       * time.
-       */
-      readonly expiryAt?: WallMs | undefined;
       /** The deposit copies an earlier version back. It always creates a new version and never destroys one. */
       readonly isRevert?: true | undefined;
       /** The log entry as of which a public ACL in `attributes` was asked for, or was found valid on a copy's source. */
@@ -239,28 +229,18 @@ export type Command =
       readonly aclOf?: BlobId | undefined;
       /** The version comes from another store, and keeps its id and time (`versions/imported-entries.ts`). */
       readonly imported?: Imported | undefined;
-      /** Stores the response for retries, for as long as the command's id is remembered (`stored-responses.ts`). */
-      readonly storesResponse?: true | undefined;
-      /** The fingerprint of the secret that authenticated the request. A secret that was replaced is refused. */
-      readonly provenBy?: SecretFingerprint | undefined;
-    }
-  | {
+    } & FileRequest)
+  | ({
       readonly type: "edit";
-      readonly clientId: ClientId;
-      readonly name: FileName;
-      readonly request?: EventRequest | undefined;
       readonly replicas: ReplicaCount | undefined;
       readonly contentType: string | undefined;
       readonly ranking: readonly NodeId[];
       /** Evaluated against the record's tag `"v<version>"`. */
       readonly preconditions: Preconditions;
-      readonly at: WallMs;
       /** Each given attribute replaces the existing value; an empty value removes the attribute. */
       readonly attributes?: FileAttributes | undefined;
       /** Gives even an unchanged file a new version and time, as S3 requires. */
       readonly isNewVersion?: true | undefined;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
       /** Moves the file to this name, replacing any file that exists there. */
       readonly newName?: FileName | undefined;
       /** The edit is refused if a file exists under the new name. */
@@ -295,18 +275,10 @@ export type Command =
       readonly copy?: (BlobInfo & { readonly copies: readonly Copy[] }) | undefined;
       /** The replica count comes from a folder rule. It is ignored if the file has an explicitly requested count. */
       readonly isByRule?: true | undefined;
-      /** As in `deposit`. */
-      readonly expiryAt?: WallMs | undefined;
-    }
-  | {
+    } & FileRequest)
+  | ({
       readonly type: "remove";
-      readonly clientId: ClientId;
-      readonly name: FileName;
-      readonly request?: EventRequest | undefined;
       readonly preconditions: Preconditions;
-      readonly at: WallMs;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
       /** Set for expiry by age. The removal is refused if the file was changed or deposited again after this time. */
       readonly agesFrom?: WallMs | undefined;
       /** The file is destroyed instead of becoming a noncurrent version. */
@@ -331,48 +303,32 @@ export type Command =
       readonly newer?: readonly EntryRef[] | undefined;
       /** As in `deposit`, for the delete marker. */
       readonly imported?: Imported | undefined;
-      /** As in `deposit`. */
-      readonly expiryAt?: WallMs | undefined;
-    }
+    } & FileRequest)
   /**
    * Makes the version with this blob the current file of `name`. The file that it replaces is kept as a noncurrent
    * version.
    */
-  | {
+  | ({
       readonly type: "restore";
-      readonly clientId: ClientId;
-      readonly name: FileName;
-      readonly request?: EventRequest | undefined;
       readonly blobId: BlobId;
       readonly ranking: readonly NodeId[];
       readonly defaultReplicas: ReplicaCount;
-      readonly at: WallMs;
       /** The version may come from any name with this prefix. If omitted, it must come from the history of `name`. */
       readonly within?: string | undefined;
       /** The restore is refused if the name's current file was written after this log entry. */
       readonly seen?: LogIndex | undefined;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
-      readonly expiryAt?: WallMs | undefined;
-    }
+    } & FileRequest)
   /** Permanently removes a version, a delete marker or a move from the history of `name`. */
-  | {
+  | ({
       readonly type: "remove-entry";
-      readonly clientId: ClientId;
-      readonly name: FileName;
-      readonly request?: EventRequest | undefined;
       readonly entry: EntryRef;
-      readonly at: WallMs;
       /** The next older entry that S3 lists. It becomes the latest if `entry` is the latest. */
       readonly next?: EntryRef | undefined;
       /** `entry` was the latest when the proposer read the history. */
       readonly wasLatest?: true | undefined;
       /** As in `edit`. */
       readonly bypassesGovernance?: true | undefined;
-      readonly storesResponse?: true | undefined;
-      readonly provenBy?: SecretFingerprint | undefined;
-      readonly expiryAt?: WallMs | undefined;
-    }
+    } & FileRequest)
   /** Creates a bucket. Changes nothing if the bucket already has settings. */
   | ({
       readonly type: "create-bucket";
@@ -382,8 +338,8 @@ export type Command =
       readonly hasLocks?: true | undefined;
       /** The public name under which anyone may list the bucket, as S3's `public-read` ACL allows. */
       readonly listedAs?: PublicName | undefined;
-    } & BucketCommandBase)
-  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & BucketCommandBase)
+    } & FolderRequest)
+  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & FolderRequest)
   /** Replaces the rules of all folders in a bucket, if they still match the digest `seen` that the proposer read. */
   | ({
       readonly type: "set-bucket-rules";
@@ -394,13 +350,13 @@ export type Command =
       readonly isLifecycle?: true | undefined;
       /** As in `set-rules`. */
       readonly acceptsEarlierExpiry?: true | undefined;
-    } & BucketCommandBase)
+    } & FolderRequest)
   /** Removes the rows of a bucket and of its folders; see `apply/decide-folders.ts` for `emptyAt`. */
   | ({
       readonly type: "delete-bucket";
       readonly at: WallMs;
       readonly emptyAt?: LogIndex | undefined;
-    } & BucketCommandBase)
+    } & FolderRequest)
   /**
    * One migration step (`apply/migrate.ts`): migrates the client's settings, the marker files of these buckets, and
    * these noncurrent versions.

@@ -81,20 +81,12 @@ export function policyRange(clientId: ClientId): KeyRange {
   return prefixRange(uuidKey(table.policy, clientId));
 }
 
-export function policyNameOfKey(key: Uint8Array): string {
-  return asBuffer(key).toString("latin1", fileNameOffset);
-}
-
 export function groupKey(clientId: ClientId, name: string): Uint8Array {
   return textKey(table.group, clientId, name);
 }
 
 export function groupRange(clientId: ClientId): KeyRange {
   return prefixRange(uuidKey(table.group, clientId));
-}
-
-export function groupNameOfKey(key: Uint8Array): string {
-  return asBuffer(key).toString("utf8", fileNameOffset);
 }
 
 export function clientTombstoneKey(clientId: ClientId): Uint8Array {
@@ -195,7 +187,7 @@ export function keptPeriodsKey(clientId: ClientId): Uint8Array {
 
 export const keptPeriodsRange: KeyRange = prefixRange(Buffer.of(table.keptPeriods));
 
-/** Extracts the folder prefix from a key in `folderRange` or `folderIndexRange`. */
+/** Extracts the text from a key that `textKey` built: a folder's prefix, or the name of a policy or a group. */
 export function textAfterClient(key: Uint8Array): string {
   return asBuffer(key).toString("utf8", fileNameOffset);
 }

@@ -65,18 +65,13 @@ export function readClient(view: CatalogView, clientId: ClientId): ClientRecord 
 
 export function readFile(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
   const value = view.get(fileKey(clientId, name));
-  return value === undefined ? undefined : fileOfValue(clientId, name, value);
+  return value === undefined ? undefined : files.getOrDecode(value, () => decodeFile(clientId, name, value));
 }
 
 /** Reads the noncurrent version whose S3 version id is `null`. A name has at most one. */
 export function readNoncurrentNull(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
   const value = view.get(nullVersionKey(clientId, name));
   return value === undefined ? undefined : readFile(view, clientId, noncurrentName(name, decodeNullVersionRow(value)));
-}
-
-/** Decodes the value of a file row, using the cache. */
-export function fileOfValue(clientId: ClientId, name: FileName, value: Uint8Array): FileRecord {
-  return files.getOrDecode(value, () => decodeFile(clientId, name, value));
 }
 
 /** Reads a blob's row, which exists only while the blob belongs to a file. */

@@ -209,15 +209,7 @@ function noncurrentSum(
   sign: 1 | -1,
 ): Pick<ClientTotals, "noncurrent"> {
   if (totals === undefined && change === undefined) return {};
-  return sumOf(totals, change, sign);
-}
-
-function sumOf(
-  totals: NoncurrentTotals = noNoncurrentTotals,
-  change: NoncurrentTotals = noNoncurrentTotals,
-  sign: 1 | -1,
-): Pick<ClientTotals, "noncurrent"> {
-  const { files, bytes } = addNoncurrent(totals, change, sign);
+  const { files, bytes } = addNoncurrent(totals ?? noNoncurrentTotals, change ?? noNoncurrentTotals, sign);
   return files === 0 && bytes === 0 ? { noncurrent: undefined } : { noncurrent: { files, bytes } };
 }
 

@@ -15,7 +15,7 @@ import { eventRange } from "../tables/version-keys.ts";
 import { type EntryRef, eventOfRow, type HistoryEntry, isS3Version, type S3Entry } from "./history-entries.ts";
 import { entryOf, readEntry } from "./read-history.ts";
 
-export function isListedByS3(entry: HistoryEntry): boolean {
+export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
   if (entry.type !== "version") return entry.type === "marker" && isS3Version(entry);
   return entry.record.ended === undefined || isS3Version(entry.record);
 }

@@ -12,6 +12,7 @@ import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { asListed, listedFile } from "../../catalog/tables/listed-file.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import type { ChangedRow } from "../../catalog/tables/overlay.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { Counts, SavedCounts } from "../../storage/saved-counts.ts";
@@ -112,8 +113,8 @@ export class PlacementCounts {
         const { index } = readMeta(catalog).applied;
         onChange = (rows) => this.#applyChanges(rows);
         for (const { applied, rows } of buffered) if (applied > index) this.#applyChanges(rows);
-        for await (const rows of throttlePages(throttle, signal, filePages(catalog)))
-          for (const row of rows) this.#add(row, 1);
+        const pages = rangePages({ catalog }, allFilesRange(undefined), pageRows);
+        for await (const rows of throttlePages(throttle, signal, pages)) for (const row of rows) this.#add(row, 1);
       } finally {
         await catalog.close();
       }
@@ -164,13 +165,4 @@ export class PlacementCounts {
     this.#counters.set(text, counter);
     return counter;
   }
-}
-
-async function* filePages(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {
-  let after: Uint8Array | undefined;
-  do {
-    const rows = await catalog.range({ ...allFilesRange(after), limit: pageRows });
-    yield rows;
-    after = rows.length < pageRows ? undefined : rows.at(-1)?.key;
-  } while (after !== undefined);
 }

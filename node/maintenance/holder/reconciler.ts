@@ -24,7 +24,6 @@ import { countPresent } from "../../catalog/placement/holders.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
-import type { LostReplica } from "../../storage/local-holder.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { existsOnDisk } from "../replica-check.ts";
 import { rankCandidates } from "../replica-ranking.ts";
@@ -77,7 +76,7 @@ export class Reconciler {
   readonly #scan: TaskScanner;
   /** Consecutive failed pulls of each blob. */
   readonly #failures = new Map<BlobId, number>();
-  readonly #lost: LostReplicaReporter;
+  readonly lost: LostReplicaReporter;
   #lastOvercommitMs = Number.NEGATIVE_INFINITY;
   #unsubscribe: (() => void) | undefined;
 
@@ -118,7 +117,7 @@ export class Reconciler {
       this.#search,
     );
     this.#losses = createLossMetrics(metrics);
-    this.#lost = new LostReplicaReporter(options, this.#reports, this.#losses);
+    this.lost = new LostReplicaReporter(options, this.#reports, this.#losses);
   }
 
   start(): void {
@@ -140,23 +139,8 @@ export class Reconciler {
     this.#unsubscribe?.();
     this.#reports.close();
     this.#search.close();
-    const workers = [this.#scan, this.#lost, this.#pulls, this.#remotePulls, this.#deletions];
+    const workers = [this.#scan, this.lost, this.#pulls, this.#remotePulls, this.#deletions];
     await Promise.all(workers.map((worker) => worker.close()));
-  }
-
-  /** See `LostReplicaReporter.add`. */
-  reportLost(lost: LostReplica): boolean {
-    return this.#lost.add(lost);
-  }
-
-  /** See `LostReplicaReporter.addNow`. */
-  reportFailed(blobIds: readonly BlobId[]): Promise<void> {
-    return this.#lost.addNow(blobIds);
-  }
-
-  /** See `LostReplicaReporter.addGone`. */
-  reportGone(blobIds: readonly BlobId[]): Promise<void> {
-    return this.#lost.addGone(blobIds);
   }
 
   /** Returns false if the queue is full; a later scan must then pick up the row. */

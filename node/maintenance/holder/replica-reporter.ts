@@ -3,20 +3,17 @@
  * also detects that the node was started from a stale copy of its data directory.
  */
 
-import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
-import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { Logger } from "../../base/telemetry/logger.ts";
 import type { ReplicaReport } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readMembers } from "../../catalog/tables/read-rows.ts";
 import { OutdatedDirectoryError } from "../../consensus/membership/outdated-directory.ts";
 import { acceptedReportOf } from "../../consensus/membership/start-counter.ts";
-import type { Replication } from "../../consensus/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
+import type { MaintenanceOptions } from "../options.ts";
 
 const maxReportsPerCommand = 256;
 /**
@@ -26,6 +23,12 @@ const maxReportsPerCommand = 256;
 const batchWindowMs = 200;
 /** Delay before retrying a proposal that got no response. */
 const retryMs = 500;
+
+/** `onFatal` is called with `data-directory-foreign` if the data directory is a stale copy, or with `storage-failed`. */
+interface ReplicaReporterOptions
+  extends Pick<MaintenanceOptions, "self" | "replication" | "clock" | "logger" | "onFatal"> {
+  readonly holder: Pick<LocalDisk, "lastWriteSequence">;
+}
 
 interface Waiter {
   /** Undefined for the announcement of a start, which carries no report. */
@@ -43,12 +46,7 @@ interface Waiter {
  * lacks, and all its reports would be ignored.
  */
 export class ReplicaReporter {
-  readonly #self: NodeId;
-  readonly #replication: Replication;
-  readonly #holder: Pick<LocalDisk, "lastWriteSequence">;
-  readonly #clock: Clock;
-  readonly #logger: Logger;
-  readonly #onFatal: (error: unknown) => void;
+  readonly #options: ReplicaReporterOptions;
   #waiting: Waiter[] = [];
   #isProposing = false;
   readonly #closing = new AbortController();
@@ -57,21 +55,8 @@ export class ReplicaReporter {
   #lastFlushMs = Number.NEGATIVE_INFINITY;
   #startAnnounced: Promise<void> | undefined;
 
-  constructor(options: {
-    readonly self: NodeId;
-    readonly replication: Replication;
-    readonly holder: Pick<LocalDisk, "lastWriteSequence">;
-    readonly clock: Clock;
-    readonly logger: Logger;
-    /** Called with `data-directory-foreign` if the data directory is a stale copy, or with `storage-failed`. */
-    readonly onFatal: (error: unknown) => void;
-  }) {
-    this.#self = options.self;
-    this.#replication = options.replication;
-    this.#holder = options.holder;
-    this.#clock = options.clock;
-    this.#logger = options.logger;
-    this.#onFatal = options.onFatal;
+  constructor(options: ReplicaReporterOptions) {
+    this.#options = options;
   }
 
   /**
@@ -116,7 +101,7 @@ export class ReplicaReporter {
       this.#cancelPause !== undefined
     )
       return;
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     const waitMs = this.#lastFlushMs + batchWindowMs - nowMs;
     if (waitMs > 0 && this.#waiting.length < maxReportsPerCommand) return this.#pause(waitMs);
     this.#lastFlushMs = nowMs;
@@ -132,7 +117,7 @@ export class ReplicaReporter {
     } catch (error) {
       if (hasCode(error, "data-directory-foreign") || hasCode(error, "storage-failed")) {
         this.close();
-        this.#onFatal(error);
+        this.#options.onFatal(error);
       }
       if (error instanceof DepositoError) this.#retry(batch, error);
       else for (const { reject } of batch) reject(error);
@@ -142,14 +127,15 @@ export class ReplicaReporter {
   }
 
   async #proposeReports(reports: readonly ReplicaReport[]): Promise<void> {
+    const { self, replication } = this.#options;
     // A catalog that has not caught up may lack this node's latest reports.
-    await unlessAborted(this.#closing.signal, this.#replication.caughtUp);
-    const { epoch, startCounter } = this.#replication;
+    await unlessAborted(this.#closing.signal, replication.caughtUp);
+    const { epoch, startCounter } = replication;
     this.#rejectStaleDirectory();
     const position = await startCounter.nextPosition();
-    const outcome = await this.#replication.propose({
+    const outcome = await replication.propose({
       type: "report-replicas",
-      node: this.#self,
+      node: self,
       membershipEpoch: epoch,
       position,
       reports,
@@ -164,13 +150,11 @@ export class ReplicaReporter {
    * @throws {DepositoError} `data-directory-foreign`
    */
   #rejectStaleDirectory(): void {
-    const { catalog, epoch, startCounter } = this.#replication;
-    const fence = memberInEpoch(readMembers(catalog), this.#self, epoch)?.collectionFence ?? 0;
-    if (
-      startCounter.isOlderThan(acceptedReportOf(catalog, this.#self), epoch) ||
-      fence > this.#holder.lastWriteSequence
-    )
-      throw new OutdatedDirectoryError(this.#self, "older");
+    const { self, replication, holder } = this.#options;
+    const { catalog, epoch, startCounter } = replication;
+    const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? 0;
+    if (startCounter.isOlderThan(acceptedReportOf(catalog, self), epoch) || fence > holder.lastWriteSequence)
+      throw new OutdatedDirectoryError(self, "older");
   }
 
   #retry(batch: readonly Waiter[], error: Error): void {
@@ -178,13 +162,13 @@ export class ReplicaReporter {
       for (const { reject } of batch) reject(stoppingError());
       return;
     }
-    this.#logger.info({ reports: batch.length, err: error }, "retrying replica reports");
+    this.#options.logger.info({ reports: batch.length, err: error }, "retrying replica reports");
     this.#waiting.unshift(...batch);
     this.#pause(retryMs);
   }
 
   #pause(delayMs: number): void {
-    this.#cancelPause = this.#clock.after(delayMs, () => {
+    this.#cancelPause = this.#options.clock.after(delayMs, () => {
       this.#cancelPause = undefined;
       this.#flushIfDue();
     });

@@ -31,16 +31,12 @@ const batchFiles = 64;
 /** A second pass finds the files that were moved behind the first pass's cursor. */
 const upgradePasses = 2;
 
-export class CountGrowth {
-  readonly step: ScanStep;
-
-  constructor(options: CountGrowthOptions) {
-    const { cluster } = options;
-    this.step = inSteps({
-      pass: () => raiseFiles(options, (file) => dueReplicaCount(file, cluster.members()) > file.replicas),
-      isWanted: () => countFilesToRaise(cluster.totals(), cluster.members()) > 0,
-    });
-  }
+export function countGrowth(options: CountGrowthOptions): ScanStep {
+  const { cluster } = options;
+  return inSteps({
+    pass: () => raiseFiles(options, (file) => dueReplicaCount(file, cluster.members()) > file.replicas),
+    isWanted: () => countFilesToRaise(cluster.totals(), cluster.members()) > 0,
+  });
 }
 
 /**

@@ -19,18 +19,18 @@ interface Move extends ReplicaMove {
   readonly sizeBytes: number;
 }
 
+interface InFlightMovesOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members">;
+  readonly gossipOf: Gossip["of"];
+}
+
 export class InFlightMoves {
-  readonly #cluster: Pick<Replication, "catalog" | "members">;
-  readonly #gossipOf: Gossip["of"];
+  readonly #options: InFlightMovesOptions;
   readonly #moves = new Map<BlobId, Move>();
   readonly #netBytesTo = new Map<NodeId, number>();
 
-  constructor({
-    cluster,
-    gossipOf,
-  }: { readonly cluster: Pick<Replication, "catalog" | "members">; readonly gossipOf: Gossip["of"] }) {
-    this.#cluster = cluster;
-    this.#gossipOf = gossipOf;
+  constructor(options: InFlightMovesOptions) {
+    this.#options = options;
   }
 
   /** Idempotent: adding a known move replaces it. */
@@ -56,17 +56,17 @@ export class InFlightMoves {
 
   /** Forgets finished moves. Returns reassignments that cancel the moves whose target is down or accepts no writes. */
   prune(): readonly Reassignment[] {
-    const eligible = placementMembers(this.#cluster.members()).map(({ id }) => id);
+    const eligible = placementMembers(this.#options.cluster.members()).map(({ id }) => id);
     const stuck: Reassignment[] = [];
     for (const [blobId, move] of this.#moves) {
       const { clientId, name, from, to } = move;
       if (!this.#isMoving(move)) {
         // The source's disk does not get emptier until it has deleted its replica.
-        const isDeleted = readTask(this.#cluster.catalog, from, blobId) === undefined;
+        const isDeleted = readTask(this.#options.cluster.catalog, from, blobId) === undefined;
         if (isDeleted || !eligible.includes(from)) this.#forget(blobId);
         continue;
       }
-      const target = this.#gossipOf(to);
+      const target = this.#options.gossipOf(to);
       if (target?.alive !== true || !target.status.takesBytes) stuck.push({ clientId, name, blobId, ranking: [] });
     }
     return stuck;
@@ -84,7 +84,7 @@ export class InFlightMoves {
   }
 
   #isMoving({ clientId, name, blobId }: Move): boolean {
-    const record = readFile(this.#cluster.catalog, clientId, name);
+    const record = readFile(this.#options.cluster.catalog, clientId, name);
     return record?.blob.blobId === blobId && moveInFlight(record) !== undefined;
   }
 }

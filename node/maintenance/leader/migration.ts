@@ -46,42 +46,32 @@ interface MigrationOptions {
 const pageRows = 64;
 const stepsPerReport = 1000;
 
-export class Migration {
-  readonly #options: MigrationOptions;
-  readonly step: ScanStep;
+export function migration(options: MigrationOptions): ScanStep {
+  return inSteps({
+    pass: () => migrateAll(options),
+    isWanted: () => options.cluster.catalog.get(migrationKey) !== undefined,
+  });
+}
 
-  constructor(options: MigrationOptions) {
-    this.#options = options;
-    this.step = inSteps({
-      pass: () => this.#migrateAll(),
-      isWanted: () => options.cluster.catalog.get(migrationKey) !== undefined,
-    });
-  }
-
-  async *#migrateAll(): AsyncGenerator<void, void> {
-    const { cluster, logger } = this.#options;
-    logger.info("migrating the settings of folders and the versions of files to level 4");
-    let versions = 0;
-    let steps = 0;
-    for await (const rows of rangePages(cluster, clientRange(undefined)))
-      for (const { clientId, hasRules } of rows.map(clientOfRow)) {
-        if (hasRules === true || cluster.catalog.get(publicationsKey(clientId)) !== undefined)
-          await cluster.propose({ type: "migrate", clientId, buckets: [], versions: [] });
-        yield* migrateMarkers(cluster, clientId);
-        for await (const migrated of migrateVersions(cluster, clientId, "")) {
-          versions += migrated;
-          if (++steps % stepsPerReport === 0)
-            logger.info(
-              { versions, of: cluster.totals().noncurrent?.files },
-              "the migration to level 4 is in progress",
-            );
-          yield;
-        }
+async function* migrateAll({ cluster, logger, markCappedCounts }: MigrationOptions): AsyncGenerator<void, void> {
+  logger.info("migrating the settings of folders and the versions of files to level 4");
+  let versions = 0;
+  let steps = 0;
+  for await (const rows of rangePages(cluster, clientRange(undefined)))
+    for (const { clientId, hasRules } of rows.map(clientOfRow)) {
+      if (hasRules === true || cluster.catalog.get(publicationsKey(clientId)) !== undefined)
+        await cluster.propose({ type: "migrate", clientId, buckets: [], versions: [] });
+      yield* migrateMarkers(cluster, clientId);
+      for await (const migrated of migrateVersions(cluster, clientId, "")) {
+        versions += migrated;
+        if (++steps % stepsPerReport === 0)
+          logger.info({ versions, of: cluster.totals().noncurrent?.files }, "the migration to level 4 is in progress");
+        yield;
       }
-    yield* this.#options.markCappedCounts?.() ?? [];
-    await cluster.propose({ type: "finish-migration" });
-    logger.info({ versions }, "the migration to level 4 is finished");
-  }
+    }
+  yield* markCappedCounts?.() ?? [];
+  await cluster.propose({ type: "finish-migration" });
+  logger.info({ versions }, "the migration to level 4 is finished");
 }
 
 /** A marker file sorts first in its bucket, so the scan skips the rest of each bucket. */

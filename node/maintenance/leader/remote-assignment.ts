@@ -17,61 +17,51 @@ import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 
-export interface RemoteAssignmentOptions {
-  readonly cluster: Pick<Replication, "catalog" | "propose">;
-}
+type ClusterView = Pick<Replication, "catalog" | "propose">;
 
 /** Kept small: every node applies a command in one step, and clients wait meanwhile. */
 const pageRows = 128;
 
-export class RemoteAssignment {
-  readonly #cluster: RemoteAssignmentOptions["cluster"];
-  readonly step: ScanStep;
+export function remoteAssignment({ cluster }: { readonly cluster: ClusterView }): ScanStep {
+  return inSteps({
+    pass: () => runPass(cluster),
+    isWanted: () => readRemoteScanDue(cluster.catalog) !== undefined || readRemotes(cluster.catalog).some(isLost),
+  });
+}
 
-  constructor({ cluster }: RemoteAssignmentOptions) {
-    this.#cluster = cluster;
-    this.step = inSteps({
-      pass: () => this.#runPass(),
-      isWanted: () => readRemoteScanDue(cluster.catalog) !== undefined || readRemotes(cluster.catalog).some(isLost),
+async function* runPass(cluster: ClusterView): AsyncGenerator<void, void> {
+  const { catalog } = cluster;
+  // Read together: the scan takes the files off exactly those remotes that were lost before it began.
+  const lost = readRemotes(catalog).filter(isLost);
+  const dueSince = readRemoteScanDue(catalog);
+  if (dueSince !== undefined) yield* assignFiles(cluster, dueSince);
+  for (const remote of lost) yield* forget(cluster, remote);
+}
+
+async function* assignFiles(cluster: ClusterView, dueSince: LogIndex): AsyncGenerator<void, void> {
+  const { catalog } = cluster;
+  for await (const rows of rangePages(cluster, blobRange(undefined), pageRows)) {
+    const blobIds = rows.map(blobOfRow).flatMap(({ blob, clientId, name }) => {
+      const file = readFile(catalog, clientId, name);
+      // A file that has been renamed since its page was read is left to `decide`, which finds it by its blob.
+      const isInLine =
+        file?.blob.blobId === blob.blobId &&
+        replicaByRule(catalog, file.remote, rulesOfVersion(catalog, file)) === file.remote;
+      return isInLine ? [] : blob.blobId;
     });
+    if (blobIds.length > 0) await cluster.propose({ type: "assign-remote", blobIds });
+    yield;
   }
+  await cluster.propose({ type: "finish-remote-scan", dueSince });
+}
 
-  async *#runPass(): AsyncGenerator<void, void> {
-    const { catalog } = this.#cluster;
-    // Read together: the scan takes the files off exactly those remotes that were lost before it began.
-    const lost = readRemotes(catalog).filter(isLost);
-    const dueSince = readRemoteScanDue(catalog);
-    if (dueSince !== undefined) yield* this.#assignFiles(dueSince);
-    for (const remote of lost) yield* this.#forget(remote);
+async function* forget(cluster: ClusterView, { id: remoteId }: RemoteRecord): AsyncGenerator<void, void> {
+  for await (const rows of rangePages(cluster, objectRange(remoteId), pageRows)) {
+    const objectIds = rows.map((row) => objectOfRow(row).objectId);
+    if (objectIds.length > 0) await cluster.propose({ type: "forget-objects", remoteId, objectIds });
+    yield;
   }
-
-  async *#assignFiles(dueSince: LogIndex): AsyncGenerator<void, void> {
-    const cluster = this.#cluster;
-    const { catalog } = cluster;
-    for await (const rows of rangePages(cluster, blobRange(undefined), pageRows)) {
-      const blobIds = rows.map(blobOfRow).flatMap(({ blob, clientId, name }) => {
-        const file = readFile(catalog, clientId, name);
-        // A file that has been renamed since its page was read is left to `decide`, which finds it by its blob.
-        const isInLine =
-          file?.blob.blobId === blob.blobId &&
-          replicaByRule(catalog, file.remote, rulesOfVersion(catalog, file)) === file.remote;
-        return isInLine ? [] : blob.blobId;
-      });
-      if (blobIds.length > 0) await cluster.propose({ type: "assign-remote", blobIds });
-      yield;
-    }
-    await cluster.propose({ type: "finish-remote-scan", dueSince });
-  }
-
-  async *#forget({ id: remoteId }: RemoteRecord): AsyncGenerator<void, void> {
-    const cluster = this.#cluster;
-    for await (const rows of rangePages(cluster, objectRange(remoteId), pageRows)) {
-      const objectIds = rows.map((row) => objectOfRow(row).objectId);
-      if (objectIds.length > 0) await cluster.propose({ type: "forget-objects", remoteId, objectIds });
-      yield;
-    }
-    await cluster.propose({ type: "forget-remote", remoteId, acceptLoss: true });
-  }
+  await cluster.propose({ type: "forget-remote", remoteId, acceptLoss: true });
 }
 
 function isLost({ state }: RemoteRecord): boolean {

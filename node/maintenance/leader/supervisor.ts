@@ -6,10 +6,10 @@
  *   all nodes support a higher level   ──► LevelWatch                      ──► raise-level
  *   a node is silent for too long      ──► AwayDetector                    ──► note-away
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
- *   nodes have joined a small cluster  ──► CountGrowth                     ──► raise-counts
- *   rows have the format of level 3    ──► Migration                       ──► migrate
+ *   nodes have joined a small cluster  ──► countGrowth                     ──► raise-counts
+ *   rows have the format of level 3    ──► migration                       ──► migrate
  *   files are in no bucket's totals    ──► bucketCount                     ──► count-files
- *   a rule names another remote        ──► RemoteAssignment                ──► assign-remote
+ *   a rule names another remote        ──► remoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a multipart upload has expired     ──► UploadExpiry                    ──► remove
  *   a person's time has passed         ──► lapsedPeople                    ──► remove-lapsed
@@ -35,15 +35,15 @@ import { findReplacements, type ListView } from "../health/listed-members.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { bucketCount } from "./bucket-count.ts";
 import { LevelWatch } from "./cluster-level.ts";
-import { CountGrowth, markCappedCounts } from "./count-growth.ts";
+import { countGrowth, markCappedCounts } from "./count-growth.ts";
 import type { ScanStep } from "./in-steps.ts";
 import { lapsedPeople } from "./lapsed-people.ts";
 import { LifecycleScanner } from "./lifecycle-scanner.ts";
 import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
-import { Migration } from "./migration.ts";
+import { migration } from "./migration.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
-import { RemoteAssignment } from "./remote-assignment.ts";
+import { remoteAssignment } from "./remote-assignment.ts";
 import { UploadExpiry } from "./upload-expiry.ts";
 import { VersionExpiry } from "./version-expiry.ts";
 
@@ -82,7 +82,6 @@ interface Scans {
 function createScans(options: SupervisorOptions): Scans {
   const withClusterClock = { ...options, clock: clusterClock(options) };
   const placement = new PlacementScanner(options);
-  const migration = new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) });
   // A restored backup may have periods that were removed since, and lack locks that were set.
   const isPaused = () =>
     options.cluster
@@ -93,10 +92,10 @@ function createScans(options: SupervisorOptions): Scans {
     placement,
     steps: [
       ["placement", () => placement.step()],
-      ["count-growth", new CountGrowth(withClusterClock).step],
-      ["migration", migration.step],
+      ["count-growth", countGrowth(withClusterClock)],
+      ["migration", migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) })],
       ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
-      ["remote-assignment", new RemoteAssignment(options).step],
+      ["remote-assignment", remoteAssignment(options)],
       ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],
       ["lapsed-people", unlessPaused(lapsedPeople(withClusterClock))],
       ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],

@@ -12,12 +12,11 @@ import { asExpectedError } from "../../base/errors.ts";
 import { type ClusterId, logIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { seal, unseal } from "../../base/sealing.ts";
-import { encodeFields } from "../../catalog/codec/fields.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
 import { encodeWebhooks, readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
-import { remotesRow } from "../../catalog/remotes/remote-codec.ts";
+import { encodeRemotes } from "../../catalog/remotes/write-remotes.ts";
 import { decodeAccessKey, encodeAccessKey } from "../../catalog/tables/access-keys.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { parseAccessKeyKey } from "../../catalog/tables/keys.ts";
@@ -68,8 +67,7 @@ export function restoredRows(cover: BackupCover, changes: RowChanges): ReviseRow
     if (key[0] === table.webhooks)
       return encodeWebhooks(readWebhooks({ get: () => value }).map((each) => restoredWebhook(each, cover, changes)));
     if (!isRemotesKey(key)) return undefined;
-    const remotes = readRemotes({ get: () => value }).map((remote) => restoredRemote(remote, cover, changes));
-    return encodeFields([remotesRow.write(remotes)]);
+    return encodeRemotes(readRemotes({ get: () => value }).map((remote) => restoredRemote(remote, cover, changes)));
   };
 }
 

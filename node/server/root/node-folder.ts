@@ -13,33 +13,39 @@ export interface Ownership {
 }
 
 /**
- * What a node writes, the best witness first. LevelDB writes `CURRENT` anew at each start, and an offline command of
- * root's gives the lock, but not this index, to the folder's owner (`chownToDirectoryOwner`).
+ * Files that a node writes. The first that exists shows who last ran the node. The index comes first: LevelDB writes
+ * `CURRENT` anew at each start, while an offline command of root's hands the lock over (`chownToDirectoryOwner`).
  */
 const nodeFiles = ["segment-index/CURRENT", "data/segment-index/CURRENT", "lock", "hard-state", "server.json"];
 
 /**
  * Returns the owner of the folders, or undefined if nobody has used or reserved one. Data counts before an empty folder,
- * and a user's data before root's. Without `image`, root was asked for, and only data counts.
+ * and a user's data before root's. `imageUser` is the user that a node runs as by default. Without one, root was asked
+ * for, and only data counts.
  */
-export function findOwnership(folders: readonly string[], image: User | undefined): Ownership | undefined {
-  const all = folders.flatMap((folder) => ownershipOf(folder, image) ?? []);
+export function findOwnership(folders: readonly string[], imageUser: User | undefined): Ownership | undefined {
+  const all = folders.flatMap((folder) => ownershipOf(folder, imageUser) ?? []);
   const used = all.filter(({ isUsed }) => isUsed);
-  return used.find(({ user }) => user.uid !== 0) ?? used[0] ?? (image && all[0]);
+  if (used.length > 0) return used.find(({ user }) => user.uid !== 0) ?? used[0];
+  return imageUser === undefined ? undefined : all[0];
 }
 
-function ownershipOf(folder: string, image: User | undefined): Ownership | undefined {
+function ownershipOf(folder: string, imageUser: User | undefined): Ownership | undefined {
   const path = nearestVisible(folder);
-  // Root's files behind a link count for the user who made the link, so that no user can make the next start keep root.
-  const written = nodeFiles
-    .map((name) => join(folder, name))
-    .find((file) => nearestVisible(file) === file && (fs.lstatSync(file).uid !== 0 || hasNoLinks(file)));
-  const stats = fs.lstatSync(written ?? path);
-  const user = stats.uid === image?.uid ? image : { uid: stats.uid, gid: stats.gid };
-  const isUsed = path === folder && !(stats.isDirectory() && isEmpty(folder));
-  // Root without capabilities cannot look into another user's volume.
-  const isReserved = user.uid !== 0 && ((path === folder && user !== image) || isClosed(path));
-  return isUsed || isReserved ? { user, path, isUsed } : undefined;
+  const exists = path === folder;
+  const stats = fs.lstatSync(nodeFiles.map((name) => join(folder, name)).find(showsOwner) ?? path);
+  const user = stats.uid === imageUser?.uid ? imageUser : { uid: stats.uid, gid: stats.gid };
+  if (exists && !(stats.isDirectory() && isEmpty(folder))) return { user, path, isUsed: true };
+
+  // The folder is empty or out of sight: root without capabilities cannot look into another user's volume.
+  const isReserved = user.uid !== 0 && ((exists && user !== imageUser) || isClosed(path));
+  return isReserved ? { user, path, isUsed: false } : undefined;
+}
+
+/** Root's file behind a link does not: by making such a link, a user could make the next start keep root. */
+function showsOwner(file: string): boolean {
+  const exists = nearestVisible(file) === file;
+  return exists && (fs.lstatSync(file).uid !== 0 || hasNoLinks(file));
 }
 
 /** The path, or else the closest of its ancestors that this process can find. */
@@ -61,6 +67,7 @@ export function isEmpty(folder: string): boolean {
   }
 }
 
+/** Whether permissions keep this process from entering or writing to the folder. */
 function isClosed(folder: string): boolean {
   try {
     fs.accessSync(folder, fs.constants.W_OK | fs.constants.X_OK);

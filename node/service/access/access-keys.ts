@@ -30,12 +30,12 @@ import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
-import type { Credentials, Grant } from "../request/grant.ts";
+import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
-import { isKnownId, newSecret } from "./authentication.ts";
+import { isKnownId, newSecret, type RegisterClientContext } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import {
@@ -47,7 +47,7 @@ import {
 } from "./new-key.ts";
 import { expiryOfKey, maxExternalKeys, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
-import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
+import { ensureRootKey, type RootCredentials } from "./root-key.ts";
 import { checkRights, requireAccountsLevel } from "./user-input.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
@@ -97,42 +97,7 @@ export interface ListedKey extends AccessKey {
 }
 
 /** Manages a client's access keys. A key with full access manages all, and a user its own service accounts. */
-export interface KeyOperations {
-  /** @throws {DepositoError} `client-not-found` */
-  client(clientId: ClientId): Promise<ClientRecord>;
-  /** See `removeClient` in `remove-client.ts`. */
-  removeClient(clientId: ClientId, context?: RemoveClientContext): Promise<ClientRecord | undefined>;
-  /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
-  keys(grant: Grant): Promise<readonly ListedKey[]>;
-  /**
-   * Creates a key. A user gets a service account, which `can` and the folders limit further. The secret is returned
-   * only to the caller. Pass `credentials` derived from the request to make retries create the same key.
-   * @throws {DepositoError} `forbidden`, `invalid-header`, `invalid-body`, `name-taken`
-   */
-  addKey(
-    grant: Grant,
-    key: NewKey,
-    context?: Partial<Pick<RequestContext, "isAborted">> & { readonly credentials?: Credentials | undefined },
-  ): Promise<{ readonly key: ListedKey; readonly secret: string }>;
-  /**
-   * Removes a key with its service accounts, and aborts their in-flight requests.
-   * @throws {DepositoError} `forbidden`, `key-not-found`
-   */
-  removeKey(grant: Grant, keyId: string, context?: SettingContext): Promise<void>;
-  /** See `ensureRootKey` in `root-key.ts`. */
-  ensureRootKey(wanted: RootCredentials | undefined, onChange?: ChangeListener): Promise<RootKey>;
-  /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
-  isKnownId(id: string): boolean;
-  /** The client that has the root key, according to the local catalog. */
-  rootClientId(): ClientId | undefined;
-  /** Records that a request was admitted, to update `usedAt`. */
-  recordUse(grant: Grant): void;
-  /**
-   * Returns the client, with the number and size of the files that the grant covers.
-   * @throws `upload-aborted` if the client disconnects
-   */
-  account(grant: Grant, context?: Partial<Pick<RequestContext, "isAborted">>): Promise<ClientRecord>;
-}
+export type KeyOperations = ReturnType<typeof keyOperations>;
 
 type Options = ServiceOptions &
   KeySecretOptions & {
@@ -141,23 +106,46 @@ type Options = ServiceOptions &
     readonly closing: AbortSignal;
   };
 
-export function keyOperations(options: Options): KeyOperations {
+export function keyOperations(options: Options) {
   const uses = new KeyUseRecorder(options);
   return {
-    client: (clientId) => getClient(options, clientId),
-    removeClient: (clientId, context) => removeClient(options, clientId, context),
-    keys: async (grant) => await listKeys(options, grant),
-    isKnownId: (id) => isKnownId(options, id),
-    rootClientId: () => readRootKey(options.replication.catalog)?.clientId,
-    recordUse: (grant) => uses.add(grant),
-    async addKey(grant, wanted, context) {
+    /** @throws {DepositoError} `client-not-found` */
+    client: (clientId: ClientId) => getClient(options, clientId),
+    removeClient: (clientId: ClientId, context?: RemoveClientContext) => removeClient(options, clientId, context),
+    /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
+    keys: (grant: Grant) => listKeys(options, grant),
+    /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
+    isKnownId: (id: string) => isKnownId(options, id),
+    /** The client that has the root key, according to the local catalog. */
+    rootClientId: (): ClientId | undefined => readRootKey(options.replication.catalog)?.clientId,
+    /** Records that a request was admitted, to update `usedAt`. */
+    recordUse: (grant: Grant): void => uses.add(grant),
+    /**
+     * Creates a key. A user gets a service account, which `can` and the folders limit further. The secret is returned
+     * only to the caller. Pass `credentials` derived from the request to make retries create the same key.
+     * @throws {DepositoError} `forbidden`, `invalid-header`, `invalid-body`, `name-taken`
+     */
+    async addKey(
+      grant: Grant,
+      wanted: NewKey,
+      context?: RegisterClientContext,
+    ): Promise<{ readonly key: ListedKey; readonly secret: string }> {
       const { catalog } = options.replication;
       const { key, secret } = await addKey(options, grant, fieldsOfNewKey(catalog, grant, wanted), context);
       return { key: describeKey(catalog, grant, key), secret };
     },
-    removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
-    ensureRootKey: (wanted, context) => ensureRootKey(options, wanted, context),
-    account: (grant, context) => account(options, grant, context),
+    /**
+     * Removes a key with its service accounts, and aborts their in-flight requests.
+     * @throws {DepositoError} `forbidden`, `key-not-found`
+     */
+    removeKey: (grant: Grant, keyId: string, context?: SettingContext) => removeKey(options, grant, keyId, context),
+    ensureRootKey: (wanted: RootCredentials | undefined, onChange?: ChangeListener) =>
+      ensureRootKey(options, wanted, onChange),
+    /**
+     * Returns the client, with the number and size of the files that the grant covers.
+     * @throws `upload-aborted` if the client disconnects
+     */
+    account: (grant: Grant, context?: Pick<RequestContext, "isAborted">) => account(options, grant, context),
   };
 }
 
@@ -291,7 +279,7 @@ export async function addKey(
   options: ServiceOptions & KeySecretOptions,
   grant: Grant,
   { id, secret: chosenSecret, ...settings }: KeyFields,
-  { credentials, isAborted }: Parameters<KeyOperations["addKey"]>[2] = {},
+  { credentials, isAborted }: RegisterClientContext = {},
 ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
   const { replication, clock, random } = options;
   if (grant.key?.isUser) {
@@ -393,19 +381,12 @@ export async function auditKeyAs<Value>(grant: Grant, keyId: string, change: () 
 async function account(
   options: Options,
   grant: Grant,
-  { isAborted }: Parameters<KeyOperations["account"]>[1] = {},
+  { isAborted }: Pick<RequestContext, "isAborted"> = {},
 ): Promise<ClientRecord> {
   const { client } = grant;
   if (grant.coversAll) return client;
   if (!grant.mayAnywhere("list")) return { ...client, files: 0, bytes: 0, replicaBytes: 0, quotaBytes: undefined };
-  const request = {
-    grant,
-    prefix: "",
-    delimiter: undefined,
-    after: undefined,
-    limit: 1,
-    ...(isAborted && { isAborted }),
-  };
+  const request = { grant, prefix: "", delimiter: undefined, after: undefined, limit: 1, isAborted };
   const { files, bytes, replicaBytes } = await usage(options, request, Number.POSITIVE_INFINITY);
   return { ...client, files, bytes, replicaBytes, quotaBytes: undefined };
 }

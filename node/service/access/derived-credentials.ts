@@ -23,22 +23,18 @@ export function isRandomKey(key: string | undefined): key is string {
 
 /** Derives the credentials of a new client from the idempotency key. */
 export function deriveClientCredentials(key: string | undefined): Credentials | undefined {
-  return deriveCredentials(key, ["client", "secret"]);
+  return deriveCredentials(key, "client", "secret");
 }
 
 /** Derives the credentials of a client's new access key from the idempotency key. */
 export function deriveKeyCredentials(key: string | undefined, clientId: string): Credentials | undefined {
-  return deriveCredentials(key, [`key of ${clientId}`, `secret of a key of ${clientId}`]);
+  return deriveCredentials(key, `key of ${clientId}`, `secret of a key of ${clientId}`);
 }
 
-function deriveCredentials(
-  key: string | undefined,
-  purposes: readonly [id: string, secret: string],
-): Credentials | undefined {
+function deriveCredentials(key: string | undefined, idPurpose: string, secretPurpose: string): Credentials | undefined {
   if (!isRandomKey(key)) return undefined;
-  const [id, secret] = purposes.map((purpose) => createHmac("sha256", key).update(purpose).digest());
-  if (id === undefined || secret === undefined) return undefined;
-  return { clientId: uuidFrom(id), secret: encodeSecret(secret) };
+  const derive = (purpose: string) => createHmac("sha256", key).update(purpose).digest();
+  return { clientId: uuidFrom(derive(idPurpose)), secret: encodeSecret(derive(secretPurpose)) };
 }
 
 /** Derives the credentials that replace the given ones when a client rotates its secret. */

@@ -5,7 +5,7 @@ import type { ClientId } from "../../base/ids.ts";
 import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
 import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
-import { groupNameOfKey, groupRange } from "../../catalog/tables/keys.ts";
+import { groupRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -30,30 +30,19 @@ export interface GroupChange
 }
 
 /** All need a key with full access. @throws {DepositoError} `forbidden`; `key-not-found`: no such group or user */
-export interface GroupOperations {
-  /** By name. */
-  list(grant: Grant): Promise<readonly Group[]>;
-  get(grant: Grant, name: string): Promise<Group>;
-  /**
-   * Changes a group, and creates it if `ifExists` allows that.
-   * @throws {DepositoError} `invalid-body`, also for an unknown policy; `name-taken`, `limit-reached`;
-   * `precondition-failed`: too many policies, or a user in too many groups
-   */
-  set(grant: Grant, name: string, change: GroupChange, context?: SettingContext): Promise<void>;
-  /** @throws {DepositoError} `precondition-failed`: the group has members */
-  remove(grant: Grant, name: string, context?: SettingContext): Promise<void>;
-}
+export type GroupOperations = ReturnType<typeof groupOperations>;
 
 /** Small enough to list without paging. */
 export const maxGroups = 1000;
 
 type Options = ServiceOptions & ListingOptions;
 
-export function groupOperations(options: Options): GroupOperations {
+export function groupOperations(options: Options) {
   const { replication } = options;
   const { catalog } = replication;
   return {
-    async list(grant) {
+    /** By name. */
+    async list(grant: Grant): Promise<readonly Group[]> {
       requireFullAccess(grant, "manage groups");
       const members = membersByGroup(await readKeys(options, grant.clientId));
       return (await storedNames(options, grant.clientId)).flatMap((name) => {
@@ -61,13 +50,20 @@ export function groupOperations(options: Options): GroupOperations {
         return group === undefined ? [] : describeGroup(name, group, members);
       });
     },
-    async get(grant, name) {
+    async get(grant: Grant, name: string): Promise<Group> {
       requireFullAccess(grant, "manage groups");
       const group = requireGroup(options, grant, name);
       return describeGroup(name, group, membersByGroup(await readKeys(options, grant.clientId)));
     },
-    set: (grant, name, change, context = {}) => setGroup(options, grant, name, change, context),
-    async remove(grant, name, context = {}) {
+    /**
+     * Changes a group, and creates it if `ifExists` allows that.
+     * @throws {DepositoError} `invalid-body`, also for an unknown policy; `name-taken`, `limit-reached`;
+     * `precondition-failed`: too many policies, or a user in too many groups
+     */
+    set: (grant: Grant, name: string, change: GroupChange, context: SettingContext = {}) =>
+      setGroup(options, grant, name, change, context),
+    /** @throws {DepositoError} `precondition-failed`: the group has members */
+    async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
       requireFullAccess(grant, "manage groups");
       if (wasDone(catalog, context)) return;
       requireGroup(options, grant, name);
@@ -146,7 +142,7 @@ function requireGroup({ replication }: Options, { clientId }: Grant, name: strin
 
 async function storedNames({ replication }: Options, clientId: ClientId): Promise<readonly string[]> {
   const rows = await replication.catalog.range({ ...groupRange(clientId), limit: 2 * maxGroups });
-  return rows.map(({ key }) => groupNameOfKey(key));
+  return rows.map(({ key }) => textAfterClient(key));
 }
 
 type Members = ReadonlyMap<string, readonly { readonly user: string }[]>;

@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
-import { policyNameOfKey, policyRange } from "../../catalog/tables/keys.ts";
+import { policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -28,21 +28,7 @@ export interface Policy {
 }
 
 /** All but the last two need a key with full access. @throws {DepositoError} `forbidden` */
-export interface PolicyOperations {
-  /** The built-in policies, and then the client's own by name. */
-  list(grant: Grant): Promise<readonly Policy[]>;
-  get(grant: Grant, name: string): Promise<Policy | undefined>;
-  /** Creates or replaces a policy, also a built-in one. @throws {DepositoError} `invalid-body`, `limit-reached` */
-  set(grant: Grant, policy: Pick<Policy, "name" | "document">): Promise<void>;
-  /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
-  remove(grant: Grant, name: string): Promise<void>;
-  exists(grant: Grant, name: string): boolean;
-  /**
-   * Checks that the cluster's level has temporary keys, and that the grant may narrow one by the JSON `document`.
-   * @throws {DepositoError} `invalid-body`
-   */
-  checkTemporaryKey(grant: Grant, document: string | undefined): void;
-}
+export type PolicyOperations = ReturnType<typeof policyOperations>;
 
 /** Small enough to list without paging. */
 export const maxPolicies = 1000;
@@ -54,12 +40,13 @@ const builtInActions: Readonly<Record<string, readonly string[]>> = {
   writeonly: ["s3:PutObject"],
 };
 
-export function policyOperations({ replication, clock, ticks }: ServiceOptions & ListingOptions): PolicyOperations {
+export function policyOperations({ replication, clock, ticks }: ServiceOptions & ListingOptions) {
   const { catalog } = replication;
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
-    (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => policyNameOfKey(key));
+    (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => textAfterClient(key));
   return {
-    async list(grant) {
+    /** The built-in policies, and then the client's own by name. */
+    async list(grant: Grant): Promise<readonly Policy[]> {
       requireFullAccess(grant, "manage policies");
       const names = new Set([...builtInRights.keys(), ...(await storedNames(grant.clientId))]);
       const policies: Policy[] = [];
@@ -70,11 +57,12 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
       }
       return policies;
     },
-    async get(grant, name) {
+    async get(grant: Grant, name: string): Promise<Policy | undefined> {
       requireFullAccess(grant, "manage policies");
       return findPolicy(catalog, grant.clientId, name);
     },
-    async set(grant, { name, document }) {
+    /** Creates or replaces a policy, also a built-in one. @throws {DepositoError} `invalid-body`, `limit-reached` */
+    async set(grant: Grant, { name, document }: Pick<Policy, "name" | "document">): Promise<void> {
       requireFullAccess(grant, "manage policies");
       requireUserLevel(catalog);
       const { clientId } = grant;
@@ -91,15 +79,20 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
         );
       await proposeSetting(replication, { type: "set-policy", ...fields }, {}, grant);
     },
-    async remove(grant, name) {
+    /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
+    async remove(grant: Grant, name: string): Promise<void> {
       requireFullAccess(grant, "manage policies");
       const { clientId } = grant;
       if (findPolicy(catalog, clientId, name) === undefined) return;
       requireUserLevel(catalog);
       await proposeSetting(replication, { type: "remove-policy", clientId, policy: name }, {}, grant);
     },
-    exists: ({ clientId }, name) => findPolicy(catalog, clientId, name) !== undefined,
-    checkTemporaryKey(grant, document) {
+    exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
+    /**
+     * Checks that the cluster's level has temporary keys, and that the grant may narrow one by the JSON `document`.
+     * @throws {DepositoError} `invalid-body`
+     */
+    checkTemporaryKey(grant: Grant, document: string | undefined): void {
       requireAccountsLevel(catalog, "temporary keys");
       if (document === undefined) return;
       if (grant.hasFullAccess) parsePolicy(JSON.parse(document), "user");

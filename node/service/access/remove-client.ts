@@ -8,19 +8,12 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/access/decide-client.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
-import type { Command, FileCommand } from "../../catalog/commands/command-types.ts";
+import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { configuredBuckets, readPrefixes } from "../../catalog/folders/read-folders.ts";
 import { hiddenPrefix } from "../../catalog/model/names.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { decodeKeyId } from "../../catalog/tables/access-keys.ts";
-import {
-  fileRange,
-  groupNameOfKey,
-  groupRange,
-  keyBySecretRange,
-  policyNameOfKey,
-  policyRange,
-} from "../../catalog/tables/keys.ts";
+import { fileRange, groupRange, keyBySecretRange, policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
@@ -80,27 +73,25 @@ export async function removeClient(
  */
 async function* removalCommands(
   options: Pick<ServiceOptions, "replication"> & ThrottledCatalog,
-  removal: Extract<Command, { type: "remove-client" }>,
+  removal: CommandOf<"remove-client">,
 ): AsyncGenerator<Command> {
   const { clientId, at } = removal;
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
   const fields = { type: "remove", clientId, at, preconditions, isPermanent: true } as const;
   const locked = new LockedFiles(at);
-  const { signal } = new AbortController();
   const remove = (row: Row): FileCommand | undefined => {
     const file = listedFile(clientId, row);
     return locked.addIfLocked(file) ? undefined : { ...fields, name: file.name };
   };
   for (const prefix of ["", hiddenPrefix])
     for await (const commands of throttledScan(options, {
-      signal,
       range: fileRange(clientId, prefix, undefined),
       read: remove,
     }))
       yield { type: "batch", commands };
   const refusal = locked.refusal("the client stays disabled and can be removed once the locks have ended");
   if (refusal !== undefined) throw refusal;
-  for await (const events of throttledScan(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
+  for await (const events of throttledScan(options, { range: eventRange(clientId, ""), read: eventOfRow }))
     yield* splitIntoBatches(
       events.map(({ name, type, position }) => ({
         type: "remove-entry",
@@ -112,13 +103,12 @@ async function* removalCommands(
     );
   yield* folderRemovals(options, removal);
   const keyOf = ({ value }: Row) => decodeKeyId(value);
-  for await (const keys of throttledScan(options, { signal, range: keyBySecretRange(clientId), read: keyOf }))
+  for await (const keys of throttledScan(options, { range: keyBySecretRange(clientId), read: keyOf }))
     for (const keyId of keys) yield { type: "remove-key", clientId, keyId };
-  const groupOf = ({ key }: Row) => groupNameOfKey(key);
-  for await (const names of throttledScan(options, { signal, range: groupRange(clientId), read: groupOf }))
+  const nameOf = ({ key }: Row) => textAfterClient(key);
+  for await (const names of throttledScan(options, { range: groupRange(clientId), read: nameOf }))
     for (const group of names) yield { type: "remove-group", clientId, group };
-  const nameOf = ({ key }: Row) => policyNameOfKey(key);
-  for await (const names of throttledScan(options, { signal, range: policyRange(clientId), read: nameOf }))
+  for await (const names of throttledScan(options, { range: policyRange(clientId), read: nameOf }))
     for (const policy of names) yield { type: "remove-policy", clientId, policy };
   yield removal;
 }
@@ -137,7 +127,7 @@ function* splitIntoBatches(all: readonly FileCommand[]): Generator<Command> {
 /** A disabled client cannot add files, so its buckets need no second scan to confirm that they are empty. */
 async function* folderRemovals(
   { replication }: Pick<ServiceOptions, "replication">,
-  { clientId, at }: Extract<Command, { type: "remove-client" }>,
+  { clientId, at }: CommandOf<"remove-client">,
 ): AsyncGenerator<Command> {
   const { catalog } = replication;
   const buckets = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsPerPass });

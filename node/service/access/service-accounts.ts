@@ -46,21 +46,15 @@ export interface ServiceAccount {
 }
 
 /** A user manages its own, and a key with full access all. `Service.removeKey` removes a service account. */
-export interface ServiceAccountOperations {
-  addServiceAccount(
-    grant: Grant,
-    account: NewServiceAccount,
-  ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
-  /** Those of `parent`, or all; oldest first. */
-  serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]>;
-}
+export type ServiceAccountOperations = ReturnType<typeof serviceAccountOperations>;
 
-export function serviceAccountOperations(
-  options: ServiceOptions & KeySecretOptions & ListingOptions,
-): ServiceAccountOperations {
+export function serviceAccountOperations(options: ServiceOptions & KeySecretOptions & ListingOptions) {
   const { catalog } = options.replication;
   return {
-    async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt, isDisabled }) {
+    async addServiceAccount(
+      grant: Grant,
+      { parent, policy, id, secret, label, description, endsAt, isDisabled }: NewServiceAccount,
+    ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
       requireManagesKeys(grant);
       const parentId = parentIdOf(catalog, grant, parent);
       requireUserLevel(catalog);
@@ -87,7 +81,8 @@ export function serviceAccountOperations(
       };
       return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentId });
     },
-    async serviceAccounts(grant, parent) {
+    /** Those of `parent`, or all; oldest first. */
+    async serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]> {
       requireManagesKeys(grant);
       const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
       return (await readManagedKeys(options, grant))

@@ -3,7 +3,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
+import { type Feature, hasFeature } from "../../catalog/model/level.ts";
 import { isHidden, maxNameBytes, prefixOfFolder } from "../../catalog/model/names.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
@@ -13,16 +13,12 @@ import { isValidSecret, secretRule } from "./chosen-secrets.ts";
 
 /** An upgrade may take days, so this is no error that clients retry. @throws {DepositoError} `forbidden` */
 export function requireUserLevel(catalog: CatalogView): void {
-  if (hasFeature(readLevel(catalog), "users")) return;
-  throw new DepositoError(
-    "forbidden",
-    "the cluster has no users, policies or sign-out until all its nodes are upgraded: see `deposito status`",
-  );
+  requireAccountsLevel(catalog, "users, policies or sign-out", "users");
 }
 
 /** Like `requireUserLevel`. `missing` completes "the cluster has no". @throws {DepositoError} `forbidden` */
-export function requireAccountsLevel(catalog: CatalogView, missing: string): void {
-  if (hasFeature(readLevel(catalog), "accounts")) return;
+export function requireAccountsLevel(catalog: CatalogView, missing: string, feature: Feature = "accounts"): void {
+  if (hasFeature(readLevel(catalog), feature)) return;
   throw new DepositoError(
     "forbidden",
     `the cluster has no ${missing} until all its nodes are upgraded: see \`deposito status\``,

@@ -30,12 +30,12 @@ import {
   requireRoomForKey,
   usesRightsOnly,
 } from "./access-keys.ts";
-import { type AccessAnswer, type AccessQuestion, checkAccess } from "./check-access.ts";
+import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { type KeySecretOptions, secretFields } from "./new-key.ts";
-import { type ExternalSignIn, limitsOfSignIn, type SignInLimits, signInExternal, type Vouched } from "./people.ts";
+import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
-import { type ServiceAccountOperations, serviceAccountOperations } from "./service-accounts.ts";
+import { serviceAccountOperations } from "./service-accounts.ts";
 import {
   checkPassword,
   checkRights,
@@ -71,6 +71,8 @@ export interface UserPage {
   readonly next: string | undefined;
 }
 
+type UserEdit = UserChange & { readonly password?: string | undefined };
+
 export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled"> {
   readonly name: string;
   readonly password: string;
@@ -80,63 +82,23 @@ export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDis
  * All need a key with full access, except where said.
  * @throws {DepositoError} `forbidden`; `key-not-found`: no such user; `invalid-body`, also for an unknown policy
  */
-export interface UserOperations extends ServiceAccountOperations {
-  /** By name, without people from a provider. A user sees only itself, and another restricted key sees nobody. */
-  list(grant: Grant): Promise<readonly StoredUser[]>;
-  /** Those of `list`, and those people, whose names follow `after`, as many as one response should hold. */
-  page(grant: Grant, after?: string): Promise<UserPage>;
-  /** A user may ask for itself. */
-  get(grant: Grant, name: string): Promise<User>;
-  /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
-  can(grant: Grant, question: AccessQuestion): Promise<AccessAnswer>;
-  /** @throws {DepositoError} `name-taken`, `limit-reached` */
-  add(grant: Grant, user: NewUser, context?: SettingContext): Promise<User>;
-  set(
-    grant: Grant,
-    name: string,
-    change: UserChange & { readonly password?: string | undefined },
-    context?: SettingContext,
-  ): Promise<User>;
-  /** Removes the user's service accounts too. */
-  remove(grant: Grant, name: string, context?: SettingContext): Promise<void>;
-  /**
-   * For the user itself. Ends its sessions. The current password is needed because a session may have been left open.
-   * @throws {DepositoError} `forbidden` if that is wrong, `too-many-requests`
-   */
-  changePassword(
-    grant: Grant,
-    passwords: { readonly current: string; readonly password: string },
-    sender: Sender | undefined,
-    context?: SettingContext,
-  ): Promise<void>;
-  /**
-   * Needs no grant: the caller has verified what the provider says. Creates or updates the person's row, which keeps
-   * those of the policies that exist.
-   * @throws {DepositoError} `forbidden`, with a message for the person: no policy, or disabled; `limit-reached`
-   */
-  signInExternal(signIn: ExternalSignIn): Promise<Grant>;
-  /** What the token of that sign-in must carry, so that it gains nothing from a later one. */
-  limitsOfSignIn(grant: Grant, signIn: Vouched): SignInLimits;
-  /** For any key: makes its session tokens invalid on every node. */
-  endSessions(grant: Grant, context?: SettingContext): Promise<void>;
-  /** Whether the cluster's level has links that are signed with temporary keys. */
-  canEndLinks(): boolean;
-  /** For any key: ends the share links that nodes have made for it. */
-  endLinks(grant: Grant, context?: SettingContext): Promise<void>;
-}
+export type UserOperations = ReturnType<typeof userOperations>;
 
 type Options = ServiceOptions & KeySecretOptions & ListingOptions & { readonly guesses: GuessLimit };
 
 const reusedKeyMessage =
   "Idempotency-Key: this value was used with another password, or the password has been changed since; send a new value";
 
-export function userOperations(options: Options): UserOperations {
+export function userOperations(options: Options) {
   const { replication } = options;
   const { catalog } = replication;
   return {
     ...serviceAccountOperations(options),
-    list: async (grant) => (await readUsers(options, grant, { withExternal: false })).map(storedUser),
-    async page(grant, after = "") {
+    /** By name, without people from a provider. A user sees only itself, and another restricted key sees nobody. */
+    list: async (grant: Grant): Promise<readonly StoredUser[]> =>
+      (await readUsers(options, grant, { withExternal: false })).map(storedUser),
+    /** Those of `list`, and those people, whose names follow `after`, as many as one response should hold. */
+    async page(grant: Grant, after = ""): Promise<UserPage> {
       const users: User[] = [];
       let bytes = 0;
       for (const key of (await readUsers(options, grant, { withExternal: true })).filter(
@@ -151,24 +113,38 @@ export function userOperations(options: Options): UserOperations {
       }
       return { users, next: undefined };
     },
-    async get(grant, name) {
+    /** A user may ask for itself. */
+    async get(grant: Grant, name: string): Promise<User> {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
       return describeUser(catalog, grant, requireUser(catalog, grant, name));
     },
-    can: async (grant, question) => checkAccess(catalog, grant, question, options.clock.wallMs()),
-    add: (grant, user, context = {}) => addUser(options, grant, user, context),
-    async set(grant, name, change, context = {}) {
+    /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
+    can: async (grant: Grant, question: AccessQuestion) =>
+      checkAccess(catalog, grant, question, options.clock.wallMs()),
+    /** @throws {DepositoError} `name-taken`, `limit-reached` */
+    add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
+    async set(grant: Grant, name: string, change: UserEdit, context: SettingContext = {}): Promise<User> {
       requireFullAccess(grant, "manage users");
       await editUser(options, grant, requireUser(catalog, grant, name), change, context);
       return describeUser(catalog, grant, requireUser(catalog, grant, name));
     },
-    async remove(grant, name, context = {}) {
+    /** Removes the user's service accounts too. */
+    async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
       requireFullAccess(grant, "manage users");
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
       await removeWithAccounts(options, grant, user, context);
     },
-    async changePassword(grant, { current, password }, sender, context = {}) {
+    /**
+     * For the user itself. Ends its sessions. The current password is needed because a session may have been left open.
+     * @throws {DepositoError} `forbidden` if that is wrong, `too-many-requests`
+     */
+    async changePassword(
+      grant: Grant,
+      { current, password }: { readonly current: string; readonly password: string },
+      sender: Sender | undefined,
+      context: SettingContext = {},
+    ): Promise<void> {
       const { key } = grant;
       if (grant.isRoot) throw forbidden("not change its password: start the server with another root password");
       if (!key?.isUser) throw forbidden("not change a password, because it is no user");
@@ -189,15 +165,24 @@ export function userOperations(options: Options): UserOperations {
       if (wasChanged) return;
       await editUser(options, grant, key, { password }, context);
     },
-    signInExternal: (signIn) => signInExternal(options, signIn),
-    limitsOfSignIn: (grant, signIn) => limitsOfSignIn(catalog, grant, signIn),
-    canEndLinks: () => hasFeature(readLevel(catalog), "accounts"),
-    async endLinks(grant, context = {}) {
+    /**
+     * Needs no grant: the caller has verified what the provider says. Creates or updates the person's row, which keeps
+     * those of the policies that exist.
+     * @throws {DepositoError} `forbidden`, with a message for the person: no policy, or disabled; `limit-reached`
+     */
+    signInExternal: (signIn: ExternalSignIn) => signInExternal(options, signIn),
+    /** What the token of that sign-in must carry, so that it gains nothing from a later one. */
+    limitsOfSignIn: (grant: Grant, signIn: Vouched) => limitsOfSignIn(catalog, grant, signIn),
+    /** Whether the cluster's level has links that are signed with temporary keys. */
+    canEndLinks: (): boolean => hasFeature(readLevel(catalog), "accounts"),
+    /** For any key: ends the share links that nodes have made for it. */
+    async endLinks(grant: Grant, context: SettingContext = {}): Promise<void> {
       requireAccountsLevel(catalog, "links that can be ended");
       const { clientId, keyId } = grant;
       await proposeSetting(replication, { type: "end-sessions", clientId, keyId, ofLinks: true }, context, grant);
     },
-    async endSessions(grant, context = {}) {
+    /** For any key: makes its session tokens invalid on every node. */
+    async endSessions(grant: Grant, context: SettingContext = {}): Promise<void> {
       requireUserLevel(catalog);
       await proposeSetting(
         replication,
@@ -246,7 +231,7 @@ async function editUser(
   options: Options,
   grant: Grant,
   user: AccessKey,
-  { password, ...change }: Parameters<UserOperations["set"]>[2],
+  { password, ...change }: UserEdit,
   context: SettingContext,
 ): Promise<void> {
   const { replication } = options;

@@ -20,9 +20,10 @@ import type { ClusterKeys } from "../../encryption/types.ts";
 import { fileToCopy } from "../modify/move-copy.ts";
 import type { PreviousAttempt } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
+import type { FileOperations } from "../request/file-requests.ts";
 import type { RequestContext } from "../types.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
-import { changeOne, depositOne, type FileOperations, settleEach, unbatchedOperations } from "./unbatched.ts";
+import { changeOne, depositOne, settleEach, unbatchedOperations } from "./unbatched.ts";
 
 /**
  * Limits on the S3 version moves in one batch. They copy concurrently, and each copy is an orphaned blob until the last

@@ -6,12 +6,9 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { Body } from "../request/file-requests.ts";
-import type { Service } from "../service.ts";
+import type { Body, FileOperations } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
-
-export type FileOperations = Pick<Service, "deposit" | "edit" | "remove">;
 
 /** Proposes each change as its own log entry. The changes run concurrently, so they still share Raft round trips. */
 export function unbatchedOperations(service: FileOperations): BatchOperations {
@@ -43,7 +40,7 @@ export async function settleEach<Item, Value>(
 }
 
 export async function depositOne(
-  service: Pick<Service, "deposit">,
+  service: FileOperations,
   context: RequestContext,
   { bytes, declaredSha256, ...file }: SmallDeposit,
 ): Promise<DepositResult> {

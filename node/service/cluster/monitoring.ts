@@ -1,9 +1,7 @@
 /** What a monitoring system reads besides the cluster's status. All of it works without a majority. */
 
-import type { ClientId } from "../../base/ids.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { cappedReplicaCount } from "../../catalog/placement/replica-count.ts";
-import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Signers } from "../access/signers.ts";
@@ -24,24 +22,17 @@ export interface Capacity {
   readonly usable: Space;
 }
 
-export interface Monitoring {
-  /** Like `Service.signer`. Without a majority, when metrics are needed most, it trusts this node's catalog. */
-  signer(accessKey: string): Promise<Signer | undefined>;
-  /** The client that has the root key, if there is one. */
-  rootClient(): ClientId | undefined;
-  capacity(status: Pick<ClusterStatus, "nodes">): Capacity;
-  webhooks(): readonly WebhookFigures[];
-}
+export type Monitoring = ReturnType<typeof monitoring>;
 
 export function monitoring(
   { replication, limits, defaultReplicas }: Pick<ServiceOptions, "replication" | "limits" | "defaultReplicas">,
   signers: Pick<Signers, "observer">,
-): Monitoring {
+) {
   return {
-    signer: (accessKey) => signers.observer(accessKey),
-    rootClient: () => readRootKey(replication.catalog)?.clientId,
-    webhooks: () => webhookFigures({ replication }),
-    capacity({ nodes }) {
+    /** Like `Service.signer`. Without a majority, when metrics are needed most, it trusts this node's catalog. */
+    signer: (accessKey: string): Promise<Signer | undefined> => signers.observer(accessKey),
+    webhooks: (): readonly WebhookFigures[] => webhookFigures({ replication }),
+    capacity({ nodes }: Pick<ClusterStatus, "nodes">): Capacity {
       const members = nodes.map(({ member }) => member);
       const disks = nodes.flatMap(({ member, state, status }) =>
         state === "up" && status !== undefined ? { member, ...spaceOf(status) } : [],

@@ -10,6 +10,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { FileCursor } from "../types.ts";
 
 export interface PlainCount {
   /** Current files, and noncurrent versions. */
@@ -18,12 +19,9 @@ export interface PlainCount {
   bytes: number;
 }
 
-/** The last file that a page has covered. */
-export type PlainFilesCursor = Pick<FileRecord, "clientId" | "name">;
-
 export interface PlainFilesPage extends Readonly<PlainCount> {
   readonly run: EncryptionRun | undefined;
-  readonly next: PlainFilesCursor | undefined;
+  readonly next: FileCursor | undefined;
 }
 
 /** As for the usage: a few tenths of a second of work. */
@@ -42,14 +40,14 @@ export function countPlain(count: PlainCount, { ended, blob }: FileRecord): void
 /** Counts one page of all clients' files. The caller adds up the pages. @throws {DepositoError} `no-quorum` */
 export async function countPlainFiles(
   { replication, clients }: ServiceOptions,
-  after: PlainFilesCursor | undefined,
+  after: FileCursor | undefined,
 ): Promise<PlainFilesPage> {
   await replication.barrier();
   const count = { files: 0, versions: 0, bytes: 0 };
   // Read first, so that a run that has ended is never shown beside files that it has encrypted since.
   const run = readEncryptionRun(replication.catalog);
   const range = allFilesRange(after && fileKey(after.clientId, after.name));
-  const scan = { signal: new AbortController().signal, range, read: (row: Row) => row };
+  const scan = { range, read: (row: Row) => row };
   let seen = 0;
   for await (const rows of throttledScan({ replication, throttle: clients.urgentThrottle }, scan))
     for (const row of rows) {

@@ -6,14 +6,12 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { lockNeedsVersioning } from "../../catalog/apply/decide-folders.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
-import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
+import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { PublicationSettings } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import type { FileEncryption } from "../../encryption/types.ts";
 import { encryptionFor } from "../deposit/choose-encryption.ts";
 import type { Grant } from "../request/grant.ts";
 import { refusalOf, requireConfigure, requireDeposit, requireFullAccess } from "../request/permissions.ts";
@@ -33,58 +31,51 @@ import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
 
 /** Bucket names include the trailing `/`. Reads use the local catalog. */
-export interface BucketOperations {
-  /** Returns the bucket's folder row. The caller decides how much of it the key may see. */
-  row(grant: Grant, bucket: string): Folder | undefined;
-  /** Returns the bucket's settings, empty if it has none. The caller decides how much of them the key may see. */
-  settings(grant: Grant, bucket: string): BucketSettings;
-  /** The period in force: the bucket's, or else the store's. 0 means never. */
-  idleUploadsMs(grant: Grant, bucket: string): number;
-  /** The names of the webhooks to which the client's buckets may subscribe. */
-  webhooks(grant: Grant): readonly string[];
-  /** Whether the cluster's level allows encrypted objects. */
-  allowsEncryption(): boolean;
-  /** The encryption of a new object whose request asks for none. @throws as `ClusterKeys.current` does */
-  defaultEncryption(grant: Grant, name: FileName): FileEncryption | undefined;
-  /** Returns the publications of the bucket and of its subfolders. */
-  publications(grant: Grant, bucket: string): readonly PublicationSettings[];
-  /** Whether the key covers the bucket, and the bucket exists even without files. */
-  isConfigured(grant: Grant, bucket: string): boolean;
-  /** Whether an earlier attempt of the request has created a bucket. */
-  wasCreated(context: SettingContext): boolean;
-  /**
-   * Does nothing if the bucket already has settings.
-   * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
-   */
-  create(grant: Grant, bucket: string, wanted: NewBucket, context?: CreateBucketContext): Promise<void>;
-  /** @throws {DepositoError} `forbidden`; `precondition-failed` if MinIO's keys would hide an object */
-  set(grant: Grant, bucket: string, change: BucketChange, context?: SettingContext): Promise<void>;
-  /**
-   * Returns false if the change is refused because object lock requires versioning to be enabled.
-   * @throws the same errors as `RuleOperations.set`
-   */
-  setVersioning(grant: Grant, bucket: string, change: VersioningChange, context?: SettingContext): Promise<boolean>;
-  /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */
-  remove(grant: Grant, bucket: string, context?: DeleteBucketContext): Promise<boolean>;
-}
+export type BucketOperations = ReturnType<typeof bucketOperations>;
 
-export function bucketOperations(options: FolderOptions): BucketOperations {
+export function bucketOperations(options: FolderOptions) {
   const { catalog } = options.replication;
   return {
-    row: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket),
-    settings: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket)?.settings ?? {},
-    idleUploadsMs: ({ clientId }, bucket) => idleUploadsMsOf(catalog, clientId, bucket),
-    webhooks: ({ clientId }) => readWebhooks(catalog).flatMap((each) => (each.clientId === clientId ? each.name : [])),
-    allowsEncryption: () => hasFeature(readLevel(catalog), "encryption"),
-    defaultEncryption: (grant, name) => encryptionFor(options, grant, name),
-    publications: ({ clientId }, bucket) =>
+    /** Returns the bucket's folder row. The caller decides how much of it the key may see. */
+    row: ({ clientId }: Grant, bucket: string) => readFolder(catalog, clientId, bucket),
+    /** Returns the bucket's settings, empty if it has none. The caller decides how much of them the key may see. */
+    settings: ({ clientId }: Grant, bucket: string): BucketSettings =>
+      readFolder(catalog, clientId, bucket)?.settings ?? {},
+    /** The period in force: the bucket's, or else the store's. 0 means never. */
+    idleUploadsMs: ({ clientId }: Grant, bucket: string) => idleUploadsMsOf(catalog, clientId, bucket),
+    /** The names of the webhooks to which the client's buckets may subscribe. */
+    webhooks: ({ clientId }: Grant) =>
+      readWebhooks(catalog).flatMap((each) => (each.clientId === clientId ? each.name : [])),
+    /** Whether the cluster's level allows encrypted objects. */
+    allowsEncryption: (): boolean => hasFeature(readLevel(catalog), "encryption"),
+    /** The encryption of a new object whose request asks for none. @throws as `ClusterKeys.current` does */
+    defaultEncryption: (grant: Grant, name: FileName) => encryptionFor(options, grant, name),
+    /** Returns the publications of the bucket and of its subfolders. */
+    publications: ({ clientId }: Grant, bucket: string) =>
       foldersIn(catalog, clientId, bucket).flatMap(({ publication }) => publication ?? []),
-    isConfigured: (grant, bucket) => grant.covers(bucket) && isConfigured(catalog, grant.clientId, bucket),
-    wasCreated: ({ idempotency }) => (idempotency?.storedResponse(catalog)?.type ?? "refused") !== "refused",
-    create: (grant, bucket, wanted, context = {}) => createBucket(options, grant, bucket, wanted, context),
-    set: (grant, bucket, change, context = {}) => setBucket(options, grant, bucket, change, context),
-    setVersioning: (grant, bucket, change, context = {}) => setVersioning(options, grant, bucket, change, context),
-    async remove(grant, bucket, context = {}) {
+    /** Whether the key covers the bucket, and the bucket exists even without files. */
+    isConfigured: (grant: Grant, bucket: string): boolean =>
+      grant.covers(bucket) && isConfigured(catalog, grant.clientId, bucket),
+    /** Whether an earlier attempt of the request has created a bucket. */
+    wasCreated: ({ idempotency }: SettingContext): boolean =>
+      (idempotency?.storedResponse(catalog)?.type ?? "refused") !== "refused",
+    /**
+     * Does nothing if the bucket already has settings.
+     * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
+     */
+    create: (grant: Grant, bucket: string, wanted: NewBucket, context: CreateBucketContext = {}) =>
+      createBucket(options, grant, bucket, wanted, context),
+    /** @throws {DepositoError} `forbidden`; `precondition-failed` if MinIO's keys would hide an object */
+    set: (grant: Grant, bucket: string, change: BucketChange, context: SettingContext = {}) =>
+      setBucket(options, grant, bucket, change, context),
+    /**
+     * Returns false if the change is refused because object lock requires versioning to be enabled.
+     * @throws the same errors as `RuleOperations.set`
+     */
+    setVersioning: (grant: Grant, bucket: string, change: VersioningChange, context: SettingContext = {}) =>
+      setVersioning(options, grant, bucket, change, context),
+    /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */
+    async remove(grant: Grant, bucket: string, context: DeleteBucketContext = {}): Promise<boolean> {
       if (!grant.may("bucket", bucket))
         throw refusalOf(grant, "bucket", bucket, `${grant.limit} in ${grant.folders.join(", ") || "buckets"}`);
       return await deleteBucket(options, grant, bucket, context);

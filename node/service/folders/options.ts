@@ -3,23 +3,17 @@
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import type { FileName } from "../../catalog/model/names.ts";
-import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { WallMs } from "../../catalog/model/types.ts";
 import type { RulesChange } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
+import type { FileOperations } from "../request/file-requests.ts";
 import type { SettingContext } from "../request/propose-once.ts";
-import type { DepositResult, RemoveRequest, RemoveResult } from "../types.ts";
 
 export interface FolderOptions extends ServiceOptions {
   readonly throttle: Throttle;
   readonly ticks: TickLimiter;
   /** File operations, used for the bucket marker files of level 3. */
-  readonly files: {
-    deposit(request: DepositRequest): Promise<DepositResult>;
-    edit(request: EditRequest): Promise<FileRecord>;
-    remove(name: FileName, request: RemoveRequest): Promise<RemoveResult>;
-  };
+  readonly files: FileOperations;
 }
 
 export interface NewBucket extends Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs"> {

@@ -3,7 +3,6 @@
  * `VersionExpiry` would delete or re-replicate.
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { defaultEncryption } from "../../catalog/folders/encryption.ts";
@@ -20,7 +19,6 @@ import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import type { Row } from "../../catalog/tables/read-rows.ts";
 import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
@@ -123,9 +121,10 @@ async function planVersions(
 ): Promise<RulesPlan["versions"]> {
   const nowMs = options.clock.wallMs();
   const versions = { deleted: 0, bytes: 0, shortened: 0 };
-  const { clientId, folder, before, after } = request;
+  const { clientId, folder, before, after, isAborted } = request;
+  const pagesOf = (range: KeyRange) => throttledScan(options, { range, isAborted, read: (row) => row });
   const newer = new NewerEntries(options.replication.catalog, clientId, after.rules);
-  for await (const entry of noncurrentEntries((range) => pagesOf(options, request, range), clientId, folder)) {
+  for await (const entry of noncurrentEntries(pagesOf, clientId, folder)) {
     if (entry.type === "marker") {
       newer.keep(entry);
       continue;
@@ -165,20 +164,9 @@ export async function* recordsUnder(
   { clientId, isAborted }: Pick<PlanRequest, "clientId" | "isAborted">,
   prefix: string,
 ): AsyncGenerator<FileRecord> {
-  for await (const rows of pagesOf(options, { isAborted }, fileRange(clientId, prefix, undefined)))
-    yield* rows.map((row) => listedFile(clientId, row));
-}
-
-async function* pagesOf(
-  options: Options,
-  { isAborted }: Pick<PlanRequest, "isAborted">,
-  range: KeyRange,
-): AsyncGenerator<readonly Row[]> {
-  const scan = { signal: new AbortController().signal, range, read: (row: Row) => row };
-  for await (const page of throttledScan(options, scan)) {
-    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
-    yield page;
-  }
+  const range = fileRange(clientId, prefix, undefined);
+  for await (const files of throttledScan(options, { range, isAborted, read: (row) => listedFile(clientId, row) }))
+    yield* files;
 }
 
 type Tally = { files: number; bytes: number };

@@ -25,12 +25,11 @@ import {
 } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { compareNames, type FileName } from "../../catalog/model/names.ts";
-import type { FileRecord, ServerSealKind } from "../../catalog/model/types.ts";
+import type { ServerSealKind } from "../../catalog/model/types.ts";
 import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
-  type FileRules,
   type FolderRules,
   patchRules,
   type Rules,
@@ -49,6 +48,7 @@ import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
+import type { NamedFile } from "../versions/s3-find.ts";
 import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
@@ -72,81 +72,51 @@ export interface ChangePlan extends RulesPlan {
 type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
 
 /** `list` and all changes require the action `configure` on the folder or bucket. */
-export interface RuleOperations {
-  /**
-   * Lists the rules that the key may change, in folder order; with `bucket`, only that bucket's.
-   * @throws {DepositoError} `forbidden`
-   */
-  list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]>;
-  /** Lists, in folder order, the rules that apply to some name that the key covers. */
-  visibleTo(grant: Grant): Promise<readonly FolderRules[]>;
-  /** The replica count of a new file to which neither a request nor a rule gives one. */
-  defaultReplicas(): number;
-  /** How the store encrypts a new file to which no rule applies. */
-  defaultEncryption(): ServerSealKind | undefined;
-  /**
-   * @throws {DepositoError} `forbidden`, `replicas-out-of-range`, `limit-reached`; `precondition-failed` from the gate
-   * in `catalog/folders/periods.ts`; those of `requireCanEncrypt`
-   */
-  set(grant: Grant, folder: string, change: RulesChange, context?: RulesContext): Promise<FolderRules>;
-  /**
-   * A dry run of `set`. It accepts an earlier expiry, in order to report it.
-   * @throws the same errors as `set`; `upload-aborted` if the client disconnects
-   */
-  plan(
-    grant: Grant,
-    folder: string,
-    change: RulesChange,
-    context?: Pick<SettingContext, "isAborted">,
-  ): Promise<ChangePlan>;
-  /**
-   * Replaces the rules of all folders in a bucket atomically. `change` is called again if the rules changed
-   * concurrently.
-   * @throws the same errors as `set`, and any error from `change`
-   */
-  replace(grant: Grant, bucket: string, change: BucketRulesChange, context?: ReplacementContext): Promise<void>;
-  /**
-   * Makes the bucket keep replaced and deleted files for at least `trashMs`. It never shortens a period.
-   * @throws the same errors as `set`
-   */
-  lengthenTrash(grant: Grant, bucket: FileName, trashMs: number, context: SettingContext): Promise<void>;
-  /**
-   * Takes a renamed folder's rules along; see `move-rules.ts`. A restricted key is told that they stay.
-   * @throws the same errors as `set`
-   */
-  move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult>;
-  /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. There are none below level 6. */
-  reportableToS3(grant: Grant, bucket: string): readonly FolderRules[];
-  /** Returns the rules that apply to a file, according to the local catalog. */
-  of(file: Pick<FileRecord, "clientId" | "name">): FileRules;
-  /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
-  replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
-  /** Returns the highest count that a file of this name may be given, and how many of those replicas nodes can hold. */
-  maxReplicasOf(file: Pick<FileRecord, "clientId" | "name">): { readonly total: number; readonly onNodes: number };
-}
+export type RuleOperations = ReturnType<typeof ruleOperations>;
 
-export function ruleOperations(options: FolderOptions): RuleOperations {
-  const maxReplicasOf: RuleOperations["maxReplicasOf"] = (file) => {
+export function ruleOperations(options: FolderOptions) {
+  const maxReplicasOf = (file: NamedFile) => {
     const { catalog } = options.replication;
     const members = options.replication.members();
     const remote = remoteByRule(catalog, rulesOf(catalog, file));
     return { total: maxReplicaCount(members, remote), onNodes: maxReplicaCount(members, undefined) };
   };
-  const visibleTo: RuleOperations["visibleTo"] = async (grant) =>
+  const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
     rulesIn(await allFolders(options.replication.catalog, grant.clientId)).filter(({ folder }) =>
       grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own)),
     );
   return {
-    async list(grant, bucket) {
+    /**
+     * Lists the rules that the key may change, in folder order; with `bucket`, only that bucket's.
+     * @throws {DepositoError} `forbidden`
+     */
+    async list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]> {
       requireConfigure(grant, bucket, rulesAction);
       if (bucket !== undefined) return bucketRules(options, grant, bucket);
       return (await allRules(options, grant)).filter(({ folder }) => grant.may("configure", folder));
     },
+    /** Lists, in folder order, the rules that apply to some name that the key covers. */
     visibleTo,
+    /** The replica count of a new file to which neither a request nor a rule gives one. */
     defaultReplicas: () => defaultCount(options),
-    defaultEncryption: () => readStoreSettings(options.replication.catalog).encryption,
-    set: (grant, folder, change, context = {}) => setRules(options, grant, folder, change, context),
-    async plan(grant, folder, change, { isAborted } = {}) {
+    /** How the store encrypts a new file to which no rule applies. */
+    defaultEncryption: (): ServerSealKind | undefined => readStoreSettings(options.replication.catalog).encryption,
+    /**
+     * @throws {DepositoError} `forbidden`, `replicas-out-of-range`, `limit-reached`; `precondition-failed` from the gate
+     * in `catalog/folders/periods.ts`; those of `requireCanEncrypt`
+     */
+    set: (grant: Grant, folder: string, change: RulesChange, context: RulesContext = {}) =>
+      setRules(options, grant, folder, change, context),
+    /**
+     * A dry run of `set`. It accepts an earlier expiry, in order to report it.
+     * @throws the same errors as `set`; `upload-aborted` if the client disconnects
+     */
+    async plan(
+      grant: Grant,
+      folder: string,
+      change: RulesChange,
+      { isAborted }: Pick<SettingContext, "isAborted"> = {},
+    ): Promise<ChangePlan> {
       const { clientId } = grant;
       const kept = await checkChange(options, grant, folder, change, { acceptsEarlierExpiry: true });
       // The plan counts the files and their bytes.
@@ -160,15 +130,29 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       const after = { rules: withChange(options, rules, folder, change), kept };
       return { ...(await planRules(options, { clientId, folder, before, after, isAborted })), expiresEarlier };
     },
-    replace: (grant, bucket, change, context = {}) => replaceRules(options, grant, bucket, change, context),
-    async lengthenTrash(grant, bucket, trashMs, context) {
+    /**
+     * Replaces the rules of all folders in a bucket atomically. `change` is called again if the rules changed
+     * concurrently.
+     * @throws the same errors as `set`, and any error from `change`
+     */
+    replace: (grant: Grant, bucket: string, change: BucketRulesChange, context: ReplacementContext = {}) =>
+      replaceRules(options, grant, bucket, change, context),
+    /**
+     * Makes the bucket keep replaced and deleted files for at least `trashMs`. It never shortens a period.
+     * @throws the same errors as `set`
+     */
+    async lengthenTrash(grant: Grant, bucket: FileName, trashMs: number, context: SettingContext): Promise<void> {
       const { catalog } = options.replication;
       const inForce = () => rulesOf(catalog, { clientId: grant.clientId, name: bucket });
       const change: BucketRulesChange = (rules) =>
         withTrash(readLevel(catalog), rules, bucket, { inForce: inForce(), trashMs });
       if (trashMsOf(inForce()) < trashMs) await replaceRules(options, grant, bucket, change, context);
     },
-    move(grant, request) {
+    /**
+     * Takes a renamed folder's rules along; see `move-rules.ts`. A restricted key is told that they stay.
+     * @throws the same errors as `set`
+     */
+    move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult> {
       const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true } as const;
       const access: RulesAccess = {
         read: () => visibleTo(grant),
@@ -176,17 +160,21 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       };
       return moveRules(options, grant, access, request);
     },
-    reportableToS3(grant, bucket) {
+    /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. There are none below level 6. */
+    reportableToS3(grant: Grant, bucket: string): readonly FolderRules[] {
       const { catalog } = options.replication;
       // A node of an earlier release would take them into the configuration if they were put back, and shorten periods.
       if (!hasFeature(readLevel(catalog), "separatePeriods")) return [];
       return rulesIn(foldersAround(catalog, grant.clientId, bucket));
     },
-    of: (file) => rulesOf(options.replication.catalog, file),
-    replicasOf(file) {
+    /** Returns the rules that apply to a file, according to the local catalog. */
+    of: (file: NamedFile) => rulesOf(options.replication.catalog, file),
+    /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
+    replicasOf(file: NamedFile): number | undefined {
       const { replicas } = rulesOf(options.replication.catalog, file);
       return replicas && Math.min(replicas, maxReplicasOf(file).total);
     },
+    /** Returns the highest count that a file of this name may be given, and how many of those replicas nodes can hold. */
     maxReplicasOf,
   };
 }

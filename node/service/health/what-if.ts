@@ -89,13 +89,9 @@ async function clientFiles(
   const { clientId } = grant;
   const scope = grant.mayAnywhere("list") ? scanScope(options.replication.catalog, grant, "") : undefined;
   if (scope === undefined) return { files, folders, names };
-  const scan = {
-    signal: new AbortController().signal,
-    range: fileRange(clientId, scope.prefix, undefined),
-    read: (row: Row) => listedFile(clientId, row),
-  };
+  const range = fileRange(clientId, scope.prefix, undefined);
+  const scan = { range, isAborted, read: (row: Row) => listedFile(clientId, row) };
   for await (const page of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
-    if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const file of page) {
       const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members)];
       if (counted.short === 0) continue;

@@ -4,14 +4,13 @@ import { activityLagMs } from "../../catalog/folders/idle-uploads.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { EditRequest } from "../request/file-requests.ts";
+import type { FileOperations } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 
 export interface KeepActiveOptions extends Pick<ServiceOptions, "replication" | "clock" | "logger"> {
-  readonly files: { edit(request: EditRequest): Promise<FileRecord> };
+  readonly files: Pick<FileOperations, "edit">;
 }
 
 /** A file that is younger than this at each check never lags by more than `activityLagMs`, even if a renewal fails. */

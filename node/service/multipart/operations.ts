@@ -11,33 +11,27 @@ import type { Grant } from "../request/grant.ts";
 import { maskTags } from "../request/masked-tags.ts";
 import { uploadsTo } from "./find-uploads.ts";
 import { type KeepActiveOptions, keepActive } from "./keep-active.ts";
-import { listUploads, type UploadListRequest, type UploadPage } from "./list-uploads.ts";
+import { listUploads, type UploadListRequest } from "./list-uploads.ts";
 
-export interface MultipartOperations {
-  /** Whether a new upload gets the sorted names of `multipart-names.ts`. */
-  sortsUploads(): boolean;
-  list(request: UploadListRequest): Promise<UploadPage>;
-  /** Whether any key of the grant's client has an open upload to the folder. */
-  hasOpenUpload(grant: Grant, folder: string): Promise<boolean>;
-  /** The conditions to store in an upload's file, which is plain. Call it after the read barrier. */
-  conditionsToStore(grant: Grant, name: FileName, preconditions: Preconditions): Preconditions;
-  /** See `keep-active.ts`. */
-  keepActive<T>(grant: Grant, upload: FileName, work: () => Promise<T>): Promise<T>;
-}
+export type MultipartOperations = ReturnType<typeof multipartOperations>;
 
 export function multipartOperations(
   options: KeepActiveOptions & Pick<ServiceOptions, "clusterKeys"> & { readonly ticks: TickLimiter },
-): MultipartOperations {
+) {
   const { replication, ticks } = options;
   return {
-    sortsUploads: () => hasFeature(readLevel(replication.catalog), "uploadsByBucket"),
-    list: (request) => listUploads({ catalog: replication.catalog, ticks }, request),
-    async hasOpenUpload({ clientId }, folder) {
+    /** Whether a new upload gets the sorted names of `multipart-names.ts`. */
+    sortsUploads: (): boolean => hasFeature(readLevel(replication.catalog), "uploadsByBucket"),
+    list: (request: UploadListRequest) => listUploads({ catalog: replication.catalog, ticks }, request),
+    /** Whether any key of the grant's client has an open upload to the folder. */
+    async hasOpenUpload({ clientId }: Grant, folder: string): Promise<boolean> {
       for await (const upload of uploadsTo(replication.catalog, clientId, folder))
         if (uploadOutcomeOf(upload) === undefined) return true;
       return false;
     },
-    conditionsToStore: (grant, name, preconditions) => maskTags(options, { grant, name, preconditions }),
-    keepActive: (grant, upload, work) => keepActive(options, grant, upload, work),
+    /** The conditions to store in an upload's file, which is plain. Call it after the read barrier. */
+    conditionsToStore: (grant: Grant, name: FileName, preconditions: Preconditions) =>
+      maskTags(options, { grant, name, preconditions }),
+    keepActive: <T>(grant: Grant, upload: FileName, work: () => Promise<T>) => keepActive(options, grant, upload, work),
   };
 }

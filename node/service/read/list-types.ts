@@ -15,7 +15,7 @@ export interface ListRequest {
   /** Includes hidden names. For the API code that created those files. */
   readonly withHidden?: boolean;
   /** Whether the client has disconnected. If omitted, the listing always runs to completion. */
-  isAborted?(): boolean;
+  readonly isAborted?: (() => boolean) | undefined;
 }
 export interface ListPage {
   readonly records: readonly FileRecord[];

@@ -22,6 +22,7 @@ import {
   subfolderRange,
 } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { type ScanScope, scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
@@ -144,16 +145,10 @@ async function* entriesOf(
 async function* storedFolders(
   read: CatalogReader["range"],
   request: ListRequest,
-  { from, before }: KeyRange,
+  range: KeyRange,
 ): AsyncGenerator<readonly ListEntry[]> {
-  const limit = Math.min(request.limit + 1, maxRowsPerRead);
-  for (let next = from; ; ) {
-    const rows = await read({ from: next, before, limit });
+  for await (const rows of rangePages({ catalog: { range: read } }, range, Math.min(request.limit + 1, maxRowsPerRead)))
     yield rows.map(({ key }) => ({ type: "group", prefix: subfolderOfKey(key) }));
-    const lastKey = rows.at(-1)?.key;
-    if (rows.length < limit || lastKey === undefined) return;
-    next = keyAfter(lastKey);
-  }
 }
 
 /** The files and groups in a range of file rows. */

@@ -2,7 +2,6 @@
  * Sums the number and size of a client's files under a prefix, in total and per folder, by a throttled catalog scan.
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
@@ -43,14 +42,10 @@ export async function usage(
   const folders = new Map<string, FolderUsage>();
   const page = (next?: string): UsagePage => ({ ...sum, folders: [...folders.values()], next });
   if (scope === undefined) return page();
-  const scan = {
-    signal: new AbortController().signal,
-    range: fileRange(clientId, scope.prefix, request.after),
-    read: (row: Row) => listedFile(clientId, row),
-  };
+  const range = fileRange(clientId, scope.prefix, request.after);
+  const scan = { range, isAborted: request.isAborted, read: (row: Row) => listedFile(clientId, row) };
   let last: string | undefined;
   for await (const files of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
-    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const file of files) {
       const prefix = groupOf(file.name, request);
       const exceedsLimit = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;

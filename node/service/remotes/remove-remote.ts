@@ -110,7 +110,7 @@ async function findRules(
     const isNamed = decodeFolder(folder, value).rules?.remote === id;
     return isNamed ? { clientId: uuidText(Buffer.from(key), 1) as ClientId, folder } : undefined;
   };
-  const scan = { signal: new AbortController().signal, range: prefixRange(Buffer.of(table.folder)), read };
+  const scan = { range: prefixRange(Buffer.of(table.folder)), read };
   for await (const page of throttledScan({ replication, throttle: clients.urgentThrottle }, scan))
     if (found.push(...page) >= count) break;
   return found.slice(0, count);

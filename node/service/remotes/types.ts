@@ -2,6 +2,7 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
@@ -9,11 +10,6 @@ import type { MembershipContext } from "../request/propose-once.ts";
 export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
 export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;
 export type SettingsChange = Partial<RemoteSettings>;
-
-interface FilesAndBytes {
-  readonly files: number;
-  readonly bytes: number;
-}
 
 export interface ConnectionChange extends Pick<RemoteRecord, "addressing"> {
   readonly region?: string | undefined;
@@ -40,8 +36,8 @@ export interface RemoteChange extends ConnectionChange {
 export interface RemoteSummary {
   readonly record: RemoteRecord;
   /** Files and versions that have a replica there, and those that wait for their upload. */
-  readonly stored: FilesAndBytes;
-  readonly pending: FilesAndBytes;
+  readonly stored: FilesAtStake;
+  readonly pending: FilesAtStake;
   /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or an unknown backup may need them. */
   readonly leavesObjects: boolean;
 }
@@ -61,8 +57,8 @@ export interface RemovalRequest extends MembershipContext {
 export interface Removal {
   readonly name: string;
   readonly state: RemoteRecord["state"] | "removed";
-  readonly stored: FilesAndBytes;
-  readonly onlyThere: FilesAndBytes;
+  readonly stored: FilesAtStake;
+  readonly onlyThere: FilesAtStake;
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
   readonly neededBytes: number;
   readonly freeBytes: number;
@@ -72,7 +68,7 @@ export interface Removal {
   readonly rules: readonly { readonly clientId: ClientId; readonly folder: string }[];
 }
 
-export interface VerifiedPage extends FilesAndBytes {
+export interface VerifiedPage extends FilesAtStake {
   readonly damagedFiles: number;
   readonly backups: number;
   readonly damagedBackups: number;

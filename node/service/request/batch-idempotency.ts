@@ -5,7 +5,7 @@
 
 import { hash } from "node:crypto";
 import type { CommandId, LogIndex } from "../../base/ids.ts";
-import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
+import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { type BatchEffect, readBatchResponse } from "../../catalog/journal/batch-responses.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -121,8 +121,6 @@ export class BatchIdempotency {
   #idAt(at: number): CommandId {
     const { grant, key } = this.#request;
     const digest = hash("sha256", JSON.stringify([grant.keyId, "many", key, at, this.#occurrence]), "buffer");
-    digest[6] = ((digest[6] ?? 0) & 0x0f) | 0x40;
-    digest[8] = ((digest[8] ?? 0) & 0x3f) | 0x80;
-    return uuidText(digest) as CommandId;
+    return uuidFrom(digest) as CommandId;
   }
 }

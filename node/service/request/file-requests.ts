@@ -1,7 +1,6 @@
 /** The deposit and edit requests that the HTTP API and the S3 API pass to the service, and the body of a deposit. */
 
-import type { DigestAlgorithm, Digests } from "../../base/hash/digests.ts";
-import { type SectionHasher } from "../../base/hash/digests.ts";
+import type { DigestAlgorithm, Digests, SectionHasher } from "../../base/hash/digests.ts";
 import type { BlobId, LogIndex, Sha256 } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
@@ -9,7 +8,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileAttributes, FileRecord, Imported, Seal } from "../../catalog/model/types.ts";
 import type { FileEncryption } from "../../encryption/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
-import type { RequestContext } from "../types.ts";
+import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
 
 /** A request body. It can be read only once, and its chunks must stay unchanged while later ones are read. */
 export interface Body extends AsyncIterable<Uint8Array> {
@@ -120,4 +119,11 @@ export interface EditRequest extends RequestContext {
   readonly onCopy?: (() => void) | undefined;
   /** Compared with the record's entity tag, `"v<version>"`. */
   readonly preconditions: Preconditions;
+}
+
+/** The changes to one file, on which batches, buckets and multipart uploads build. */
+export interface FileOperations {
+  deposit(request: DepositRequest): Promise<DepositResult>;
+  edit(request: EditRequest): Promise<FileRecord>;
+  remove(name: FileName, request: RemoveRequest): Promise<RemoveResult>;
 }

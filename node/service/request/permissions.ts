@@ -5,7 +5,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { Command, Preconditions } from "../../catalog/commands/command-types.ts";
+import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
 import { BucketQuotaError, ConditionError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { type FileName, isHidden } from "../../catalog/model/names.ts";
@@ -186,7 +186,7 @@ export async function removalLimits(
   grant: Grant,
   name: FileName,
   consistency: ReadConsistency,
-): Promise<Pick<Extract<Command, { type: "remove" }>, "blobId" | "keepsNoncurrent">> {
+): Promise<Pick<CommandOf<"remove">, "blobId" | "keepsNoncurrent">> {
   if (grant.may("delete", name)) return {};
   await consistency.confirm();
   const file = readFile(catalog, grant.clientId, name);

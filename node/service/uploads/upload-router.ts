@@ -22,7 +22,6 @@ import {
   requireDeposit,
   requireLatestPolicies,
 } from "../request/permissions.ts";
-import type { ClientUploads } from "./client-uploads.ts";
 
 export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers" | "limits"> {
   readonly local: UploadHolder;
@@ -33,7 +32,8 @@ export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "repl
   readonly precheck: (grant: Grant, info: UploadInfo & DepositLimits) => readonly NodeId[];
 }
 
-export class UploadRouter implements ClientUploads {
+/** Has the operations of `UploadHolder`, but authorised by a grant and available on any node. */
+export class UploadRouter {
   readonly #options: UploadRouterOptions;
 
   constructor(options: UploadRouterOptions) {

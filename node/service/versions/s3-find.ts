@@ -2,24 +2,19 @@
  * Looks up the S3 versions and delete markers of one name, by version id or newest first. The S3 operations that read,
  * edit and delete versions build on it.
  */
+
 import type { BlobId, ClientId } from "../../base/ids.ts";
 import { isMigrated } from "../../catalog/apply/migrate.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { firstBlobId } from "../../catalog/model/seal.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
 import { readVersionByBlob } from "../../catalog/tables/read-rows.ts";
-import {
-  type EntryRef,
-  type HistoryEntry,
-  isS3Version,
-  readEvent,
-  type S3Entry,
-} from "../../catalog/versions/history-entries.ts";
+import { type EntryRef, type HistoryEntry, readEvent, type S3Entry } from "../../catalog/versions/history-entries.ts";
 import { readImported } from "../../catalog/versions/imported-entries.ts";
+import { isListedByS3 } from "../../catalog/versions/newer-entries.ts";
 import { entryOf, readNullEntry } from "../../catalog/versions/read-history.ts";
 import { type VersionId, versionIdOf } from "../../catalog/versions/s3-version-id.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
-
-export type { S3Entry };
 
 /** A file name of a client. The name need not have a current file. */
 export interface NamedFile {
@@ -27,12 +22,8 @@ export interface NamedFile {
   readonly name: FileName;
 }
 
+/** Callers rarely need more than the newest few entries. */
 const sizeHint = 4;
-
-export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
-  if (entry.type === "moved") return false;
-  return isCurrent(entry) || isS3Version(entry.type === "version" ? entry.record : entry);
-}
 
 /** Whether the entry predates versioning. If it does, so do all older entries of its name. */
 export function predatesVersioning(entry: HistoryEntry): boolean {
@@ -52,9 +43,12 @@ export async function* s3EntriesOf(
     after: after && { name, entry: after },
     sizeHint,
   });
-  for (let entry = await reader.next(); entry !== undefined && !predatesVersioning(entry); entry = await reader.next())
-    if (isListedByS3(entry) && !(after !== undefined && isCurrent(entry))) yield entry;
-  return undefined;
+  for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
+    if (predatesVersioning(entry)) break;
+    // A reader that resumes within a name returns its current version again.
+    const isRepeated = after !== undefined && isCurrent(entry);
+    if (isListedByS3(entry) && !isRepeated) yield entry;
+  }
 }
 
 export async function firstS3Entry(
@@ -67,22 +61,35 @@ export async function firstS3Entry(
 
 /** Returns the entry with this version id; undefined if the name has none. */
 export async function findS3Entry(source: HistorySource, file: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
-  const { catalog } = source;
   switch (id.type) {
-    case "null": {
-      const entry = readNullEntry(catalog, file.clientId, file.name);
-      return id.seen === undefined || id.seen === (entry && uniqueIdOf(entry)) ? entry : undefined;
-    }
-    case "version": {
-      const record = readVersionByBlob(catalog, id.blobId);
-      const entry = record?.clientId === file.clientId && versionIdOf(record) === id.blobId && entryOf(record);
-      return entry && entry.name === file.name ? entry : readImported(catalog, file.clientId, file.name, id.blobId);
-    }
+    case "null":
+      return findNullEntry(source.catalog, file, id.seen);
+    case "version":
+      return (
+        findVersion(source.catalog, file, id.blobId) ??
+        readImported(source.catalog, file.clientId, file.name, id.blobId)
+      );
     case "marker": {
-      const marker = readEvent(catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
+      const marker =
+        readEvent(source.catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
       return marker?.type === "marker" && marker.id === id.id && marker.s3Version === "own" ? marker : undefined;
     }
   }
+}
+
+/** With `seen`, it finds the entry only if that has not been replaced since the request saw it. */
+function findNullEntry(view: CatalogView, file: NamedFile, seen: BlobId | "none" | undefined): S3Entry | undefined {
+  const entry = readNullEntry(view, file.clientId, file.name);
+  if (entry === undefined || seen === undefined) return entry;
+  return uniqueIdOf(entry) === seen ? entry : undefined;
+}
+
+/** A version's id is the id of its first blob. That blob may belong to any client and any name. */
+function findVersion(view: CatalogView, file: NamedFile, id: BlobId): S3Entry | undefined {
+  const record = readVersionByBlob(view, id);
+  if (record?.clientId !== file.clientId || versionIdOf(record) !== id) return undefined;
+  const entry = entryOf(record);
+  return entry.name === file.name ? entry : undefined;
 }
 
 /** Returns an id that distinguishes the entry from any other past or future entry with the version id `null`. */
@@ -98,7 +105,9 @@ async function impliedMarkerAt(
 ): Promise<S3Entry | undefined> {
   const record = readVersionByBlob(source.catalog, id);
   if (record === undefined || isMigrated(record)) return undefined;
-  for await (const entry of s3EntriesOf(source, file))
-    if (entry.position <= position && !isCurrent(entry)) return entry.position === position ? entry : undefined;
+  for await (const entry of s3EntriesOf(source, file)) {
+    if (isCurrent(entry) || entry.position > position) continue;
+    return entry.position === position ? entry : undefined;
+  }
   return undefined;
 }

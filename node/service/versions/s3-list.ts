@@ -10,12 +10,18 @@ import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import { type EntryRef, type HistoryEntry, readMarkerPositions } from "../../catalog/versions/history-entries.ts";
+import {
+  type EntryRef,
+  type HistoryEntry,
+  readMarkerPositions,
+  type S3Entry,
+} from "../../catalog/versions/history-entries.ts";
+import { isListedByS3 } from "../../catalog/versions/newer-entries.ts";
 import { groupOf } from "../read/list.ts";
 import type { ListRequest } from "../read/list-types.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./history-reader.ts";
-import { isListedByS3, predatesVersioning, type S3Entry } from "./s3-find.ts";
+import { predatesVersioning } from "./s3-find.ts";
 
 /** Where a listing resumes: after a common prefix, after all entries of a name, or after one entry. */
 export interface S3VersionsCursor {

@@ -2,61 +2,50 @@
  * The service operations behind S3 versioning: find, list, edit and delete versions and delete markers by version id.
  */
 
-import type { DepositoError } from "../../base/errors.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
+import type { S3Entry } from "../../catalog/versions/history-entries.ts";
 import { markerIdOf, type VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
 import { fileNotFound, requireLookup } from "../request/read-record.ts";
-import type { Retrieval } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { editVersion, type VersionEdit } from "./s3-edit.ts";
-import { findS3Entry, type S3Entry, s3EntriesOf } from "./s3-find.ts";
-import { listS3Versions, type S3VersionsPage, type S3VersionsRequest } from "./s3-list.ts";
-import { type RemoveVersionsRequest, removeS3Versions, type VersionRemoval } from "./s3-remove.ts";
+import { findS3Entry, s3EntriesOf } from "./s3-find.ts";
+import { listS3Versions, type S3VersionsRequest } from "./s3-list.ts";
+import { type RemoveVersionsRequest, removeS3Versions } from "./s3-remove.ts";
 
 /** Rights on a file are also rights on its versions. A policy names the two apart. */
-export interface S3VersionOperations {
-  /** Returns the versioning state for this name or prefix; undefined if versioning was never enabled. */
-  versioning(grant: Grant, name: string): S3Versions | undefined;
-  /**
-   * Returns undefined if no entry has this id.
-   * @throws {DepositoError} as `requireLookup`, which explains `purpose`
-   */
-  find(grant: Grant, name: FileName, id: VersionId, purpose?: Action): Promise<S3Entry | undefined>;
-  /** Retrieves a version that `find` returned. */
-  retrieval(record: FileRecord): Retrieval;
-  /**
-   * Returns the id of the name's latest entry if that is a delete marker. With `newest`, returns the id of the newest
-   * delete marker even if versions follow it.
-   */
-  marker(grant: Grant, name: FileName, which?: "latest" | "newest"): Promise<string | undefined>;
-  /** See `listS3Versions`. */
-  list(request: S3VersionsRequest): Promise<S3VersionsPage>;
-  /** See `editVersion`. */
-  edit(edit: VersionEdit): Promise<FileRecord | undefined>;
-  /** See `removeS3Versions`. */
-  remove(request: RemoveVersionsRequest): Promise<ReadonlyMap<VersionRemoval, DepositoError>>;
-}
+export type S3VersionOperations = ReturnType<typeof s3VersionOperations>;
 
-export function s3VersionOperations(options: RetrieveOptions & VersionOptions): S3VersionOperations {
+export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
   const source = historySourceOf(options);
   const { catalog } = source;
   return {
-    versioning: ({ clientId }, name) => rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
-    async find(grant, name, id, purpose) {
+    /** Returns the versioning state for this name or prefix; undefined if versioning was never enabled. */
+    versioning: ({ clientId }: Grant, name: string): S3Versions | undefined =>
+      rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
+    /**
+     * Returns undefined if no entry has this id.
+     * @throws {DepositoError} as `requireLookup`, which explains `purpose`
+     */
+    async find(grant: Grant, name: FileName, id: VersionId, purpose?: Action): Promise<S3Entry | undefined> {
       if (grant.anonymous !== undefined && purpose === "delete") throw missingRight("delete", name);
       requireVersionAccess(grant, name, purpose, true);
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },
-    retrieval: (record) => retrievalOf(options, record),
-    async marker(grant, name, which = "latest") {
+    /** Retrieves a version that `find` returned. */
+    retrieval: (record: FileRecord) => retrievalOf(options, record),
+    /**
+     * Returns the id of the name's latest entry if that is a delete marker. With `newest`, returns the id of the newest
+     * delete marker even if versions follow it.
+     */
+    async marker(grant: Grant, name: FileName, which: "latest" | "newest" = "latest"): Promise<string | undefined> {
       requireVersionAccess(grant, name, "delete");
       if (which === "latest" && readFile(catalog, grant.clientId, name) !== undefined) return undefined;
       for await (const entry of s3EntriesOf(source, { clientId: grant.clientId, name })) {
@@ -65,9 +54,9 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
       }
       return undefined;
     },
-    list: (request) => listS3Versions(source, request),
-    edit: (edit) => editVersion(options, edit),
-    remove: (request) => removeS3Versions(options, request),
+    list: (request: S3VersionsRequest) => listS3Versions(source, request),
+    edit: (edit: VersionEdit) => editVersion(options, edit),
+    remove: (request: RemoveVersionsRequest) => removeS3Versions(options, request),
   };
 }
 

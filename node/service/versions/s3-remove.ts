@@ -2,6 +2,7 @@
  * Permanently deletes versions and delete markers by S3 version id. If the latest entry of a name is deleted, the
  * previous entry becomes the latest.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
@@ -9,6 +10,7 @@ import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { S3Entry } from "../../catalog/versions/history-entries.ts";
 import type { VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { mayBypassGovernance, redactQuotaError, requireAction } from "../request/permissions.ts";
@@ -17,7 +19,7 @@ import type { RequestContext } from "../types.ts";
 import { compareEntries, refOf } from "./history-reader.ts";
 import { legacyRemovalCommand, migrateName } from "./legacy-versions.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
-import { findS3Entry, firstS3Entry, type S3Entry } from "./s3-find.ts";
+import { findS3Entry, firstS3Entry } from "./s3-find.ts";
 
 export interface VersionRemoval extends Pick<RequestContext, "idempotency"> {
   readonly name: FileName;

@@ -8,9 +8,9 @@ import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprin
 import type { Outcome } from "../../../node/catalog/model/types.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { type HistoryEntry, isS3Version } from "../../../node/catalog/versions/history-entries.ts";
+import { isListedByS3 } from "../../../node/catalog/versions/newer-entries.ts";
 import { entryOf } from "../../../node/catalog/versions/read-history.ts";
 import { compareEntries, isCurrent, refOf } from "../../../node/service/versions/history-reader.ts";
-import { isListedByS3 } from "../../../node/service/versions/s3-find.ts";
 import { ann, count, deposit, id, n1, n2, n3, sha, type TestCatalog } from "./fixture.ts";
 import { allEvents, allFiles } from "./invariant-checker.ts";
 

@@ -6,10 +6,10 @@ import type { Command, FileCommand } from "../../../node/catalog/commands/comman
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { isListedByS3 } from "../../../node/catalog/versions/newer-entries.ts";
 import { PointInTimeFinder } from "../../../node/catalog/versions/point-in-time.ts";
 import { followMoves } from "../../../node/catalog/versions/read-history.ts";
 import { isCurrent } from "../../../node/service/versions/history-reader.ts";
-import { isListedByS3 } from "../../../node/service/versions/s3-find.ts";
 import { examples } from "../../support/long-form.ts";
 import { ann, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "../support/fixture.ts";
 import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "../support/history-fixture.ts";

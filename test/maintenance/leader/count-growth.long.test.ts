@@ -5,7 +5,7 @@ import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { countFilesToRaise } from "../../../node/catalog/placement/replica-count.ts";
 import { allFilesRange } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
-import { CountGrowth, type CountGrowthOptions } from "../../../node/maintenance/leader/count-growth.ts";
+import { type CountGrowthOptions, countGrowth } from "../../../node/maintenance/leader/count-growth.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
@@ -29,7 +29,7 @@ async function startSmall(t: TestContext) {
       alive: true,
     }),
   };
-  const job = new CountGrowth(options);
+  const job = { step: countGrowth(options) };
   const toRaise = () => countFilesToRaise(replication.totals(), replication.members());
   return {
     cluster,

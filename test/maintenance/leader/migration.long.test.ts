@@ -13,7 +13,8 @@ import {
 } from "../../../node/catalog/tables/keys.ts";
 import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { Migration } from "../../../node/maintenance/leader/migration.ts";
+import type { ScanStep } from "../../../node/maintenance/leader/in-steps.ts";
+import { migration } from "../../../node/maintenance/leader/migration.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
@@ -107,8 +108,8 @@ class Upgrade {
   }
 
   /** A fresh migration, as on a node that has just become the leader. */
-  migration(at = 0): Migration {
-    return new Migration({ cluster: this.cluster.node(at).replication, logger: silentLogger });
+  migration(at = 0): ScanStep {
+    return migration({ cluster: this.cluster.node(at).replication, logger: silentLogger });
   }
 
   /** The responses to all reads by clients and anonymous readers, by URL. */
@@ -159,10 +160,10 @@ test("Migration: every response is the same before it, after each step, and at t
   for (const setting of Object.keys(settings)) assert.match(before[`/empty?${setting}`] ?? "", /^200 /);
   await upgrade.raise();
   upgrade.cluster.takeDown(2);
-  const migration = upgrade.migration();
+  const step = upgrade.migration();
   let steps = 0;
   do assert.deepEqual(await upgrade.responses(), before, `after ${steps++} steps`);
-  while (await migration.step());
+  while (await step());
   assert.ok(steps > 3);
   upgrade.cluster.bringUp(2);
   await upgrade.mustBeMigrated();
@@ -181,9 +182,9 @@ test("Migration: the next leader resumes it after any command, even one with an 
   let leaders = 0;
   for (; cluster.node(0).replication.catalog.get(migrationKey) !== undefined; leaders++) {
     assert.ok(leaders < 20, "each leader makes progress");
-    const migration = upgrade.migration(leaders % 3);
+    const step = upgrade.migration(leaders % 3);
     await assert.rejects(async () => {
-      while (await migration.step());
+      while (await step());
     }, /another node leads/);
   }
   assert.deepEqual(await upgrade.responses(), before);
@@ -216,8 +217,8 @@ test("Migration: writes that race with any of its commands have the same effect 
       if (commands++ === beforeCommand) await write();
       return propose();
     };
-    const migration = upgrade.migration(1);
-    while (await migration.step());
+    const step = upgrade.migration(1);
+    while (await step());
     if (commands <= beforeCommand) await write();
     await upgrade.mustBeMigrated();
     // Ids and positions differ between clusters.
@@ -251,7 +252,7 @@ test("Migration: nothing expires or is evicted until it is finished", async () =
   };
   const before = replication.totals().noncurrent?.files ?? 0;
   assert.equal(await versions(), before);
-  const migration = upgrade.migration();
-  while (await migration.step());
+  const step = upgrade.migration();
+  while (await step());
   assert.ok((await versions()) < before);
 });

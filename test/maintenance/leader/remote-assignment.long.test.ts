@@ -18,7 +18,7 @@ import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { undoBytesOf } from "../../../node/maintenance/leader/eviction.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { PlacementScanner } from "../../../node/maintenance/leader/placement-scanner.ts";
-import { RemoteAssignment } from "../../../node/maintenance/leader/remote-assignment.ts";
+import { remoteAssignment } from "../../../node/maintenance/leader/remote-assignment.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { count, deposit } from "../../catalog/support/fixture.ts";
 import { addRemote, beginObject, finishObject } from "../../catalog/support/remote-fixture.ts";
@@ -79,7 +79,7 @@ test("Remote scan: a new rule reaches the existing files page by page, and nothi
   const { cluster, replication, remote, options, rule, run, record, totals } = await start(t);
   await record(300);
   await cluster.deposit(0, "other", Buffer.from("other"));
-  const job = new RemoteAssignment(options);
+  const job = { step: remoteAssignment(options) };
   await rule("b/", { remote });
   assert.deepEqual(await run(job), ["assign-remote", "assign-remote", "assign-remote", "finish-remote-scan"]);
   assert.equal(totals().missingFiles, 300);
@@ -91,12 +91,12 @@ test("Remote scan: it starts over for a rule that changes meanwhile, and the nex
   const { replication, remote, options, rule, run, record, totals } = await start(t);
   await record(300);
   await rule("b/", { remote });
-  const job = new RemoteAssignment(options);
+  const job = { step: remoteAssignment(options) };
   await job.step();
   await rule("b/", { remote: null });
   await run(job);
   assert.ok(totals().missingFiles > 0 && readRemoteScanDue(replication.catalog) !== undefined);
-  await run(new RemoteAssignment(options));
+  await run({ step: remoteAssignment(options) });
   assert.deepEqual([totals().missingFiles, readRemoteScanDue(replication.catalog)], [0, undefined]);
 });
 
@@ -105,7 +105,7 @@ test("Remote scan: a drain calls the replicas back to the nodes, and cancelling 
   await rule("b/", { remote });
   await cluster.deposit(0, "b/a", Buffer.from("a"));
   await uploadAll();
-  const job = new RemoteAssignment(options);
+  const job = { step: remoteAssignment(options) };
   await replication.propose({ type: "set-remote", remoteId: remote, state: "draining" });
   await run(job);
   assert.deepEqual(await place("b/a"), [2, 2, "leaving"]);
@@ -121,7 +121,7 @@ test("Remote scan: a remote that was given up is cleared and removed, and nodes 
   await uploadAll();
   for (let at = 0; at < 130; at++) await replication.propose(beginObject(remote, randomUUID() as ObjectId));
   await replication.propose({ type: "forget-remote", remoteId: remote, acceptLoss: true });
-  await run(new RemoteAssignment(options));
+  await run({ step: remoteAssignment(options) });
   assert.deepEqual(readRemotes(replication.catalog), []);
   assert.deepEqual([await place("b/1"), replication.totals().missing], [[2, 2, undefined], 200]);
 });

@@ -3,12 +3,13 @@ import { type TestContext, test } from "node:test";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
 import { version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { S3Entry } from "../../../node/catalog/versions/history-entries.ts";
 import type { VersionId } from "../../../node/catalog/versions/s3-version-id.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import type { VersionsRequest } from "../../../node/service/versions/list-versions.ts";
 import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
-import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
+import { s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 /** Starts a cluster that keeps an undo history. Each change advances the clock by one second. */

@@ -55,7 +55,7 @@ export class ScrapeApi {
     const { request, response, target } = exchange;
     response.locals.route = "s3 GET /minio/metrics";
     const { clientId, isOperator } = settings.publicMetrics
-      ? { clientId: service.monitoring.rootClient(), isOperator: false }
+      ? { clientId: service.rootClientId(), isOperator: false }
       : await this.#authenticate(exchange);
     if (target.query !== "") throw new S3Error("InvalidArgument", "the metrics take no parameters: remove the query");
     await this.#queue.acquire(clientAddressOf(request), response);
@@ -91,7 +91,7 @@ export class ScrapeApi {
     if (!token.isCurrent(clock.wallMs()))
       throw new S3Error("AccessDenied", `the token has expired, or is not valid yet: ${tokenAdvice}`);
     this.#admit(grant, response);
-    const isOperator = grant.clientId === service.monitoring.rootClient();
+    const isOperator = grant.clientId === service.rootClientId();
     if (!isOperator && config.metrics === "admin")
       throw new S3Error("AccessDenied", "only operators may read the metrics: make the token with the root key");
     if (grant.access.reach("any", "", { action: metricsAction }) !== "all")

@@ -4,7 +4,7 @@
  */
 
 import type { ClientId } from "../../../base/ids.ts";
-import type { Command } from "../../commands/command-types.ts";
+import type { CommandOf } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../model/secret-fingerprint.ts";
 import type { CatalogView, ClientRecord, Outcome } from "../../model/types.ts";
@@ -16,7 +16,7 @@ import { addToClient, noClientTotals } from "../../tables/totals.ts";
 
 export function decideRegisterClient(
   draft: Draft,
-  { clientId, secretHash, label, at, sealedSecret }: Extract<Command, { type: "register-client" }>,
+  { clientId, secretHash, label, at, sealedSecret }: CommandOf<"register-client">,
 ): Outcome {
   // A second client with the same id would take over the first one's files.
   if (isClientIdTaken(draft, clientId) || readAccessKey(draft, clientId) !== undefined)
@@ -26,7 +26,7 @@ export function decideRegisterClient(
   return { type: "done" };
 }
 
-export function decideRotateSecret(draft: Draft, rotation: Extract<Command, { type: "rotate-secret" }>): Outcome {
+export function decideRotateSecret(draft: Draft, rotation: CommandOf<"rotate-secret">): Outcome {
   const { clientId, secretHash, sealedSecret } = rotation;
   const client = readClient(draft, clientId);
   const refusal = refuseByClient(client, rotation);
@@ -37,7 +37,7 @@ export function decideRotateSecret(draft: Draft, rotation: Extract<Command, { ty
 
 export function decideSealSecret(
   draft: Draft,
-  { clientId, secretHash, sealedSecret }: Extract<Command, { type: "seal-secret" }>,
+  { clientId, secretHash, sealedSecret }: CommandOf<"seal-secret">,
 ): Outcome {
   const client = readClient(draft, clientId);
   if (client?.secretHash === secretHash) draft.putClient({ ...client, sealedSecret });
@@ -46,7 +46,7 @@ export function decideSealSecret(
   return { type: "done" };
 }
 
-export function decideEditClient(draft: Draft, edit: Extract<Command, { type: "edit-client" }>): Outcome {
+export function decideEditClient(draft: Draft, edit: CommandOf<"edit-client">): Outcome {
   const client = readClient(draft, edit.clientId);
   if (client === undefined) return refuseUnknownClient();
   const refusal = edit.isDisabled === true ? refuseRootClient(draft, edit.clientId) : undefined;
@@ -65,10 +65,7 @@ export function decideEditClient(draft: Draft, edit: Extract<Command, { type: "e
  * Removes a client that has no files or buckets. Its keys are removed beforehand; a leftover key grants no access,
  * because the client id is never reused.
  */
-export function decideRemoveClient(
-  draft: Draft,
-  { clientId, at }: Extract<Command, { type: "remove-client" }>,
-): Outcome {
+export function decideRemoveClient(draft: Draft, { clientId, at }: CommandOf<"remove-client">): Outcome {
   const client = readClient(draft, clientId);
   if (client === undefined) return { type: "done" };
   const refusal = refuseRootClient(draft, clientId);

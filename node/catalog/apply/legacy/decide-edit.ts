@@ -4,7 +4,7 @@
  */
 
 import { type LogIndex, version } from "../../../base/ids.ts";
-import type { Command } from "../../commands/command-types.ts";
+import type { CommandOf } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { withAttributes } from "../../model/attributes.ts";
 import { mergeMetadata, type StoredMetadata } from "../../model/file-metadata.ts";
@@ -24,7 +24,7 @@ import { refuseByNewName } from "../decide-edit.ts";
 import { refuseOverLegacyQuota } from "./decide-deposit.ts";
 import { displaceNull, retireFile, s3VersionFields } from "./noncurrent-versions.ts";
 
-type Edit = Extract<Command, { type: "edit" }>;
+type Edit = CommandOf<"edit">;
 
 /**
  * Changes a file's replica count, content type, attributes or name. A missing file and an impossible replica count are

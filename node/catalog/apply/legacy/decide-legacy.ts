@@ -3,8 +3,9 @@
  * raised to 4. These rules are frozen: `test/catalog/released-log.test.ts` checks them against logs recorded from the
  * releases.
  */
+
 import type { LogIndex } from "../../../base/ids.ts";
-import type { Command } from "../../commands/command-types.ts";
+import type { Command, CommandOf } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import type { Outcome } from "../../model/types.ts";
 import { refuseByCount } from "../../placement/replica-count.ts";
@@ -29,7 +30,7 @@ export function decideLegacy(draft: Draft, index: LogIndex, command: Command): O
 }
 
 /** Changes a folder's publication. A public name belongs to the first client that requests it. */
-function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {
+function decideSetPublication(draft: Draft, command: CommandOf<"set-publication">): Outcome {
   const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
@@ -45,7 +46,7 @@ function decideSetPublication(draft: Draft, command: Extract<Command, { type: "s
 }
 
 /** Changes the rules of one folder. The leader later proposes the resulting changes to existing files. */
-function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rules" }>): Outcome {
+function decideSetRules(draft: Draft, command: CommandOf<"set-rules">): Outcome {
   const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const client = readClient(draft, clientId);
   const members = readMembers(draft);
@@ -59,7 +60,7 @@ function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rul
 }
 
 /** Replaces the rules of all the client's folders atomically. */
-function decideReplaceRules(draft: Draft, command: Extract<Command, { type: "replace-rules" }>): Outcome {
+function decideReplaceRules(draft: Draft, command: CommandOf<"replace-rules">): Outcome {
   const client = readClient(draft, command.clientId);
   const refusal = refuseByClient(client, command);
   if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };

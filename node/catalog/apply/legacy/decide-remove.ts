@@ -3,7 +3,7 @@
  * `decide-legacy.ts`); `../decide-remove.ts` has the current ones.
  */
 
-import type { Command } from "../../commands/command-types.ts";
+import type { CommandOf } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { expiryTime, refuseByLock } from "../../model/locks.ts";
 import { refuse, refuseByFile, refuseMissingFile } from "../../model/preconditions.ts";
@@ -18,7 +18,7 @@ import { deleteNull, retireFile } from "./noncurrent-versions.ts";
 /**
  * Removes a file's record. Its replicas become pending deletions, unless a rule keeps the file as a noncurrent version.
  */
-export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type: "remove" }>): Outcome {
+export function decideLegacyRemove(draft: Draft, remove: CommandOf<"remove">): Outcome {
   const { isPermanent = false } = remove;
   const client = readClient(draft, remove.clientId);
   const clientRefusal = refuseByClient(client, remove);
@@ -57,7 +57,7 @@ function recordEviction(
   draft: Draft,
   client: ClientRecord | undefined,
   { ended }: FileRecord,
-  { provenBy }: Extract<Command, { type: "remove" }>,
+  { provenBy }: CommandOf<"remove">,
 ): void {
   if (client === undefined || provenBy !== undefined || ended?.how !== "removed") return;
   if (ended.at > (client.evictedUpTo ?? 0)) draft.putClient({ ...client, evictedUpTo: ended.at });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../../../../node/base/telemetry/logger.ts";
-import { Migration } from "../../../../../node/maintenance/leader/migration.ts";
+import { migration } from "../../../../../node/maintenance/leader/migration.ts";
 import { type Buckets, documents, lifecycle, openBuckets, publicRead, versioning } from "../../support/buckets.ts";
 import { codeOf, elements } from "../../support/responses.ts";
 
@@ -12,8 +12,8 @@ async function raise({ replication }: Buckets): Promise<void> {
 }
 
 async function migrate({ replication }: Buckets): Promise<void> {
-  const migration = new Migration({ cluster: replication, logger: silentLogger });
-  while (await migration.step());
+  const step = migration({ cluster: replication, logger: silentLogger });
+  while (await step());
 }
 
 const stages = {
