@@ -12,7 +12,7 @@ import { isHelpOpen } from "../state/shortcuts.ts";
 import { isSending } from "../state/transfers/deposits.ts";
 import { text } from "../text/text.ts";
 import { ChangePassword } from "./change-password.tsx";
-import { Preferences } from "./preferences.tsx";
+import { Preferences } from "./preference-menus.tsx";
 import { ClientForm, OperatorForm } from "./sign-in.tsx";
 
 const menuId = "session-menu";

@@ -21,7 +21,7 @@ import {
 } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Logo } from "./logo.tsx";
-import { Preferences } from "./preferences.tsx";
+import { Preferences } from "./preference-menus.tsx";
 import { ProviderButton } from "./provider-button.tsx";
 
 export function SignIn() {
