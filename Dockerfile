@@ -1,9 +1,9 @@
 # Builds the container image from the source: docker build --tag deposito --tag deposito:0.5.0 .
 # test/image/ reads this file and runs its commands without a container engine.
 
-# This stage runs on the builder's processor, because the release script builds for any architecture. The fallback
-# values are for Docker's legacy builder, which does not set these variables.
-FROM --platform=${BUILDPLATFORM:-linux} node:26-slim AS build
+# No `--platform` here: Docker's legacy builder and Debian 12's buildah do not set BUILDPLATFORM, and no fallback suits
+# both. So another architecture is built under emulation. The legacy builder does not set TARGETARCH either.
+FROM node:26-slim AS build
 ARG TARGETARCH
 WORKDIR /src
 COPY . .
