@@ -1,5 +1,5 @@
-# Publishes a release for a tag such as v1.2.3: the container image in the repository's own registry, and the Linux
-# archives and npm packages on the release page.
+# Publishes a release for a tag such as v1.2.3, if all tests pass: the image and the Helm chart in the repository's own
+# registry, and the Linux archives and npm packages on the release page.
 name: Release
 
 on:
@@ -10,9 +10,15 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+  image:
+    uses: ./.github/workflows/image.yml
+
   release:
+    needs: [ci, image]
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 90
     permissions:
       contents: write
       packages: write
@@ -32,20 +38,13 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
             exit 1
           fi
-      - name: Build the archives and packages
-        run: npm run release
+      - name: Build the archives, the packages and the chart
+        run: |
+          npm run release
+          .ci/package-chart "ghcr.io/${GITHUB_REPOSITORY,,}" "$RUNNER_TEMP"
 
       - uses: docker/setup-qemu-action@v4
       - uses: docker/setup-buildx-action@v4
-      - name: Build the image, and check that it becomes healthy and stops cleanly
-        run: |
-          docker buildx build --load --tag deposito .
-          docker run --detach --name trial --env DEPOSITO_ROOT_USER=trial --env DEPOSITO_ROOT_PASSWORD="$(openssl rand -hex 16)" deposito
-          trap 'docker logs trial' EXIT
-          timeout 60 docker exec trial mc ready local
-          docker stop trial
-          test "$(docker wait trial)" = 0
-
       - uses: docker/login-action@v4
         with:
           registry: ghcr.io
@@ -66,11 +65,13 @@ jobs:
           push: true
           tags: ${{ steps.image.outputs.tags }}
           labels: ${{ steps.image.outputs.labels }}
+      - name: Publish the chart
+        run: helm push "$RUNNER_TEMP/deposito-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
 
       - name: Publish the archives and packages
         env:
           GH_TOKEN: ${{ github.token }}
           IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
-          awk -v heading="## ${GITHUB_REF_NAME#v}" '/^## / { inside = $0 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
+          awk -v heading="${GITHUB_REF_NAME#v}" '/^## / { inside = $2 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
           gh release create "$GITHUB_REF_NAME" release/* --verify-tag --prerelease="$IS_PRERELEASE" --notes-file "$RUNNER_TEMP/notes.md"

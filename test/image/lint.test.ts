@@ -10,6 +10,7 @@ const root = join(import.meta.dirname, "..", "..");
 for (const [linter, pattern, ...args] of [
   ["dockerfile-utils", "Dockerfile", "lint"],
   ["shellcheck", "container/*"],
+  ["shellcheck", ".ci/*"],
   ["shellcheck", "cluster-config/helm/deposito/files/*.sh", "--external-sources"],
   ["actionlint", ".github/workflows/*"],
 ] as const)
