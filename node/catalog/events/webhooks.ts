@@ -67,9 +67,13 @@ export function readWebhooks(view: CatalogView): readonly Webhook[] {
   );
 }
 
-/** Returns undefined for no webhooks, which have no row. */
-export function encodeWebhooks(webhooks: readonly Webhook[]): Uint8Array | undefined {
-  return webhooks.length === 0 ? undefined : encodeFields([row.write(webhooks)]);
+/** The row outlives the last webhook, whose events may still be in the outbox. */
+export function hasHadWebhooks(view: CatalogView): boolean {
+  return view.get(webhooksKey) !== undefined;
+}
+
+export function encodeWebhooks(webhooks: readonly Webhook[]): Uint8Array {
+  return encodeFields([row.write(webhooks)]);
 }
 
 export function decideSetWebhook(draft: Draft, command: Extract<WebhookCommand, { type: "set-webhook" }>): Outcome {

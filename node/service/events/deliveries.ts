@@ -7,7 +7,7 @@ import type { Job } from "../../base/flow/job.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
-import { readWebhooks } from "../../catalog/events/webhooks.ts";
+import { hasHadWebhooks, readWebhooks } from "../../catalog/events/webhooks.ts";
 import { outboxRange, parseOutboxKey, wholeOutboxRange } from "../../catalog/tables/event-keys.ts";
 import type { CopiedDirectory } from "../../storage/copied-directory.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -63,7 +63,7 @@ export class Deliveries {
       const isLeader = replication.raft().role === "leader";
       const webhooks = isLeader ? readWebhooks(replication.catalog) : [];
       this.#serve(webhooks.filter(({ pausedFor }) => pausedFor === undefined));
-      if (isLeader) (this.#tending ??= this.#addTending()).wake();
+      if (isLeader && hasHadWebhooks(replication.catalog)) (this.#tending ??= this.#addTending()).wake();
     } catch (error) {
       // The catalog closes before this does when the node stops.
       if (!hasCode(error, "no-quorum")) onFatal(error);
