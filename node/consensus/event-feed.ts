@@ -5,23 +5,31 @@ import { type DecidedChange, eventsOf } from "../catalog/events/file-events.ts";
 
 type EventsListener = (events: readonly FileEvent[]) => void;
 
+interface Listener {
+  readonly onEvents: EventsListener;
+  readonly onGap: (() => void) | undefined;
+  readonly derive: typeof eventsOf;
+}
+
 export class EventFeed {
-  readonly #listeners = new Set<{ readonly onEvents: EventsListener; readonly onGap: (() => void) | undefined }>();
+  readonly #listeners = new Set<Listener>();
 
   /**
    * Calls `onEvents` in log order, after the changes are visible in the catalog, and `onGap` when no more events follow.
    * Call the result to unsubscribe.
    */
-  listen(onEvents: EventsListener, onGap?: () => void): () => void {
-    const listener = { onEvents, onGap };
+  listen(onEvents: EventsListener, onGap?: () => void, derive = eventsOf): () => void {
+    const listener = { onEvents, onGap, derive };
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
   notify(changes: readonly DecidedChange[]): void {
     if (this.#listeners.size === 0) return;
-    const events = changes.flatMap(eventsOf);
-    if (events.length > 0) for (const { onEvents } of this.#listeners) onEvents(events);
+    for (const [derive, listeners] of Map.groupBy(this.#listeners, (each) => each.derive)) {
+      const events = changes.flatMap(derive);
+      if (events.length > 0) for (const { onEvents } of listeners) onEvents(events);
+    }
   }
 
   /** The node stops applying entries. It also does so to restart on a snapshot, which skips some. */

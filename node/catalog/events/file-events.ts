@@ -42,6 +42,20 @@ export function eventsOf(change: DecidedChange): readonly FileEvent[] {
     .map(({ name, file, record, versionId }) => ({ name, clientId, file, at, record, versionId, principal, request }));
 }
 
+/**
+ * The events as a listing of current files would show them. Mirrors ignore version ids, and take each `Delete` to mean
+ * that the name is gone. So older versions have no events here, and a deletion that uncovers one is a copy, like a revert.
+ */
+export function currentEventsOf(change: DecidedChange): readonly FileEvent[] {
+  return eventsOf(change).flatMap((event) => {
+    const { file, record } = event;
+    if (record !== undefined) return record.ended === undefined ? event : [];
+    const last = change.records.findLast(({ before, after }) => (before?.name === file) !== (after?.name === file));
+    if (last === undefined) return [];
+    return last.after?.name === file ? { ...event, ...created("ObjectCreated:Copy", last.after) } : event;
+  });
+}
+
 function subjectsOf(change: DecidedChange): readonly Subject[] {
   const { command, records, markers } = change;
   const target = (command.type === "edit" ? command.newName : undefined) ?? command.name;

@@ -1,9 +1,12 @@
 /** Tells a listener what happens to a client's files, as this node applies it. It sees only names that it may list. */
 
+import { isDeepStrictEqual } from "node:util";
 import { repeatEvery } from "../../base/clock.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { FileEvent } from "../../catalog/events/event.ts";
+import { currentEventsOf } from "../../catalog/events/file-events.ts";
 import { isHidden } from "../../catalog/model/names.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { healthOf } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -47,7 +50,7 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
         await ticks.acquire();
         atPresent(options, grant);
         const shown = waiting.splice(0, eventsPerStep).filter(({ file }) => mayList(grant, file));
-        if (shown.length > 0) onEvents(shown.map((event) => redacted(grant, event)));
+        if (shown.length > 0) onEvents(shown.map((event) => redacted(options, grant, event)));
       }
       isSending = false;
     };
@@ -55,12 +58,13 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
       stop();
       onLost();
     };
-    const stopEvents = replication.events.listen((events) => {
+    const collect = (events: readonly FileEvent[]) => {
       for (const event of events)
         if (event.clientId === grant.clientId && event.file.startsWith(prefix)) waiting.push(event);
       if (waiting.length > maxWaitingEvents) lose();
       else if (!isSending && waiting.length > 0) void sendWaiting();
-    }, lose);
+    };
+    const stopEvents = replication.events.listen(collect, lose, currentEventsOf);
     const stopTimer = repeatEvery(clock, confirmEveryMs, () => void barrier.pass().then(requireListing).catch(lose));
     const stop = () => {
       waiting.length = 0;
@@ -100,12 +104,13 @@ function mayList(grant: Grant, name: string): boolean {
 }
 
 /** A listing does not show a limited key who made a change, nor the metadata of a file that it may not read. */
-function redacted(grant: Grant, event: FileEvent): FileEvent {
+function redacted({ replication }: Options, grant: Grant, event: FileEvent): FileEvent {
   if (grant.hasFullAccess && !grant.hasDocuments) return event;
   const { principal: _principal, request: _request, ...shown } = event;
   const { record, file } = shown;
-  const details = { isVersion: record?.ended !== undefined };
-  return record === undefined || grant.may("get", file, details)
-    ? shown
-    : { ...shown, record: { ...record, attributes: {} } };
+  if (record === undefined) return shown;
+  const { tags, s3Tag } = record.attributes ?? {};
+  // A policy's conditions see the tags of the current file, which may have replaced this one already.
+  const isVersion = !isDeepStrictEqual(tags, readFile(replication.catalog, grant.clientId, file)?.attributes?.tags);
+  return grant.may("get", file, { isVersion }) ? shown : { ...shown, record: { ...record, attributes: { s3Tag } } };
 }

@@ -106,6 +106,16 @@ test("Events: the real mc subscribes, watches and mirrors", { skip: lacks("mc") 
     received.map(({ Key }) => Key),
     ["photos/new/a b+c.jpg"],
   );
+
+  // To mc, each `Delete` says that the file is gone, even if it names a version.
+  await mc("version enable s/photos");
+  await s3.call("PUT", "/photos/kept", { body: "first" });
+  await until("the first version is mirrored", () => readFileSync(join(copy, "kept"), "utf8") === "first");
+  await s3.call("PUT", "/photos/kept", { body: "second" });
+  await until("the second version is mirrored", () => readFileSync(join(copy, "kept"), "utf8") === "second");
+  await mc("rm --versions --force s/photos/kept --non-current --recursive");
+  await mirror.shows(/photos\/last.*\n.*photos\/last/s, () => s3.call("PUT", "/photos/last", { body: "?" }));
+  assert.equal(readFileSync(join(copy, "kept"), "utf8"), "second");
 });
 
 /** Each subscribes the bucket, prints what it reads back, and then prints the records that it listens to. */

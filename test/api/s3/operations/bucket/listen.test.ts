@@ -111,6 +111,58 @@ test("Listening: a policy must allow the call, and its conditions see the presen
   await assert.rejects(stream.line());
 });
 
+test("Listening: a stream follows the current files, as a mirror does, and has nothing of older versions", async () => {
+  await owner("PUT /kept");
+  await owner("PUT /kept?versioning", {
+    body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
+  });
+  const pathAfter = async (line: string, body = "") =>
+    `/kept/a?versionId=${(await owner(line, { body })).headers["x-amz-version-id"]}`;
+  const [oldest, older] = [await pathAfter("PUT /kept/a", "1"), await pathAfter("PUT /kept/a", "22")];
+  const [newest, marker] = [await pathAfter("PUT /kept/a", "333"), await pathAfter("DELETE /kept/a")];
+  await setPolicy({ Effect: "Allow", Resource: "arn:aws:s3:::*", Action: ["s3:ListBucket", "s3:Listen*"] });
+  const stream = await listen(`/kept?${created}&${removed}`, { as });
+  await owner(`PUT ${oldest}&tagging`, {
+    body: "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>",
+  });
+  for (const path of [oldest, marker, newest, older]) await owner(`DELETE ${path}`);
+  const seen = [await stream.record(), await stream.record(), await stream.record()];
+  assert.deepEqual(
+    seen.map(({ eventName, s3: { object } }) => `${eventName} ${object.size}`),
+    ["s3:ObjectCreated:Copy 3", "s3:ObjectCreated:Copy 2", "s3:ObjectRemoved:Delete undefined"],
+  );
+  stream.close();
+});
+
+test("Listening: a key that may only list gets the ETag of a listing", async () => {
+  await allow({ "photos/": ["list"] });
+  const stream = await listen(`/photos?${created}`, { as });
+  const { headers } = await owner("PUT /photos/listed", { body: "x" });
+  assert.equal(`"${(await stream.record()).s3.object.eTag}"`, headers["etag"]);
+  stream.close();
+});
+
+test("Listening: the tags of a later file do not reveal the metadata of an earlier one", async (t) => {
+  const [Effect, Resource] = ["Allow", "arn:aws:s3:::*"];
+  const Condition = { StringEquals: { "s3:ExistingObjectTag/open": "yes" } };
+  await setPolicy(
+    { Effect, Resource, Action: ["s3:ListBucket", "s3:Listen*"] },
+    { Effect, Resource, Action: "s3:GetObject", Condition },
+  );
+  const feed = t.mock.method(replication.events, "listen", () => () => undefined);
+  const stream = await listen(`/photos?${created}`, { as });
+  feed.mock.restore();
+  // As on a node that applies both writes at once.
+  const events: FileEvent[] = [];
+  t.after(replication.events.listen((applied) => events.push(...applied)));
+  await owner("PUT /photos/tagged", { body: "x", headers: { "x-amz-meta-note": "secret" } });
+  await owner("PUT /photos/tagged", { body: "y", headers: { "x-amz-meta-note": "open", "x-amz-tagging": "open=yes" } });
+  feed.mock.calls[0]?.arguments[0]?.(events);
+  assert.doesNotMatch(await stream.line(), /secret/);
+  assert.match(await stream.line(), /Note":"open/);
+  stream.close();
+});
+
 test("Listening: the stream of a removed key ends, also if nothing happens", async () => {
   const reader = await key("read");
   const stream = await listen(`/photos?${created}`, { as: reader });
