@@ -29,6 +29,10 @@ export const webhookDefinition = z
       .optional()
       .meta({ description: "How many events may wait, by default 100,000. Further ones are dropped" }),
   })
+  .refine(({ url, token }) => token === undefined || !/^[^/]*\/\/[^/?#]*@/.test(url), {
+    path: ["token"],
+    error: "cannot be combined with a user in the URL: both are the Authorization header",
+  })
   .meta({ id: "WebhookDefinition" });
 export type WebhookDefinition = z.infer<typeof webhookDefinition>;
 

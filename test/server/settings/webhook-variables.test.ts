@@ -40,6 +40,10 @@ test("Webhook variables: what cannot be honoured is named without its value, and
     [{ "WEBHOOK_ENABLE_a:b": "on" }, /the name after ENABLE_ must be/],
     [{ ...on, WEBHOOK_ENDPOINT_A: "ftp://hidden" }, /ENDPOINT_A must be an http or https URL/],
     [{ ...on, WEBHOOK_AUTH_TOKEN_A: "hidden\nword" }, /AUTH_TOKEN_A must be/],
+    [
+      { ...on, WEBHOOK_ENDPOINT_A: "http://user:hidden@127.0.0.1:1/", WEBHOOK_AUTH_TOKEN_A: "hidden" },
+      /AUTH_TOKEN_A cannot be combined/,
+    ],
     [{ ...on, WEBHOOK_QUEUE_LIMIT_A: "hidden" }, /QUEUE_LIMIT_A /],
     [{ ...on, WEBHOOK_CLIENT_CERT_A: "/hidden" }, /CLIENT_CERT_A: deposito sends no client certificate/],
   ] as const) {
