@@ -55,8 +55,8 @@ function findBlockers(): readonly string[] {
   const found: string[] = [];
   const changes = run(root, "git", "status", "--porcelain");
   if (changes !== "") found.push(`Commit these changes first:\n${changes.trimEnd()}`);
-  const hasEntry = readFileSync(join(root, "CHANGELOG.md"), "utf8").split("\n").includes(`## ${version}`);
-  if (!hasEntry) found.push(`CHANGELOG.md has no "## ${version}", which is the version in package.json.`);
+  const hasEntry = readFileSync(join(root, "CHANGELOG.md"), "utf8").includes(`\n## ${version} (`);
+  if (!hasEntry) found.push(`CHANGELOG.md has no "## ${version} (DATE)" for the version in package.json.`);
   return found;
 }
 

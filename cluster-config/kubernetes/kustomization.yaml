@@ -17,4 +17,4 @@ secretGenerator:
     envs: [secrets.env]
 images:
   - name: deposito
-    newTag: 0.5.0
+    newTag: 0.6.0
