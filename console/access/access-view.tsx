@@ -9,6 +9,7 @@ import { describePublicParts } from "../../client/display/public-parts.ts";
 import type { DepositoClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
 import { hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
@@ -88,14 +89,13 @@ function PublicFolders() {
                 {escapeUnprintable(describePublicParts(publication, { ...strings.reads, list: strings.lists }))}
               </td>
               <td class="act">
-                <button
-                  type="button"
-                  class="button quiet"
+                <Button
+                  class="quiet"
                   aria-label={`${strings.change}: ${escapeUnprintable(publication.folder)}`}
                   onClick={() => setEditing(publication.folder)}
                 >
                   {strings.change}
-                </button>
+                </Button>
               </td>
             </tr>
           ))}

@@ -2,8 +2,9 @@
 
 import { useState } from "preact/hooks";
 import type { OperatorClient, RegisteredClient } from "../../client/index.ts";
-import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Button } from "../components/button.tsx";
+import { Confirm } from "../components/dialog.tsx";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import { baseUrl } from "../state/base-url.ts";
 import { text } from "../text/text.ts";
 import { ShownOnce } from "./shown-once.tsx";
@@ -18,9 +19,7 @@ export function AddClient({ operator, onAdded }: { readonly operator: OperatorCl
   };
   return (
     <>
-      <button type="button" class="button" onClick={() => setAsking(true)}>
-        {access.addClient}
-      </button>
+      <Button onClick={() => setAsking(true)}>{access.addClient}</Button>
       {isAsking && (
         <Confirm
           title={access.addClient}
@@ -29,28 +28,20 @@ export function AddClient({ operator, onAdded }: { readonly operator: OperatorCl
           onClose={() => setAsking(false)}
           onConfirm={add}
         >
-          <label>
-            <span>{access.label}</span>
-            <input name="label" required maxLength={200} />
-          </label>
+          <Field label={access.label} name="label" required maxLength={200} />
         </Confirm>
       )}
       {added !== undefined && !isAsking && (
-        <Dialog title={signIn.registered} onClose={() => setAdded(undefined)}>
-          <p>{access.clientAdded}</p>
-          <ShownOnce
-            values={[
-              [access.consoleAddress, `${baseUrl}/console`],
-              [signIn.clientId, added.clientId],
-              [signIn.secret, added.secret],
-            ]}
-          />
-          <div class="dialog-actions">
-            <button type="button" class="button primary" onClick={() => setAdded(undefined)}>
-              {access.secretSaved}
-            </button>
-          </div>
-        </Dialog>
+        <ShownOnce
+          title={signIn.registered}
+          onClose={() => setAdded(undefined)}
+          detail={access.clientAdded}
+          values={[
+            [access.consoleAddress, `${baseUrl}/console`],
+            [signIn.clientId, added.clientId],
+            [signIn.secret, added.secret],
+          ]}
+        />
       )}
     </>
   );

@@ -6,9 +6,10 @@ import { describeReason } from "../../client/display/access-answer.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { AccessAnswer, DepositoClient } from "../../client/index.ts";
 import { useAction } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import { text } from "../text/text.ts";
 
 interface CheckAccessProps {
@@ -32,19 +33,13 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
     <Dialog title={strings.title(escapeUnprintable(name))} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(check)}>
         <p>{strings.help}</p>
-        <label>
-          <span>{strings.action}</span>
-          <input name="action" list={listId} {...plainField} />
-        </label>
+        <Field label={strings.action} name="action" list={listId} {...plainField} />
         <datalist id={listId}>
           {actions.map((action) => (
             <option key={action} value={action} label={actionNames[action]} />
           ))}
         </datalist>
-        <label>
-          <span>{strings.path}</span>
-          <input name="path" {...plainField} />
-        </label>
+        <Field label={strings.path} name="path" {...plainField} />
         <div role="status">
           {result !== undefined && (
             <p>
@@ -57,12 +52,12 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
         </div>
         <ErrorMessage error={error} />
         <div class="dialog-actions">
-          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+          <Button disabled={isBusy} onClick={onClose}>
             {text.value.close}
-          </button>
-          <button type="submit" class="button primary" disabled={isBusy}>
+          </Button>
+          <Button type="submit" class="primary" disabled={isBusy}>
             {strings.submit}
-          </button>
+          </Button>
         </div>
       </form>
     </Dialog>

@@ -5,6 +5,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { ClientEntry, OperatorClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { bytes, count } from "../format.ts";
@@ -122,27 +123,17 @@ function ClientRow({ client, onEditQuota, onToggleDisabled, onRemove }: ClientRo
       <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
       <td>{disabled ? strings.states.disabled : strings.states.active}</td>
       <td class="act">
-        <button
-          type="button"
-          class="button quiet"
-          aria-label={strings.quota.edit(nameOf(client))}
-          onClick={onEditQuota}
-        >
+        <Button class="quiet" aria-label={strings.quota.edit(nameOf(client))} onClick={onEditQuota}>
           {strings.quota.title}
-        </button>
+        </Button>
         {client.root !== true && (
           <>
-            <button type="button" class="button quiet" onClick={onToggleDisabled}>
+            <Button class="quiet" onClick={onToggleDisabled}>
               {disabled ? strings.enable : strings.disable}
-            </button>
-            <button
-              type="button"
-              class="button quiet"
-              aria-label={strings.removeClient(nameOf(client))}
-              onClick={onRemove}
-            >
+            </Button>
+            <Button class="quiet" aria-label={strings.removeClient(nameOf(client))} onClick={onRemove}>
               {strings.remove}
-            </button>
+            </Button>
           </>
         )}
       </td>

@@ -4,8 +4,9 @@
 
 import { useState } from "preact/hooks";
 import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
-import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Button } from "../components/button.tsx";
+import { Confirm } from "../components/dialog.tsx";
+import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
 import { S3AddressField } from "../components/s3-address-field.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
@@ -48,10 +49,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         onClose={onClose}
         onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
       >
-        <label>
-          <span>{strings.label}</span>
-          <input name="label" maxLength={200} />
-        </label>
+        <Field label={strings.label} name="label" maxLength={200} />
         <label>
           <span>{strings.can}</span>
           <select name="can" onChange={({ currentTarget }) => setCan(currentTarget.value)}>
@@ -64,20 +62,16 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         </label>
         {/* The path can also be typed, because a key may be for a folder that does not exist yet. */}
         <div class="field-with-button">
-          <label>
-            <span>{strings.folder}</span>
-            <input
-              name="folder"
-              value={folder}
-              spellcheck={false}
-              autocapitalize="none"
-              aria-describedby="folder-help"
-              onInput={({ currentTarget }) => setFolder(currentTarget.value)}
-            />
-          </label>
-          <button type="button" class="button" onClick={() => setBrowsing(true)}>
-            {actions.picker.browse}
-          </button>
+          <Field
+            label={strings.folder}
+            name="folder"
+            value={folder}
+            spellcheck={false}
+            autocapitalize="none"
+            aria-describedby="folder-help"
+            onInput={({ currentTarget }) => setFolder(currentTarget.value)}
+          />
+          <Button onClick={() => setBrowsing(true)}>{actions.picker.browse}</Button>
         </div>
         <p id="folder-help" class="dim">
           {strings.folderHelp}
@@ -95,12 +89,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
             ))}
           </select>
         </label>
-        {canBeAdmin && (
-          <label class="choice">
-            <input type="checkbox" name="admin" />
-            <span>{strings.adminChoice}</span>
-          </label>
-        )}
+        {canBeAdmin && <Choice label={strings.adminChoice} name="admin" />}
       </Confirm>
       {isBrowsing && (
         <ChooseFolderDialog action={actions.picker.choose} onChoose={setFolder} onClose={() => setBrowsing(false)} />
@@ -124,21 +113,17 @@ function readKeyForm(form: HTMLFormElement): NewKey {
 export function NewSecretDialog({ created, onClose }: { readonly created: CreatedKey; readonly onClose: () => void }) {
   const { access: strings } = text.value;
   return (
-    <Dialog title={strings.created} onClose={onClose}>
-      <p>{strings.createdHelp}</p>
-      <ShownOnce
-        values={[
-          [strings.keyId, created.keyId],
-          [strings.secret, created.secret],
-        ]}
-      />
+    <ShownOnce
+      title={strings.created}
+      onClose={onClose}
+      detail={strings.createdHelp}
+      values={[
+        [strings.keyId, created.keyId],
+        [strings.secret, created.secret],
+      ]}
+    >
       <ProgramSettings created={created} />
-      <div class="dialog-actions">
-        <button type="button" class="button primary" onClick={onClose}>
-          {strings.secretSaved}
-        </button>
-      </div>
-    </Dialog>
+    </ShownOnce>
   );
 }
 
@@ -154,10 +139,14 @@ function ProgramSettings({ created }: { readonly created: CreatedKey }) {
       <fieldset class="programs">
         <legend>{strings.title}</legend>
         {programs.map((each) => (
-          <label key={each} class="choice">
-            <input type="radio" name="program" checked={each === program} onChange={() => setProgram(each)} />
-            <span>{each}</span>
-          </label>
+          <Choice
+            key={each}
+            label={each}
+            type="radio"
+            name="program"
+            checked={each === program}
+            onChange={() => setProgram(each)}
+          />
         ))}
       </fieldset>
       <S3AddressField />

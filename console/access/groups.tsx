@@ -5,9 +5,10 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { DepositoClient, Group } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -30,9 +31,7 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        <button type="button" class="button" onClick={() => setTask({ type: "edit" })}>
-          {strings.add}
-        </button>
+        <Button onClick={() => setTask({ type: "edit" })}>{strings.add}</Button>
       </div>
       <p class="dim">{strings.help}</p>
       <ErrorMessage error={error} />
@@ -73,22 +72,12 @@ function GroupRow({ group, onTask }: { readonly group: Group; readonly onTask: (
       <td data-title={strings.policies}>{group.policies.join(", ")}</td>
       <td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
-        <button
-          type="button"
-          class="button quiet"
-          aria-label={strings.editGroup(name)}
-          onClick={() => onTask({ type: "edit", group })}
-        >
+        <Button class="quiet" aria-label={strings.editGroup(name)} onClick={() => onTask({ type: "edit", group })}>
           {strings.edit}
-        </button>
-        <button
-          type="button"
-          class="button quiet"
-          aria-label={strings.remove(name)}
-          onClick={() => onTask({ type: "remove", group })}
-        >
+        </Button>
+        <Button class="quiet" aria-label={strings.remove(name)} onClick={() => onTask({ type: "remove", group })}>
           {access.remove}
-        </button>
+        </Button>
       </td>
     </tr>
   );
@@ -125,21 +114,16 @@ function GroupDialog({ client, group, onClose, onSaved }: GroupDialogProps) {
       }}
     >
       {group === undefined && (
-        <label>
-          <span>{access.label}</span>
-          <input name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />
-        </label>
+        <Field label={access.label} name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />
       )}
-      <label>
-        <span>{strings.policies}</span>
-        <input
-          name="policies"
-          defaultValue={group?.policies.join(", ") ?? ""}
-          spellcheck={false}
-          autocapitalize="none"
-          aria-describedby="policies-help"
-        />
-      </label>
+      <Field
+        label={strings.policies}
+        name="policies"
+        defaultValue={group?.policies.join(", ") ?? ""}
+        spellcheck={false}
+        autocapitalize="none"
+        aria-describedby="policies-help"
+      />
       <p id="policies-help" class="dim">
         {strings.policiesHelp}
       </p>
@@ -148,18 +132,16 @@ function GroupDialog({ client, group, onClose, onSaved }: GroupDialogProps) {
         <ErrorMessage error={error} />
         {users?.length === 0 && <p class="dim">{access.users.none}</p>}
         {candidates.map((name) => (
-          <label key={name} class="choice">
-            <input type="checkbox" name="member" value={name} defaultChecked={group?.members.includes(name) === true} />
-            <span>{name}</span>
-          </label>
+          <Choice
+            key={name}
+            label={name}
+            name="member"
+            value={name}
+            defaultChecked={group?.members.includes(name) === true}
+          />
         ))}
       </fieldset>
-      {group !== undefined && (
-        <label class="choice">
-          <input type="checkbox" name="disabled" defaultChecked={group.disabled} />
-          <span>{strings.disabled}</span>
-        </label>
-      )}
+      {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>
   );
 }

@@ -3,8 +3,9 @@
 import { useState } from "preact/hooks";
 import { joinCommand } from "../../client/display/join-command.ts";
 import type { InvitationJson, OperatorClient } from "../../client/index.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { fieldValue } from "../components/form-fields.tsx";
 import { dateTime, list } from "../format.ts";
 import { text } from "../text/text.ts";
 import { ShellCommands } from "./shell-commands.tsx";
@@ -17,9 +18,9 @@ export function InviteMachine({ operator }: { readonly operator: OperatorClient 
     setInvitation(await operator.invite({ expiresInSeconds: Number(fieldValue(form, "seconds")) }));
   return (
     <>
-      <button type="button" class="button quiet invite" onClick={() => setAsking(true)}>
+      <Button class="quiet invite" onClick={() => setAsking(true)}>
         {strings.title}
-      </button>
+      </Button>
       {isAsking && (
         <Confirm
           title={strings.title}
@@ -66,9 +67,9 @@ function InvitationDialog({
         {invitation.needsTls && <p>{strings.needsTls}</p>}
         <p>{invitation.isLocalOnly ? <em>{strings.localOnly(addresses)}</em> : strings.mustReach(addresses)}</p>
         <div class="dialog-actions">
-          <button type="button" class="button primary" onClick={onClose}>
+          <Button class="primary" onClick={onClose}>
             {close}
-          </button>
+          </Button>
         </div>
       </div>
     </Dialog>

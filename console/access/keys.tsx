@@ -5,6 +5,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { ClientKey, CreatedKey, DepositoClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
@@ -36,9 +37,9 @@ export function Keys({ client, changes, onChange }: KeysProps) {
       <div class="section-head">
         <h1>{strings.title}</h1>
         {keys !== undefined && !isLimited && (
-          <button type="button" class="button primary" onClick={() => setCreating(true)}>
+          <Button class="primary" onClick={() => setCreating(true)}>
             {strings.create}
-          </button>
+          </Button>
         )}
       </div>
       <p class="dim">{isLimited ? strings.limited : strings[isUser ? "ownHelp" : "help"]}</p>
@@ -126,9 +127,9 @@ function KeyRow({
       <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
       <td class="act">
         {onRemove !== undefined && (
-          <button type="button" class="button quiet" aria-label={strings.removeKey(nameOf(key))} onClick={onRemove}>
+          <Button class="quiet" aria-label={strings.removeKey(nameOf(key))} onClick={onRemove}>
             {strings.remove}
-          </button>
+          </Button>
         )}
       </td>
     </tr>

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import type { ClientEntry } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
+import { Field } from "../components/form-fields.tsx";
 import {
   parseQuota,
   type QuotaFields,
@@ -54,17 +55,15 @@ export function QuotaInputs({ fields, describedBy, onChange }: InputsProps) {
   const { quota: strings } = text.value.access;
   return (
     <div class="quota-fields">
-      <label>
-        <span>{strings.title}</span>
-        <input
-          inputMode="decimal"
-          placeholder={strings.none}
-          value={fields.amount}
-          aria-invalid={parseQuota(fields) === undefined}
-          aria-describedby={describedBy}
-          onInput={({ currentTarget }) => onChange({ ...fields, amount: currentTarget.value })}
-        />
-      </label>
+      <Field
+        label={strings.title}
+        inputMode="decimal"
+        placeholder={strings.none}
+        value={fields.amount}
+        aria-invalid={parseQuota(fields) === undefined}
+        aria-describedby={describedBy}
+        onInput={({ currentTarget }) => onChange({ ...fields, amount: currentTarget.value })}
+      />
       <label>
         <span>{strings.unit}</span>
         <select

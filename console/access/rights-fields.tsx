@@ -3,6 +3,7 @@
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { presetActions } from "../../client/base/rights.ts";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { allFiles, presetOf, presets, type RightRow, rightsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";
@@ -111,9 +112,9 @@ function Row({ row, position, helpId, onChange, onRemove }: RowProps) {
           </option>
         ))}
       </select>
-      <button type="button" class="button quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>
+      <Button class="quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>
         <Icon name="close" />
-      </button>
+      </Button>
     </div>
   );
 }

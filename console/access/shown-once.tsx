@@ -1,19 +1,39 @@
-/** Credentials that the console cannot show again, each with a button that copies it. */
+/** The dialog for credentials that the console cannot show again. It stays until the user says that they are saved. */
 
-import { Fragment } from "preact";
+import { type ComponentChildren, Fragment } from "preact";
+import { Button } from "../components/button.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
+import { Dialog } from "../components/dialog.tsx";
+import { text } from "../text/text.ts";
 
-export function ShownOnce({ values }: { readonly values: readonly (readonly [label: string, value: string])[] }) {
+interface ShownOnceProps {
+  readonly title: string;
+  readonly detail: string;
+  readonly values: readonly (readonly [label: string, value: string])[];
+  readonly onClose: () => void;
+  readonly children?: ComponentChildren;
+}
+
+export function ShownOnce({ title, detail, values, onClose, children }: ShownOnceProps) {
   return (
-    <dl class="shown-once">
-      {values.map(([label, value]) => (
-        <Fragment key={label}>
-          <dt>{label}</dt>
-          <dd>
-            <code>{value}</code> <CopyButton value={value} label={label} />
-          </dd>
-        </Fragment>
-      ))}
-    </dl>
+    <Dialog title={title} onClose={onClose}>
+      <p>{detail}</p>
+      <dl class="shown-once">
+        {values.map(([label, value]) => (
+          <Fragment key={label}>
+            <dt>{label}</dt>
+            <dd>
+              <code>{value}</code> <CopyButton value={value} label={label} />
+            </dd>
+          </Fragment>
+        ))}
+      </dl>
+      {children}
+      <div class="dialog-actions">
+        <Button class="primary" onClick={onClose}>
+          {text.value.access.secretSaved}
+        </Button>
+      </div>
+    </Dialog>
   );
 }

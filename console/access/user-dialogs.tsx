@@ -3,8 +3,9 @@
 import { useId, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
-import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Button } from "../components/button.tsx";
+import { Confirm } from "../components/dialog.tsx";
+import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
 import { generatePassword } from "../state/access/generate-password.ts";
 import { rightsOf, rowsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { baseUrl } from "../state/base-url.ts";
@@ -34,10 +35,7 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
   };
   return (
     <Confirm title={strings.add} detail={strings.addDetail} action={strings.add} onClose={onClose} onConfirm={add}>
-      <label>
-        <span>{label}</span>
-        <input name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
-      </label>
+      <Field label={label} name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
       <PasswordField />
       <RightsFields rows={rows} onChange={setRows} />
     </Confirm>
@@ -71,10 +69,7 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
           <legend>{strings.policies}</legend>
           <p class="dim">{strings.policiesHelp}</p>
           {user.policies.map((policy) => (
-            <label key={policy} class="choice">
-              <input type="checkbox" name="policy" value={policy} defaultChecked />
-              <span>{escapeUnprintable(policy)}</span>
-            </label>
+            <Choice key={policy} label={escapeUnprintable(policy)} name="policy" value={policy} defaultChecked />
           ))}
         </fieldset>
       )}
@@ -123,23 +118,19 @@ function PasswordField() {
   return (
     <>
       <div class="field-with-button">
-        <label>
-          <span>{signIn.password}</span>
-          <input
-            name="password"
-            class="mono"
-            required
-            value={password}
-            autocomplete="off"
-            spellcheck={false}
-            autocapitalize="none"
-            aria-describedby={helpId}
-            onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-          />
-        </label>
-        <button type="button" class="button" onClick={() => setPassword(generatePassword())}>
-          {access.users.generate}
-        </button>
+        <Field
+          label={signIn.password}
+          name="password"
+          class="mono"
+          required
+          value={password}
+          autocomplete="off"
+          spellcheck={false}
+          autocapitalize="none"
+          aria-describedby={helpId}
+          onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+        />
+        <Button onClick={() => setPassword(generatePassword())}>{access.users.generate}</Button>
       </div>
       <p id={helpId} class="dim field-help">
         {access.users.passwordHelp}
@@ -152,20 +143,15 @@ function PasswordField() {
 export function UserCredentialsDialog({ name, password, onClose }: UserCredentials & { readonly onClose: () => void }) {
   const { access, signIn } = text.value;
   return (
-    <Dialog title={access.users.handOver(escapeUnprintable(name))} onClose={onClose}>
-      <p>{access.users.handOverDetail}</p>
-      <ShownOnce
-        values={[
-          [access.consoleAddress, `${baseUrl}/console`],
-          [signIn.user, name],
-          [signIn.password, password],
-        ]}
-      />
-      <div class="dialog-actions">
-        <button type="button" class="button primary" onClick={onClose}>
-          {access.secretSaved}
-        </button>
-      </div>
-    </Dialog>
+    <ShownOnce
+      title={access.users.handOver(escapeUnprintable(name))}
+      onClose={onClose}
+      detail={access.users.handOverDetail}
+      values={[
+        [access.consoleAddress, `${baseUrl}/console`],
+        [signIn.user, name],
+        [signIn.password, password],
+      ]}
+    />
   );
 }

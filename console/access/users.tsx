@@ -5,6 +5,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { DepositoClient, User } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
@@ -57,9 +58,9 @@ export function Users({ client, changes, onChange }: UsersProps) {
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        <button type="button" class="button primary" onClick={() => setTask({ type: "add" })}>
+        <Button class="primary" onClick={() => setTask({ type: "add" })}>
           {strings.add}
-        </button>
+        </Button>
       </div>
       <p class="dim">{strings.help}</p>
       <ErrorMessage error={error ?? actionError} />
@@ -154,14 +155,13 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
       <td>{user.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
         {person === undefined && (
-          <button
-            type="button"
-            class="button quiet"
+          <Button
+            class="quiet"
             aria-label={`${strings.editRights}: ${name}`}
             onClick={() => onTask({ type: "rights", user })}
           >
             {strings.editRights}
-          </button>
+          </Button>
         )}
         <MenuButton label={strings.actionsFor(name)} icon="more" isIconOnly class="quiet" groups={groups} />
       </td>

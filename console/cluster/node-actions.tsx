@@ -5,7 +5,9 @@
 
 import { useState } from "preact/hooks";
 import type { ClusterNodeJson, OperatorClient } from "../../client/index.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
+import { Choice } from "../components/form-fields.tsx";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -34,9 +36,9 @@ export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson
   };
   return (
     <>
-      <button type="button" class="button quiet" popovertarget={menuId} aria-label={strings.actionsLabel(id)}>
+      <Button class="quiet" popovertarget={menuId} aria-label={strings.actionsLabel(id)}>
         <span aria-hidden="true">⋯</span>
-      </button>
+      </Button>
       <div id={menuId} class="menu small" popover="auto">
         {availableActions(node, isLeader).map((action) => (
           <button type="button" key={action} popovertarget={menuId} onClick={() => setSelected(action)}>
@@ -56,12 +58,7 @@ export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson
             void refreshCluster();
           }}
         >
-          {selected === "remove" && node.state !== "up" && (
-            <label class="choice">
-              <input type="checkbox" name="loss" />
-              <span>{nodeActions.acceptLoss(id)}</span>
-            </label>
-          )}
+          {selected === "remove" && node.state !== "up" && <Choice label={nodeActions.acceptLoss(id)} name="loss" />}
         </Confirm>
       )}
     </>

@@ -3,8 +3,9 @@
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { InviteMachine } from "../access/invite-machine.tsx";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -20,9 +21,9 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
         <h2 id="nodes-title">{strings.title}</h2>
         {operator.value !== undefined && <InviteMachine operator={operator.value} />}
         {operator.value !== undefined && (
-          <button type="button" class="button quiet" onClick={() => setAdding(true)}>
+          <Button class="quiet" onClick={() => setAdding(true)}>
             {strings.add}
-          </button>
+          </Button>
         )}
       </div>
       <table class="nodes" aria-labelledby="nodes-title">
@@ -57,18 +58,16 @@ export function AddNode({ onClose }: { readonly onClose: () => void }) {
   };
   return (
     <Confirm title={strings.add} detail={strings.addDetail} action={nodes.add} onClose={onClose} onConfirm={add}>
-      <label>
-        <span>{strings.id}</span>
-        <input name="id" required pattern="[a-z0-9][a-z0-9\-]{0,31}" placeholder="n4" spellcheck={false} />
-      </label>
-      <label>
-        <span>{strings.peerHost}</span>
-        <input name="host" required maxLength={255} spellcheck={false} />
-      </label>
-      <label>
-        <span>{strings.peerPort}</span>
-        <input name="port" required type="number" min={1} max={65_535} />
-      </label>
+      <Field
+        label={strings.id}
+        name="id"
+        required
+        pattern="[a-z0-9][a-z0-9\-]{0,31}"
+        placeholder="n4"
+        spellcheck={false}
+      />
+      <Field label={strings.peerHost} name="host" required maxLength={255} spellcheck={false} />
+      <Field label={strings.peerPort} name="port" required type="number" min={1} max={65_535} />
     </Confirm>
   );
 }

@@ -1,6 +1,7 @@
 /** The heading and the frame of a table on the Cluster page. */
 
 import type { ComponentChildren } from "preact";
+import { TableHead } from "../components/action-table.tsx";
 
 interface Props {
   /** The id of the heading. */
@@ -16,15 +17,7 @@ export function StatusTable({ id, labels: { title, columns }, children }: Props)
         <h2 id={id}>{title}</h2>
       </div>
       <table class="nodes" aria-labelledby={id}>
-        <thead>
-          <tr>
-            {Object.values(columns).map((column) => (
-              <th key={column} scope="col">
-                {column}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead titles={Object.values(columns)} />
         <tbody>{children}</tbody>
       </table>
     </>

@@ -7,7 +7,9 @@ import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { fileLabelKey, remedyKey } from "../../client/display/state-labels.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
+import { TableHead } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { ReplicaMap } from "../components/replica-map.tsx";
 import { bytes } from "../format.ts";
@@ -105,14 +107,7 @@ function FileTable({ title, files, error }: FileTableProps) {
         <p key={remedy}>{fileStrings.remedies[remedy]}</p>
       ))}
       <table class="nodes" aria-label={title}>
-        <thead>
-          <tr>
-            <th scope="col">{strings.file}</th>
-            <th scope="col">{strings.state}</th>
-            <th scope="col">{strings.size}</th>
-            <th scope="col">{strings.replicas}</th>
-          </tr>
-        </thead>
+        <TableHead titles={[strings.file, strings.state, strings.size, strings.replicas]} />
         <tbody>
           {files.slice(0, isExpanded ? maxShown : initialRows).map((file) => (
             <tr key={file.blob} class="unsafe-file" data-state={file.state}>
@@ -137,9 +132,7 @@ function FileTable({ title, files, error }: FileTableProps) {
       </table>
       {!isExpanded && files.length > initialRows && (
         <p class="more">
-          <button type="button" class="button" onClick={() => setExpanded(true)}>
-            {text.value.files.more}
-          </button>
+          <Button onClick={() => setExpanded(true)}>{text.value.files.more}</Button>
         </p>
       )}
       {isExpanded && files.length === maxShown && <p class="dim">{strings.first(maxShown)}</p>}

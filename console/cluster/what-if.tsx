@@ -6,8 +6,10 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
+import { TableHead } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { Choice } from "../components/form-fields.tsx";
 import { count } from "../format.ts";
 import { filesLink } from "../state/route.ts";
 import { statusClient } from "../state/session.ts";
@@ -46,10 +48,7 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
       <fieldset>
         <legend>{strings.choose}</legend>
         {choices.map(({ label, ids }) => (
-          <label key={label} class="choice">
-            <input type="checkbox" checked={areOff(ids)} onChange={() => toggle(ids)} />
-            <span>{label}</span>
-          </label>
+          <Choice key={label} label={label} checked={areOff(ids)} onChange={() => toggle(ids)} />
         ))}
       </fieldset>
       <ErrorMessage error={error} />
@@ -84,13 +83,7 @@ function WhatIfResult({ result }: { readonly result: WhatIfJson }) {
       )}
       {endangered.length > 0 && (
         <table class="folders">
-          <thead>
-            <tr>
-              <th scope="col">{strings.folder}</th>
-              <th scope="col">{strings.unreachableColumn}</th>
-              <th scope="col">{strings.atRiskColumn}</th>
-            </tr>
-          </thead>
+          <TableHead titles={[strings.folder, strings.unreachableColumn, strings.atRiskColumn]} />
           <tbody>
             {endangered.map(({ prefix, unreachable, atRisk }) => (
               <tr key={prefix}>

@@ -1,28 +1,37 @@
-/** A table with an extra, untitled last column for each row's action buttons. Used on the Access page. */
+/** Tables with a row of column titles. */
 
 import type { ComponentChildren } from "preact";
 
-export function ActionTable({
-  label,
-  titles,
-  children,
-}: {
-  readonly label: string;
+interface TableHeadProps {
   readonly titles: readonly string[];
+  /** Adds an untitled last column for each row's action buttons. */
+  readonly hasActions?: boolean;
+}
+
+export function TableHead({ titles, hasActions }: TableHeadProps) {
+  return (
+    <thead>
+      <tr>
+        {titles.map((title) => (
+          <th key={title} scope="col">
+            {title}
+          </th>
+        ))}
+        {hasActions && <td />}
+      </tr>
+    </thead>
+  );
+}
+
+interface ActionTableProps extends Pick<TableHeadProps, "titles"> {
+  readonly label: string;
   readonly children: ComponentChildren;
-}) {
+}
+
+export function ActionTable({ label, titles, children }: ActionTableProps) {
   return (
     <table class="nodes" aria-label={label}>
-      <thead>
-        <tr>
-          {titles.map((title) => (
-            <th key={title} scope="col">
-              {title}
-            </th>
-          ))}
-          <td />
-        </tr>
-      </thead>
+      <TableHead titles={titles} hasActions />
       <tbody>{children}</tbody>
     </table>
   );

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { text } from "../text/text.ts";
+import { Button } from "./button.tsx";
 
 interface CopyButtonProps {
   readonly value: string;
@@ -19,14 +20,13 @@ export function CopyButton({ value, label, isPrimary = false }: CopyButtonProps)
   };
   const caption = isCopied ? text.value.copied : text.value.copy;
   return (
-    <button
-      type="button"
-      class={isPrimary ? "button primary" : "button quiet"}
+    <Button
+      class={isPrimary ? "primary" : "quiet"}
       aria-label={`${caption}: ${label}`}
       onClick={({ currentTarget }) => void copy(currentTarget)}
     >
       {caption}
-    </button>
+    </Button>
   );
 }
 

@@ -6,6 +6,7 @@ import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect } from "preact/hooks";
 import { text } from "../text/text.ts";
 import { useAction } from "./async-hooks.ts";
+import { Button } from "./button.tsx";
 import { ErrorMessage } from "./error-message.tsx";
 import { useModal } from "./use-modal.ts";
 
@@ -34,16 +35,35 @@ export function Dialog({ title, isBusy = false, onClose, children }: DialogProps
   );
 }
 
-interface ConfirmProps {
-  readonly title: string;
-  readonly detail: string;
+interface FormActionsProps {
+  /** The label of the submit button. */
   readonly action: string;
   readonly isDestructive?: boolean;
-  /** False disables the confirm button, because the fields are incomplete or invalid. */
+  readonly isBusy?: boolean;
+  /** False disables the submit button, because the fields are incomplete or invalid. */
   readonly isReady?: boolean;
+  readonly onClose: () => void;
+}
+
+/** The last row of a dialog's form: *Cancel* and the submit button. */
+export function FormActions({ action, isDestructive, isBusy = false, isReady = true, onClose }: FormActionsProps) {
+  return (
+    <div class="dialog-actions">
+      <Button disabled={isBusy} onClick={onClose}>
+        {text.value.cancel}
+      </Button>
+      <Button type="submit" class={isDestructive ? "grave" : "primary"} disabled={isBusy || !isReady}>
+        {action}
+      </Button>
+    </div>
+  );
+}
+
+interface ConfirmProps extends Omit<FormActionsProps, "isBusy"> {
+  readonly title: string;
+  readonly detail: string;
   /** Optional form fields. */
   readonly children?: ComponentChildren;
-  readonly onClose: () => void;
   /** Returns a message that says it better than the error's own. */
   readonly messageOf?: (error: unknown) => string | undefined;
   /** If this rejects, the dialog stays open and shows the error. */
@@ -51,17 +71,7 @@ interface ConfirmProps {
 }
 
 /** Asks for confirmation before it runs an action. */
-export function Confirm({
-  title,
-  detail,
-  action,
-  isDestructive = false,
-  isReady = true,
-  children,
-  onClose,
-  messageOf,
-  onConfirm,
-}: ConfirmProps) {
+export function Confirm({ title, detail, children, onClose, messageOf, onConfirm, ...button }: ConfirmProps) {
   const { isBusy, error, submit } = useAction();
   const confirm = async (form: HTMLFormElement) => {
     await onConfirm(form);
@@ -73,14 +83,7 @@ export function Confirm({
         <p>{detail}</p>
         {children}
         <ErrorMessage error={error} message={messageOf?.(error)} />
-        <div class="dialog-actions">
-          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
-            {text.value.cancel}
-          </button>
-          <button type="submit" class={isDestructive ? "button grave" : "button primary"} disabled={isBusy || !isReady}>
-            {action}
-          </button>
-        </div>
+        <FormActions {...button} isBusy={isBusy} onClose={onClose} />
       </form>
     </Dialog>
   );

@@ -2,6 +2,7 @@
 
 import { needsS3Address, s3Address, setS3Address, typedS3Address } from "../state/s3-address.ts";
 import { text } from "../text/text.ts";
+import { Field } from "./form-fields.tsx";
 
 export function S3AddressField() {
   if (!needsS3Address.value) return null;
@@ -9,19 +10,17 @@ export function S3AddressField() {
   const isInvalid = typedS3Address.value !== "" && s3Address.value === undefined;
   return (
     <>
-      <label>
-        <span>{strings.s3Address}</span>
-        <input
-          inputMode="url"
-          spellcheck={false}
-          autocapitalize="none"
-          placeholder="https://s3.example.org"
-          value={typedS3Address.value}
-          aria-invalid={isInvalid}
-          aria-describedby="s3-address-help"
-          onInput={({ currentTarget }) => setS3Address(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={strings.s3Address}
+        inputMode="url"
+        spellcheck={false}
+        autocapitalize="none"
+        placeholder="https://s3.example.org"
+        value={typedS3Address.value}
+        aria-invalid={isInvalid}
+        aria-describedby="s3-address-help"
+        onInput={({ currentTarget }) => setS3Address(currentTarget.value)}
+      />
       <p id="s3-address-help" class="dim">
         {isInvalid ? strings.s3AddressInvalid : strings.s3AddressHelp}
       </p>

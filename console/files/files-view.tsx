@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { RightsNote } from "../access/rights-note.tsx";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
@@ -108,9 +109,8 @@ function Toolbar({ folder }: { readonly folder: string }) {
       <SearchField label={strings.search} value={search.value} onInput={searchFor} />
       <LayoutSwitch />
       {mayAddTo(folder) && (
-        <button
-          type="button"
-          class="button new-folder"
+        <Button
+          class="new-folder"
           aria-label={newFolder.label(text.value)}
           title={newFolder.label(text.value)}
           data-key={newFolder.key}
@@ -118,7 +118,7 @@ function Toolbar({ folder }: { readonly folder: string }) {
         >
           <Icon name={newFolder.icon} />
           <span class="caption">{newFolder.label(text.value)}</span>
-        </button>
+        </Button>
       )}
       <FolderMenu key={`menu ${folder}`} folder={folder} />
       {mayAddTo(folder) && <UploadMenu folder={folder} />}
@@ -131,9 +131,8 @@ function LayoutSwitch() {
   const other = layout.value === "list" ? "grid" : "list";
   const label = text.value.grid.showAs[other];
   return (
-    <button
-      type="button"
-      class="button square"
+    <Button
+      class="square"
       data-key="g"
       title={label}
       aria-label={label}
@@ -142,6 +141,6 @@ function LayoutSwitch() {
       }}
     >
       <Icon name={other} />
-    </button>
+    </Button>
   );
 }

@@ -1,6 +1,7 @@
 /** The toolbar's menu of what applies to the open folder as a whole, and the badge of a public folder. */
 
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
 import { startTimeTravel } from "../past/time-picker.tsx";
@@ -61,16 +62,15 @@ export function PublicBadge({ folder }: { readonly folder: string }) {
   return (
     <>
       {label !== undefined && (
-        <button
-          type="button"
-          class="button quiet public-badge"
+        <Button
+          class="quiet public-badge"
           aria-label={label}
           disabled={!may("configure", folder)}
           onClick={() => setOpen(true)}
         >
           <Icon name="globe" />
           <span class="caption">{label}</span>
-        </button>
+        </Button>
       )}
       {isOpen && <PublishDialog folder={folder} onClose={() => setOpen(false)} />}
     </>

@@ -1,5 +1,6 @@
 /** Shows the progress or the failure of a ZIP download while no selection tray does. */
 
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { percent } from "../format.ts";
 import { selectedEntries } from "../state/files/selection.ts";
@@ -17,9 +18,9 @@ export function ZipTray() {
       <header>
         <h2>{"share" in state ? file.fetching(percent(state.share)) : toolbar.downloadFailed}</h2>
         {"error" in state && (
-          <button type="button" class="button quiet" onClick={() => clearFailure(zipKey)}>
+          <Button class="quiet" onClick={() => clearFailure(zipKey)}>
             {close}
-          </button>
+          </Button>
         )}
       </header>
       {"share" in state ? (

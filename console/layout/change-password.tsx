@@ -2,8 +2,9 @@
 
 import { useId, useRef, useState } from "preact/hooks";
 import { DepositoProblem } from "../../client/index.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import { changePassword } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -30,9 +31,9 @@ export function ChangePassword({ user, onClose }: ChangePasswordProps) {
     <Dialog title={strings.passwordChanged} onClose={onClose}>
       <p>{strings.passwordChangedDetail}</p>
       <div class="dialog-actions">
-        <button type="button" class="button primary" onClick={onClose}>
+        <Button class="primary" onClick={onClose}>
           {close}
-        </button>
+        </Button>
       </div>
     </Dialog>
   );
@@ -62,33 +63,26 @@ function PasswordForm({ user, onClose, onChanged }: ChangePasswordProps & { read
     >
       {/* Tells a password manager which entry to update. */}
       <input type="text" autocomplete="username" value={user} readOnly hidden />
-      <label>
-        <span>{strings.currentPassword}</span>
-        <input name="current" type="password" required autocomplete="current-password" />
-      </label>
-      <label>
-        <span>{access.users.newPassword}</span>
-        <input
-          type="password"
-          required
-          autocomplete="new-password"
-          aria-describedby={helpId}
-          onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-        />
-      </label>
+      <Field label={strings.currentPassword} name="current" type="password" required autocomplete="current-password" />
+      <Field
+        label={access.users.newPassword}
+        type="password"
+        required
+        autocomplete="new-password"
+        aria-describedby={helpId}
+        onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+      />
       <p id={helpId} class="dim field-help">
         {access.users.passwordHelp}
       </p>
-      <label>
-        <span>{strings.repeatPassword}</span>
-        <input
-          type="password"
-          required
-          autocomplete="new-password"
-          aria-invalid={isDifferent}
-          onInput={({ currentTarget }) => setRepeated(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={strings.repeatPassword}
+        type="password"
+        required
+        autocomplete="new-password"
+        aria-invalid={isDifferent}
+        onInput={({ currentTarget }) => setRepeated(currentTarget.value)}
+      />
       {isDifferent && <em role="status">{strings.passwordsDiffer}</em>}
     </Confirm>
   );

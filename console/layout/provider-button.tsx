@@ -3,6 +3,7 @@
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { DepositoProblem } from "../../client/index.ts";
 import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { ForeignSignIn, providerName, signInFailure, startProviderSignIn } from "../state/provider-sign-in.ts";
 import { text } from "../text/text.ts";
@@ -15,9 +16,9 @@ export function ProviderButton() {
   const provider = escapeUnprintable(name);
   return (
     <section class="fields provider">
-      <button type="button" class="button primary" disabled={isBusy} onClick={() => void run(startProviderSignIn)}>
+      <Button class="primary" disabled={isBusy} onClick={() => void run(startProviderSignIn)}>
         {text.value.provider.signIn(provider)}
-      </button>
+      </Button>
       {error !== undefined && <Failure provider={provider} error={error} />}
     </section>
   );

@@ -5,6 +5,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Icon } from "../components/icon.tsx";
 import { account, client, operator, refreshAccount, session, signOut } from "../state/session.ts";
@@ -50,9 +51,7 @@ export function SessionMenu() {
           <section>
             <h2>{label}</h2>
             {personName === undefined && (
-              <button
-                type="button"
-                class="button"
+              <Button
                 onClick={() => {
                   // The menu closes, so the dialog must return the focus to the menu's button.
                   button.current?.focus();
@@ -60,7 +59,7 @@ export function SessionMenu() {
                 }}
               >
                 {strings.changePassword}
-              </button>
+              </Button>
             )}
           </section>
         )}
@@ -91,23 +90,15 @@ export function SessionMenu() {
         <Preferences />
         {client.value !== undefined && <p class="dim">{strings.signOutScope}</p>}
         <div class="menu-actions">
-          <button
-            type="button"
-            class="button"
+          <Button
             popovertarget={menuId}
             onClick={() => {
               isHelpOpen.value = true;
             }}
           >
             {text.value.shortcuts.title}
-          </button>
-          <button
-            type="button"
-            class="button"
-            onClick={() => (isSending.value ? setConfirmingSignOut(true) : signOut())}
-          >
-            {strings.signOut}
-          </button>
+          </Button>
+          <Button onClick={() => (isSending.value ? setConfirmingSignOut(true) : signOut())}>{strings.signOut}</Button>
         </div>
       </div>
       {isChangingPassword && user !== undefined && (

@@ -1,5 +1,6 @@
 /** The help dialog that lists the console's keyboard shortcuts. The `?` key opens it. */
 
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { pages } from "../state/pages.ts";
 import { isHelpOpen } from "../state/shortcuts.ts";
@@ -75,9 +76,7 @@ export function ShortcutsDialog() {
         ))}
       </div>
       <div class="dialog-actions">
-        <button type="button" class="button" onClick={closeDialog}>
-          {close}
-        </button>
+        <Button onClick={closeDialog}>{close}</Button>
       </div>
     </Dialog>
   );

@@ -7,9 +7,10 @@ import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
 import { useAction } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { fieldValue } from "../components/form-fields.ts";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import {
   endpoints,
   hasExpired,
@@ -86,17 +87,14 @@ export function RegisterForm({ onRegistered }: { readonly onRegistered: (client:
     <details class="register">
       <summary>{strings.registerHelp}</summary>
       <form class="fields" onSubmit={submit(register)}>
-        <label>
-          <span>{strings.label}</span>
-          <input name="label" maxLength={200} aria-describedby="label-help" />
-        </label>
+        <Field label={strings.label} name="label" maxLength={200} aria-describedby="label-help" />
         <p id="label-help" class="dim">
           {strings.labelHelp}
         </p>
         <ErrorMessage error={error} message={isClosed ? strings.closedRegistration : undefined} />
-        <button type="submit" class="button" disabled={isBusy}>
+        <Button type="submit" disabled={isBusy}>
           {strings.register}
-        </button>
+        </Button>
       </form>
     </details>
   );
@@ -122,9 +120,9 @@ export function NewClient({ client }: { readonly client: RegisteredClient }) {
         </dd>
       </dl>
       <ErrorMessage error={error} />
-      <button type="button" class="button primary" onClick={() => void run(() => signInClient({ clientId, secret }))}>
+      <Button class="primary" onClick={() => void run(() => signInClient({ clientId, secret }))}>
         {strings.secretSaved}
-      </button>
+      </Button>
     </section>
   );
 }
@@ -142,9 +140,9 @@ function SignInForm({ invalidMessage, signIn, children }: SignInFormProps) {
     <form class="fields" onSubmit={submit(signIn)}>
       {children}
       <ErrorMessage error={error} message={isUnauthenticated(error) ? invalidMessage : undefined} />
-      <button type="submit" class="button primary" disabled={isBusy}>
+      <Button type="submit" class="primary" disabled={isBusy}>
         {text.value.signIn.submit}
-      </button>
+      </Button>
     </form>
   );
 }
@@ -157,24 +155,19 @@ export function ClientForm() {
     signInClient({ clientId: fieldValue(form, "id"), secret: fieldValue(form, "secret") });
   return (
     <SignInForm invalidMessage={strings.wrongPassword} signIn={signIn}>
-      <label>
-        <span>{strings.user}</span>
-        <input
-          name="id"
-          required
-          autocomplete="username"
-          spellcheck={false}
-          autocapitalize="none"
-          aria-describedby={helpId}
-        />
-      </label>
+      <Field
+        label={strings.user}
+        name="id"
+        required
+        autocomplete="username"
+        spellcheck={false}
+        autocapitalize="none"
+        aria-describedby={helpId}
+      />
       <p id={helpId} class="dim field-help">
         {strings.userHelp}
       </p>
-      <label>
-        <span>{strings.password}</span>
-        <input name="secret" type="password" required autocomplete="current-password" />
-      </label>
+      <Field label={strings.password} name="secret" type="password" required autocomplete="current-password" />
     </SignInForm>
   );
 }
@@ -185,10 +178,14 @@ export function OperatorForm() {
     <SignInForm invalidMessage={strings.wrongToken} signIn={(form) => signInOperator(fieldValue(form, "token"))}>
       {/* Password managers need a user name to store the token. */}
       <input type="text" autocomplete="username" value="operator" readOnly hidden />
-      <label>
-        <span>{strings.adminToken}</span>
-        <input name="token" class="mono" type="password" required autocomplete="current-password" />
-      </label>
+      <Field
+        label={strings.adminToken}
+        name="token"
+        class="mono"
+        type="password"
+        required
+        autocomplete="current-password"
+      />
     </SignInForm>
   );
 }

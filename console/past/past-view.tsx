@@ -3,6 +3,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { useQuery } from "../components/async-hooks.ts";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { VersionViewer } from "../files/details/version-viewer.tsx";
 import { dateTime } from "../format.ts";
@@ -111,14 +112,13 @@ function PastFolder(props: PastFolderProps) {
             {strings.onlyChanges}
           </label>
           {mayRestore && (
-            <button
-              type="button"
-              class="button primary"
+            <Button
+              class="primary"
               disabled={!canRestore && !isTruncated}
               onClick={() => setTargets(chosen.length > 0 ? chosen : [{ type: "folder", name: folder }])}
             >
               {chosen.length > 0 ? strings.restoreSome(chosen.length) : strings.restoreAll}
-            </button>
+            </Button>
           )}
         </div>
       )}

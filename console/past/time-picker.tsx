@@ -1,5 +1,6 @@
 /** Chooses the time at which time travel shows a folder. */
 
+import { Button } from "../components/button.tsx";
 import { readBeforeLastChange } from "../state/history/last-change.ts";
 import { localTimeValue } from "../state/history/past.ts";
 import { navigate, pastLink, route } from "../state/route.ts";
@@ -43,19 +44,12 @@ export function TimePicker({ timeMs, folder }: { readonly timeMs: number; readon
           defaultValue={localTimeValue(timeMs)}
         />
       </label>
-      <button type="submit" class="button">
-        {strings.go}
-      </button>
+      <Button type="submit">{strings.go}</Button>
       <span>
         {ages.map(([age, ms]) => (
-          <button
-            key={age}
-            type="button"
-            class="button quiet"
-            onClick={() => navigate(pastLink(Date.now() - ms, folder))}
-          >
+          <Button key={age} class="quiet" onClick={() => navigate(pastLink(Date.now() - ms, folder))}>
             {strings.ages[age]}
-          </button>
+          </Button>
         ))}
       </span>
     </form>

@@ -5,7 +5,9 @@ import { useState } from "preact/hooks";
 import { type BucketDetails, type BucketEdit, DepositoProblem } from "../../client/index.ts";
 import { QuotaInputs } from "../access/quota-dialog.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { Choice } from "../components/form-fields.tsx";
 import { bytes, period } from "../format.ts";
 import { hasFullAccess, may } from "../state/access/own-key.ts";
 import { parseQuota, quotaFields } from "../state/access/quota.ts";
@@ -123,12 +125,7 @@ function QuotaForm({ bucket, ...form }: FormProps) {
 }
 
 function Choice(props: { readonly label: string; readonly isChosen: boolean; readonly onChoose: () => void }) {
-  return (
-    <label class="choice">
-      <input type="radio" name="choice" checked={props.isChosen} onChange={props.onChoose} />
-      <span>{props.label}</span>
-    </label>
-  );
+  return <Choice label={props.label} type="radio" name="choice" checked={props.isChosen} onChange={props.onChoose} />;
 }
 
 interface EditFormProps extends Omit<FormProps, "bucket"> {
@@ -163,9 +160,9 @@ function EditForm({ strings: { title, help }, edit, problem, warning, onSave, on
       </div>
       <ErrorMessage error={error} />
       <div class="dialog-actions">
-        <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+        <Button disabled={isBusy} onClick={onClose}>
           {cancel}
-        </button>
+        </Button>
         <button
           type="submit"
           class={warning === undefined ? "button primary" : "button grave"}

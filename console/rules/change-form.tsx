@@ -5,7 +5,9 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { acceptedEdit, effectsOf, isRisky } from "../../client/display/folder-rules.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { Choice } from "../components/form-fields.tsx";
 import { changeRules, rules } from "../state/rules/rules.ts";
 import { cautionsOf, isIrreversible } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
@@ -64,28 +66,20 @@ export function ChangeForm({ folders, edit, onClose, children }: ChangeFormProps
         )}
       </div>
       {needsConsent && (
-        <label class="choice">
-          <input
-            type="checkbox"
-            checked={consentedKey === key}
-            onChange={({ currentTarget }) => setConsentedKey(currentTarget.checked ? key : undefined)}
-          />
-          <span>{strings.consent}</span>
-        </label>
+        <Choice
+          label={strings.consent}
+          checked={consentedKey === key}
+          onChange={({ currentTarget }) => setConsentedKey(currentTarget.checked ? key : undefined)}
+        />
       )}
       <ErrorMessage error={(isSettled ? dryRun.error : undefined) ?? error} />
       <div class="dialog-actions" ref={actions}>
-        <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+        <Button disabled={isBusy} onClick={onClose}>
           {cancel}
-        </button>
-        <button
-          type="submit"
-          class={needsConsent ? "button grave" : "button primary"}
-          disabled={!isReady}
-          aria-busy={isBusy}
-        >
+        </Button>
+        <Button type="submit" class={needsConsent ? "grave" : "primary"} disabled={!isReady} aria-busy={isBusy}>
           {strings.apply}
-        </button>
+        </Button>
       </div>
     </form>
   );

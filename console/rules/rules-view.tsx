@@ -6,6 +6,7 @@ import type { FolderRulesJson } from "../../client/index.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { publicFolders } from "../state/files/public-folders.ts";
@@ -31,9 +32,7 @@ export function RulesView() {
     <div class="rules">
       <div class="toolbar">
         <h1>{strings.title}</h1>
-        <button type="button" class="button" onClick={() => setChoosing(true)}>
-          {actions.picker.title}
-        </button>
+        <Button onClick={() => setChoosing(true)}>{actions.picker.title}</Button>
       </div>
       <p class={all?.canChange === false ? "read-only" : "dim"}>
         {all?.canChange === false ? strings.readOnly : strings.intro}
@@ -81,14 +80,9 @@ function RulesTable({ all: { folders }, onOpen }: TableProps) {
             />
           )}
           <td class="act">
-            <button
-              type="button"
-              class="button quiet"
-              aria-label={strings.settingsOf(folderName(folder))}
-              onClick={() => onOpen(folder)}
-            >
+            <Button class="quiet" aria-label={strings.settingsOf(folderName(folder))} onClick={() => onOpen(folder)}>
               {strings.settings}
-            </button>
+            </Button>
           </td>
         </tr>
       ))}

@@ -7,6 +7,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
 import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PublishForm } from "../files/actions/publish-dialog.tsx";
@@ -57,9 +58,7 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
           <Settings all={rules.value} folder={folder} remotes={remotes} initial={initial} />
         )}
         <div class="dialog-actions">
-          <button type="button" class="button" onClick={onClose}>
-            {close}
-          </button>
+          <Button onClick={onClose}>{close}</Button>
         </div>
       </div>
     </Dialog>

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { Button } from "../components/button.tsx";
 import { FileIcon } from "../files/list/file-icon.tsx";
 import { isUnfocused } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
@@ -117,9 +118,9 @@ export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
         </tbody>
       </table>
       {rows.length > shown && (
-        <button type="button" class="button pick-more" onClick={() => setShown(shown + rowsPerStep)}>
+        <Button class="pick-more" onClick={() => setShown(shown + rowsPerStep)}>
           {text.value.versions.more(rows.length - shown)}
-        </button>
+        </Button>
       )}
     </>
   );

@@ -7,6 +7,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { FileVersion } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
+import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { SearchField } from "../components/search-field.tsx";
@@ -157,25 +158,14 @@ function TrashActions({ folder, rows, picked, onStart }: TrashActionsProps) {
         {chosen.length > 0 && fileCount(chosen) === 0 && actions.onlyFolders.selected(chosen.length)}
       </p>
       {mayWithin("delete", folder) && (
-        <button
-          type="button"
-          class="button"
-          data-key="Delete"
-          disabled={isDisabled("delete")}
-          onClick={() => setToPurge(chosen)}
-        >
+        <Button data-key="Delete" disabled={isDisabled("delete")} onClick={() => setToPurge(chosen)}>
           {strings.purge}
-        </button>
+        </Button>
       )}
       {mayWithin("add", folder) && (
-        <button
-          type="button"
-          class="button primary"
-          disabled={isDisabled("add")}
-          onClick={() => start("restore", chosen)}
-        >
+        <Button class="primary" disabled={isDisabled("add")} onClick={() => start("restore", chosen)}>
           {history.restore}
-        </button>
+        </Button>
       )}
       {toPurge !== undefined && (
         <Confirm
@@ -211,9 +201,9 @@ function JobReport() {
     <div class="history-report">
       <div class="history-note">
         <p role="status">{strings.done[action](done, total)}</p>
-        <button type="button" class="button quiet" onClick={isFinished ? dismiss : stopTrashJob}>
+        <Button class="quiet" onClick={isFinished ? dismiss : stopTrashJob}>
           {isFinished ? deposits.dismiss : deposits.stop}
-        </button>
+        </Button>
       </div>
       <ErrorMessage error={error} />
       {skipped.length > 0 && (

@@ -5,6 +5,7 @@
 
 import { useId } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { batchProgress, dismissBatch, stopBatch } from "../../state/files/batch.ts";
 import { text } from "../../text/text.ts";
@@ -23,14 +24,10 @@ export function BatchTray() {
         <h2 id="work-title">
           <span role="status">{selection.done[task.type](done, total)}</span>
         </h2>
-        {undo !== undefined && (
-          <button type="button" class="button" onClick={() => void undo()}>
-            {selection.undo}
-          </button>
-        )}
-        <button type="button" class="button quiet" onClick={isFinished ? dismissBatch : stopBatch}>
+        {undo !== undefined && <Button onClick={() => void undo()}>{selection.undo}</Button>}
+        <Button class="quiet" onClick={isFinished ? dismissBatch : stopBatch}>
           {isFinished ? deposits.dismiss : deposits.stop}
-        </button>
+        </Button>
       </header>
       <progress max={total} value={done} aria-labelledby="work-title" />
       <ErrorMessage error={error} />

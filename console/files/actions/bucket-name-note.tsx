@@ -1,6 +1,7 @@
 /** Says that S3 would not list a top-level folder with the typed name, and offers a name that it would list. */
 
 import { isBucketName, suggestBucketName } from "../../../client/base/bucket-names.ts";
+import { Button } from "../../components/button.tsx";
 import { isBaseName } from "../../state/files/names.ts";
 import { text } from "../../text/text.ts";
 
@@ -16,9 +17,7 @@ export function BucketNameNote({ name, onChoose }: NoteProps) {
   return (
     <div class="bucket-name-note">
       <p>{strings.nameRule}</p>
-      <button
-        type="button"
-        class="button"
+      <Button
         onClick={({ currentTarget }) => {
           // The button is about to disappear with the focus.
           currentTarget.form?.querySelector("input")?.focus();
@@ -26,7 +25,7 @@ export function BucketNameNote({ name, onChoose }: NoteProps) {
         }}
       >
         {strings.use(suggestion)}
-      </button>
+      </Button>
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** The dialog that only asks for a folder. */
 
 import { useState } from "preact/hooks";
-import { Dialog } from "../../components/dialog.tsx";
+import { Dialog, FormActions } from "../../components/dialog.tsx";
 import { text } from "../../text/text.ts";
 import { FolderPicker } from "./folder-picker.tsx";
 
@@ -14,7 +14,7 @@ interface ChooseFolderProps {
 
 export function ChooseFolderDialog({ action, onChoose, onClose }: ChooseFolderProps) {
   const [folder, setFolder] = useState("");
-  const { actions, cancel } = text.value;
+  const { actions } = text.value;
   const choose = (event: Event) => {
     event.preventDefault();
     onClose();
@@ -24,14 +24,7 @@ export function ChooseFolderDialog({ action, onChoose, onClose }: ChooseFolderPr
     <Dialog title={actions.picker.title} onClose={onClose}>
       <form class="fields" onSubmit={choose}>
         <FolderPicker folder={folder} onChange={setFolder} />
-        <div class="dialog-actions">
-          <button type="button" class="button" onClick={onClose}>
-            {cancel}
-          </button>
-          <button type="submit" class="button primary">
-            {action}
-          </button>
-        </div>
+        <FormActions action={action} onClose={onClose} />
       </form>
     </Dialog>
   );

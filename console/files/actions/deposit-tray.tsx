@@ -7,6 +7,7 @@ import { signal } from "@preact/signals";
 import { Fragment } from "preact";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { DepositoProblem } from "../../../client/index.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { percent } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
@@ -76,33 +77,32 @@ function DepositList() {
           {undecided > 0 && <em> {strings.undecided(undecided)}</em>}
         </h2>
         {replaceable.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => void replaceOrAsk(replaceable)}>
+          <Button class="quiet" onClick={() => void replaceOrAsk(replaceable)}>
             {strings.replaceAll(replaceable.length)}
-          </button>
+          </Button>
         )}
         {conflicts.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => stop(conflicts)}>
+          <Button class="quiet" onClick={() => stop(conflicts)}>
             {strings.skipAll(conflicts.length)}
-          </button>
+          </Button>
         )}
         {failures.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => retry(failures)}>
+          <Button class="quiet" onClick={() => retry(failures)}>
             {strings.retryAll}
-          </button>
+          </Button>
         )}
         {stoppable.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => stop(stoppable)}>
+          <Button class="quiet" onClick={() => stop(stoppable)}>
             {strings.stopAll}
-          </button>
+          </Button>
         )}
         {finishedCount > 0 && (
-          <button type="button" class="button quiet" onClick={dismissFinished}>
+          <Button class="quiet" onClick={dismissFinished}>
             {strings.dismiss}
-          </button>
+          </Button>
         )}
-        <button
-          type="button"
-          class="button quiet"
+        <Button
+          class="quiet"
           aria-expanded={!isCollapsed}
           aria-controls={listId}
           onClick={() => {
@@ -110,7 +110,7 @@ function DepositList() {
           }}
         >
           {isCollapsed ? strings.expand : strings.collapse}
-        </button>
+        </Button>
       </header>
       <progress max={all.length} value={finishedCount} aria-labelledby="deposits-title" />
       {/* `tabIndex` lets keyboard users scroll the list. */}
@@ -205,9 +205,9 @@ interface RowButtonProps {
 /** A button whose accessible name includes the file name, for screen readers. */
 function RowButton({ label, displayName, onClick }: RowButtonProps) {
   return (
-    <button type="button" class="button quiet" aria-label={`${label}: ${displayName}`} onClick={onClick}>
+    <Button class="quiet" aria-label={`${label}: ${displayName}`} onClick={onClick}>
       {label}
-    </button>
+    </Button>
   );
 }
 

@@ -1,6 +1,7 @@
 /** A button that downloads a file or a ZIP archive, and shows the progress as its label. */
 
 import { useEffect } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
 import { percent } from "../../format.ts";
 import { clearFailure, download, downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
@@ -19,13 +20,8 @@ export function DownloadButton({ name, isPrimary = false, fetch = () => download
   const progress = state !== undefined && "share" in state ? state.share : undefined;
   useEffect(() => () => clearFailure(name), [name]);
   return (
-    <button
-      type="button"
-      class={isPrimary ? "button primary" : "button"}
-      disabled={progress !== undefined}
-      onClick={() => void fetch()}
-    >
+    <Button class={isPrimary ? "primary" : undefined} disabled={progress !== undefined} onClick={() => void fetch()}>
       {progress === undefined ? strings.download : strings.fetching(percent(progress))}
-    </button>
+    </Button>
   );
 }

@@ -5,6 +5,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { readSubfolders } from "../../state/files/folders.ts";
@@ -47,10 +48,10 @@ export function FolderPicker({ folder, onChange, excluded, onNewFolder }: Folder
       <header>
         <Path folder={folder} onChange={onChange} />
         {onNewFolder !== undefined && (
-          <button type="button" class="button quiet" onClick={onNewFolder}>
+          <Button class="quiet" onClick={onNewFolder}>
             <Icon name="new-folder" />
             {folder === "" ? actions.buckets.create : actions.newFolder.title}
-          </button>
+          </Button>
         )}
       </header>
       {offered.length >= minFiltered && (

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FolderRulesJson } from "../../../client/index.ts";
+import { Choice } from "../../components/form-fields.tsx";
 import { list } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
 import { foldersLackingTrash, turnOnTrash } from "../../state/files/trash-period.ts";
@@ -29,14 +30,11 @@ export function useLossWarning(names: readonly string[], rules: readonly FolderR
     <>
       <NameList names={lost} />
       {folders.length > 0 && (
-        <label class="choice">
-          <input
-            type="checkbox"
-            checked={isTicked}
-            onChange={({ currentTarget }) => setTicked(currentTarget.checked)}
-          />
-          <span>{strings.turnOn(folders.includes("") ? strings.everywhere : where, offeredPeriod)}</span>
-        </label>
+        <Choice
+          label={strings.turnOn(folders.includes("") ? strings.everywhere : where, offeredPeriod)}
+          checked={isTicked}
+          onChange={({ currentTarget }) => setTicked(currentTarget.checked)}
+        />
       )}
     </>
   );

@@ -3,8 +3,9 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useAction } from "../../components/async-hooks.ts";
-import { Dialog } from "../../components/dialog.tsx";
+import { Dialog, FormActions } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { Field } from "../../components/form-fields.tsx";
 import { createFolder } from "../../state/files/folders.ts";
 import { baseNameOf, isBaseName } from "../../state/files/names.ts";
 import type { TrashChoice } from "../../state/files/trash-period.ts";
@@ -26,7 +27,7 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
   const missingTop = useNewTopFolders([parent]);
   const isTop = parent === "";
   const { isBusy, error, submit } = useAction();
-  const { actions, cancel } = text.value;
+  const { actions } = text.value;
   const strings = actions.newFolder;
   const name = typed.trim();
   const isInvalid = name !== "" && !isBaseName(name);
@@ -41,30 +42,21 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
     <Dialog title={isTop ? actions.buckets.create : strings.title} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(create)}>
         <p>{isTop ? actions.buckets.detail : strings.detail(folderLabel(parent))}</p>
-        <label>
-          <span>{isTop ? actions.buckets.name : strings.name}</span>
-          <input
-            name="name"
-            required
-            value={typed}
-            autocomplete="off"
-            spellcheck={false}
-            autocapitalize={isTop ? "none" : undefined}
-            aria-invalid={refusal !== undefined}
-            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-          />
-        </label>
+        <Field
+          label={isTop ? actions.buckets.name : strings.name}
+          name="name"
+          required
+          value={typed}
+          autocomplete="off"
+          spellcheck={false}
+          autocapitalize={isTop ? "none" : undefined}
+          aria-invalid={refusal !== undefined}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        />
         {isTop && <BucketNameNote name={name} onChoose={setTyped} />}
         <TrashBox folders={isTop ? [`${name}/`] : missingTop} choice={trash} onChange={setTrash} />
         <ErrorMessage error={refusal ?? error} message={refusal} />
-        <div class="dialog-actions">
-          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
-            {cancel}
-          </button>
-          <button type="submit" class="button primary" disabled={isBusy || !isBaseName(name)}>
-            {strings.create}
-          </button>
-        </div>
+        <FormActions action={strings.create} isBusy={isBusy} isReady={isBaseName(name)} onClose={onClose} />
       </form>
     </Dialog>
   );

@@ -9,10 +9,11 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { DepositoProblem, type PublicFolderJson, type PublishOptions } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
-import { fieldValue } from "../../components/form-fields.ts";
+import { Choice, Field, fieldValue } from "../../components/form-fields.tsx";
 import { S3AddressField } from "../../components/s3-address-field.tsx";
 import {
   folderLinkOf,
@@ -80,17 +81,17 @@ export function PublishForm({ folder, onClose, onBusy }: PublishFormProps) {
       <ErrorMessage error={error} />
       <div class="dialog-actions">
         {existing !== undefined && (
-          <button type="button" class="button grave" disabled={isBusy} onClick={() => void run(makePrivate)}>
+          <Button class="grave" disabled={isBusy} onClick={() => void run(makePrivate)}>
             {strings.unpublish}
-          </button>
+          </Button>
         )}
-        <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+        <Button disabled={isBusy} onClick={onClose}>
           {close}
-        </button>
+        </Button>
         {isLoaded && (
-          <button type="submit" class="button primary" disabled={isBusy}>
+          <Button type="submit" class="primary" disabled={isBusy}>
             {isPublic ? strings.change : strings.open}
-          </button>
+          </Button>
         )}
       </div>
     </form>
@@ -158,36 +159,37 @@ function PublishFields({ folder }: { readonly folder: string }) {
   const inputProps = { spellcheck: false, autocapitalize: "none" } as const;
   return (
     <>
-      <label>
-        <span>{strings.name}</span>
-        <input
-          {...inputProps}
-          name="name"
-          required
-          minLength={3}
-          maxLength={63}
-          defaultValue={existing?.name ?? suggestPublicName(folder)}
-          aria-describedby="public-name-help"
-        />
-      </label>
+      <Field
+        label={strings.name}
+        {...inputProps}
+        name="name"
+        required
+        minLength={3}
+        maxLength={63}
+        defaultValue={existing?.name ?? suggestPublicName(folder)}
+        aria-describedby="public-name-help"
+      />
       <p id="public-name-help" class="dim">
         {strings.nameHelp}
       </p>
-      <label class="choice">
-        <input type="checkbox" name="list" defaultChecked={existing?.list} aria-describedby="public-list-help" />
-        <span>{strings.list}</span>
-      </label>
+      <Choice label={strings.list} name="list" defaultChecked={existing?.list} aria-describedby="public-list-help" />
       <p id="public-list-help" class="dim">
         {text.value.access.publishing.listHelp}
       </p>
-      <label>
-        <span>{strings.indexPage}</span>
-        <input {...inputProps} name="index" defaultValue={existing?.indexPage ?? ""} aria-describedby="website-help" />
-      </label>
-      <label>
-        <span>{strings.errorPage}</span>
-        <input {...inputProps} name="error" defaultValue={existing?.errorPage ?? ""} aria-describedby="website-help" />
-      </label>
+      <Field
+        label={strings.indexPage}
+        {...inputProps}
+        name="index"
+        defaultValue={existing?.indexPage ?? ""}
+        aria-describedby="website-help"
+      />
+      <Field
+        label={strings.errorPage}
+        {...inputProps}
+        name="error"
+        defaultValue={existing?.errorPage ?? ""}
+        aria-describedby="website-help"
+      />
       <p id="website-help" class="dim">
         {strings.websiteHelp}
       </p>

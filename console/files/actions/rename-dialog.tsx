@@ -3,8 +3,9 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useAction } from "../../components/async-hooks.ts";
-import { Dialog } from "../../components/dialog.tsx";
+import { Dialog, FormActions } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { Choice, Field } from "../../components/form-fields.tsx";
 import { may } from "../../state/access/own-key.ts";
 import { runBatch } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
@@ -33,7 +34,7 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
   const [mergedName, setMergedName] = useState<string>();
   const [trash, setTrash] = useState<TrashChoice>();
   const { isBusy, error, submit } = useAction();
-  const { selection, actions, cancel } = text.value;
+  const { selection, actions } = text.value;
   const { buckets } = actions;
   const name = typed.trim();
   const [isTaken, isMerging] = [name === takenName, name === mergedName];
@@ -60,36 +61,28 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
       <form class="fields" onSubmit={submit(rename)}>
         {suggestion !== undefined && <p>{buckets.nameRule}</p>}
         <p>{entry.type === "folder" ? buckets.renameDetail : selection.renameDetail}</p>
-        <label>
-          <span>{selection.newName}</span>
-          <input
-            required
-            value={typed}
-            spellcheck={false}
-            autocapitalize="none"
-            aria-invalid={refusal !== undefined}
-            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-            onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, stemLength(entry, typed))}
-          />
-        </label>
+        <Field
+          label={selection.newName}
+          required
+          value={typed}
+          spellcheck={false}
+          autocapitalize="none"
+          aria-invalid={refusal !== undefined}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, stemLength(entry, typed))}
+        />
         {isTopFolder(entry.name) && <BucketNameNote name={name} onChoose={setTyped} />}
         <ErrorMessage error={refusal ?? error} message={refusal} />
         {isTaken && (
-          <label class="choice">
-            <input type="checkbox" checked={isMerging} onChange={() => setMergedName(isMerging ? undefined : name)} />
-            <span>{buckets.merge}</span>
-          </label>
+          <Choice
+            label={buckets.merge}
+            checked={isMerging}
+            onChange={() => setMergedName(isMerging ? undefined : name)}
+          />
         )}
         <MoveWarnings {...move} />
         {leavesTrash && <TrashBox folders={[newName]} choice={trash} onChange={setTrash} />}
-        <div class="dialog-actions">
-          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
-            {cancel}
-          </button>
-          <button type="submit" class="button primary" disabled={isBusy || !isBaseName(name)}>
-            {selection.rename}
-          </button>
-        </div>
+        <FormActions action={selection.rename} isBusy={isBusy} isReady={isBaseName(name)} onClose={onClose} />
       </form>
     </Dialog>
   );

@@ -1,6 +1,7 @@
 /** The action bar for the files and folders selected in the list. It has a button for each command that applies. */
 
 import { useLayoutEffect } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { bytes } from "../../format.ts";
 import { isBatchRunning } from "../../state/files/batch.ts";
@@ -42,16 +43,16 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
             {files === 0 ? actions.onlyFolders.selected(entries.length) : selection.selected(files, bytes(size))}
           </span>
         </h2>
-        <button type="button" class="button quiet" data-key="Escape" onClick={() => setSelection(entries, false)}>
+        <Button class="quiet" data-key="Escape" onClick={() => setSelection(entries, false)}>
           {selection.none}
-        </button>
+        </Button>
         {commandsFor(entries).map(({ id, key, label, run }) =>
           id === "download" ? (
             <DownloadButton key={id} name={downloadKey} fetch={async () => run(entries)} />
           ) : (
-            <button key={id} type="button" class="button" data-key={key} onClick={() => run(entries)}>
+            <Button key={id} data-key={key} onClick={() => run(entries)}>
               {label(text.value)}
-            </button>
+            </Button>
           ),
         )}
       </header>

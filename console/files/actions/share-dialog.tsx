@@ -7,9 +7,11 @@ import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { linkExpiryMs } from "../../../client/operations/share-link.ts";
 import { useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Confirm, Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { Field } from "../../components/form-fields.tsx";
 import { dateTime } from "../../format.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
@@ -53,20 +55,19 @@ export function ShareDialog({ name, onClose }: { readonly name: string; readonly
         <ErrorMessage error={error} />
         {data !== undefined && error === undefined && (
           <>
-            <label>
-              <span>{strings.address}</span>
-              <input class="mono" readOnly value={data.url} onFocus={({ currentTarget }) => currentTarget.select()} />
-            </label>
+            <Field
+              label={strings.address}
+              class="mono"
+              readOnly
+              value={data.url}
+              onFocus={({ currentTarget }) => currentTarget.select()}
+            />
             <p>{strings.until(dateTime(data.expiresAt))}</p>
           </>
         )}
         <div class="dialog-actions">
-          <button type="button" class="button" onClick={() => setEnding(true)}>
-            {strings.endAll}
-          </button>
-          <button type="button" class="button" onClick={onClose}>
-            {close}
-          </button>
+          <Button onClick={() => setEnding(true)}>{strings.endAll}</Button>
+          <Button onClick={onClose}>{close}</Button>
           {data !== undefined && <CopyButton value={data.url} label={strings.address} isPrimary />}
         </div>
       </div>

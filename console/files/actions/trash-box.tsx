@@ -3,6 +3,7 @@
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
+import { Choice } from "../../components/form-fields.tsx";
 import { list, period } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
 import type { Rename } from "../../state/files/batch.ts";
@@ -46,14 +47,11 @@ export function TrashBox({ folders, arriving = [], choice, onChange }: TrashBoxP
       ))}
       {offered.length < lacking.length && <p class="dim">{strings.noTrash}</p>}
       {offered.length > 0 && (
-        <label class="choice">
-          <input
-            type="checkbox"
-            checked={offered.every((folder) => getsTrash(rules, folder, choice))}
-            onChange={({ currentTarget }) => onChange(currentTarget.checked)}
-          />
-          <span>{strings.keep(offeredPeriod)}</span>
-        </label>
+        <Choice
+          label={strings.keep(offeredPeriod)}
+          checked={offered.every((folder) => getsTrash(rules, folder, choice))}
+          onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+        />
       )}
       {hasExceptions && <p class="dim">{retention.exceptions}</p>}
     </>

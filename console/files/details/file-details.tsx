@@ -1,10 +1,12 @@
 /** The side panel for one file on the Files page: actions, preview, replicas, version history and metadata. */
 
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
 import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
+import { Button } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
@@ -99,35 +101,19 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         <h3>{strings.details}</h3>
         {record.description !== undefined && <p>{escapeUnprintable(record.description)}</p>}
         <dl class="facts">
-          <div>
-            <dt>{strings.size}</dt>
-            <dd>{bytes(record.size)}</dd>
-          </div>
-          <div>
-            <dt>{strings.type}</dt>
-            <dd>{record.contentType}</dd>
-          </div>
-          <div>
-            <dt>{strings.changed}</dt>
-            <dd>
-              <Time at={record.modifiedAt ?? record.updatedAt} />
-            </dd>
-          </div>
-          <div>
-            <dt>{strings.created}</dt>
-            <dd>
-              <Time at={record.createdAt} />
-            </dd>
-          </div>
-          <div>
-            <dt>{strings.version}</dt>
-            <dd>{record.version}</dd>
-          </div>
+          <Fact name={strings.size}>{bytes(record.size)}</Fact>
+          <Fact name={strings.type}>{record.contentType}</Fact>
+          <Fact name={strings.changed}>
+            <Time at={record.modifiedAt ?? record.updatedAt} />
+          </Fact>
+          <Fact name={strings.created}>
+            <Time at={record.createdAt} />
+          </Fact>
+          <Fact name={strings.version}>{record.version}</Fact>
           {record.encryption !== undefined && (
-            <div>
-              <dt>{strings.encrypted}</dt>
-              <dd>{record.encryption === "sse-c" ? strings.withCustomerKey : strings.withClusterKey}</dd>
-            </div>
+            <Fact name={strings.encrypted}>
+              {record.encryption === "sse-c" ? strings.withCustomerKey : strings.withClusterKey}
+            </Fact>
           )}
           {/* The cluster does not know the digest of a file that has a customer's key. */}
           {record.encryption !== "sse-c" && (
@@ -143,6 +129,15 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         </dl>
       </section>
     </>
+  );
+}
+
+function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
   );
 }
 
@@ -180,27 +175,17 @@ function FileActions({ record }: { readonly record: FileRecordJson }) {
     <div class="details-actions">
       {may("get", name) && <DownloadButton name={name} isPrimary />}
       {may("get", name) && size > 0 && previewKindOf(contentType) !== undefined && (
-        <button
-          type="button"
-          class="button"
+        <Button
           data-key="v"
           onClick={() => {
             isViewing.value = true;
           }}
         >
           {strings.view}
-        </button>
+        </Button>
       )}
-      {may("get", name) && (
-        <button type="button" class="button" onClick={() => setSharing(true)}>
-          {strings.share}
-        </button>
-      )}
-      {may("delete", name) && (
-        <button type="button" class="button" onClick={() => setToDelete(record)}>
-          {strings.delete}
-        </button>
-      )}
+      {may("get", name) && <Button onClick={() => setSharing(true)}>{strings.share}</Button>}
+      {may("delete", name) && <Button onClick={() => setToDelete(record)}>{strings.delete}</Button>}
       {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
       {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
       {toDelete !== undefined && (

@@ -6,6 +6,7 @@
 import { useState } from "preact/hooks";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { count, list } from "../../format.ts";
 import { applyChange } from "../../state/files/listing.ts";
@@ -36,39 +37,26 @@ export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson
   return (
     <div class="count-editor">
       <div class="stepper" role="group" aria-label={strings.wanted}>
-        <button
-          type="button"
-          class="button"
-          aria-label={strings.fewer}
-          disabled={wanted <= 1}
-          onClick={() => setWanted(wanted - 1)}
-        >
+        <Button aria-label={strings.fewer} disabled={wanted <= 1} onClick={() => setWanted(wanted - 1)}>
           <span aria-hidden="true">−</span>
-        </button>
+        </Button>
         <output>{count(wanted)}</output>
-        <button
-          type="button"
-          class="button"
-          aria-label={strings.more}
-          disabled={wanted >= max}
-          onClick={() => setWanted(wanted + 1)}
-        >
+        <Button aria-label={strings.more} disabled={wanted >= max} onClick={() => setWanted(wanted + 1)}>
           <span aria-hidden="true">+</span>
-        </button>
+        </Button>
       </div>
       {wanted !== replicas && (
         <>
           {plan !== undefined && <p class="plan">{describePlan(plan, text.value).join(" ")}</p>}
           {isCold && <p class="plan only-copy">{strings.cold.short(list(remotes))}</p>}
           <ErrorMessage error={error ?? planError ?? rulesError} />
-          <button
-            type="button"
-            class="button primary"
+          <Button
+            class="primary"
             disabled={plan === undefined || !isKnown}
             onClick={() => (isCold ? setAsking(true) : void run(apply))}
           >
             {strings.apply(wanted)}
-          </button>
+          </Button>
         </>
       )}
       {isAsking && <ConfirmCold remotes={remotes} onConfirm={apply} onClose={() => setAsking(false)} />}

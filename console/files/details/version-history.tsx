@@ -7,6 +7,7 @@ import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Time } from "../../components/time.tsx";
@@ -75,18 +76,17 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
             <HistoryEntry entry={entry} name={name} />
             {may("get", name) && !("type" in entry && entry.type === "deleted") && (
               <>
-                <button
-                  type="button"
-                  class="button quiet"
+                <Button
+                  class="quiet"
                   aria-label={labels.view(dateTime(sinceOf(entry)))}
                   onClick={() => setViewed(entry)}
                 >
                   {file.view}
-                </button>
+                </Button>
                 {mayRestore && (
-                  <button type="button" class="button quiet" disabled={isBusy} onClick={() => void restoreOrAsk(entry)}>
+                  <Button class="quiet" disabled={isBusy} onClick={() => void restoreOrAsk(entry)}>
                     {strings.restore}
-                  </button>
+                  </Button>
                 )}
               </>
             )}
@@ -94,9 +94,9 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
         ))}
       </ul>
       {all.length > limit && (
-        <button type="button" class="button quiet" onClick={() => setLimit(2 * limit)}>
+        <Button class="quiet" onClick={() => setLimit(2 * limit)}>
           {labels.older}
-        </button>
+        </Button>
       )}
       {viewed !== undefined && (
         <VersionViewer

@@ -4,6 +4,7 @@ import { useId } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../../client/index.ts";
 import { useQuery } from "../../components/async-hooks.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { useModal } from "../../components/use-modal.ts";
 import { bytes, dateTime } from "../../format.ts";
@@ -46,13 +47,13 @@ export function VersionViewer({ entry: { name, version, since }, content, onRest
         </span>
         <DownloadButton name={key} fetch={() => download(name, version)} />
         {onRestore !== undefined && (
-          <button type="button" class="button primary" onClick={onRestore}>
+          <Button class="primary" onClick={onRestore}>
             {history.restore}
-          </button>
+          </Button>
         )}
-        <button type="button" class="button close" aria-label={close} onClick={onClose}>
+        <Button class="close" aria-label={close} onClick={onClose}>
           <span aria-hidden="true">✕</span>
-        </button>
+        </Button>
       </header>
       <ErrorMessage error={state !== undefined && "error" in state ? state.error : error} />
       {data !== undefined && (

@@ -1,6 +1,7 @@
 /** The full-window file viewer. The left and right arrow keys go to the previous and next file in the list. */
 
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { useModal } from "../../components/use-modal.ts";
 import { isViewing, viewerPosition, viewNext } from "../../state/files/viewer.ts";
@@ -26,28 +27,20 @@ export function Viewer({ name }: { readonly name: string }) {
       <header>
         <h2 id="viewer-title">{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
         {index >= 0 && <span class="dim">{strings.position(index + 1, total)}</span>}
-        <button
-          type="button"
-          class="button"
-          aria-disabled={index <= 0}
-          aria-label={strings.previous}
-          onClick={() => viewNext(-1)}
-        >
+        <Button aria-disabled={index <= 0} aria-label={strings.previous} onClick={() => viewNext(-1)}>
           <span aria-hidden="true">←</span>
-        </button>
-        <button
-          type="button"
-          class="button"
+        </Button>
+        <Button
           aria-disabled={index === -1 || index === total - 1}
           aria-label={strings.next}
           onClick={() => viewNext(1)}
         >
           <span aria-hidden="true">→</span>
-        </button>
+        </Button>
         <DownloadButton name={name} isPrimary />
-        <button type="button" class="button close" aria-label={close} onClick={closeViewer}>
+        <Button class="close" aria-label={close} onClick={closeViewer}>
           <span aria-hidden="true">✕</span>
-        </button>
+        </Button>
       </header>
       <ErrorMessage error={error} />
       {record?.name === name && <Preview key={record.etag} record={record} isFullSize />}

@@ -1,0 +1,30 @@
+/** The labelled fields of the console's forms, and how to read their values. */
+
+import type { ComponentChildren, ComponentProps } from "preact";
+
+type FieldProps = ComponentProps<"input"> & { readonly label: ComponentChildren };
+
+export function Field({ label, ...attributes }: FieldProps) {
+  return (
+    <label>
+      <span>{label}</span>
+      <input {...attributes} />
+    </label>
+  );
+}
+
+/** A checkbox, or with `type` a radio button. */
+export function Choice({ label, ...attributes }: FieldProps) {
+  return (
+    <label class="choice">
+      <input type="checkbox" {...attributes} />
+      <span>{label}</span>
+    </label>
+  );
+}
+
+/** Returns the value of a field, without the surrounding whitespace that pasting often adds. */
+export function fieldValue(form: HTMLFormElement, name: string): string {
+  const value = new FormData(form).get(name);
+  return typeof value === "string" ? value.trim() : "";
+}
