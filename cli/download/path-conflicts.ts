@@ -8,7 +8,7 @@ import { dirname, relative, resolve } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Session } from "../session.ts";
-import type { Destination } from "./retrieve-file.ts";
+import type { Destination } from "./destination.ts";
 
 /**
  * Collects the few names of a sorted listing that must be checked for conflicts: the first name, and each file whose

@@ -1,8 +1,9 @@
 /** Declares `deposito backup` and `deposito restore`. Each takes a server's directory, or a configuration file and a node. */
 
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { RecoveryTarget } from "../../node/server/server.ts";
+import { addressingOption } from "../options/common-options.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
 import type { BackupOptions, RestoreOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";
@@ -87,12 +88,7 @@ function addRestoreCommand(program: Command): void {
       )
       .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
       .option("--region <name>", "the store's region; default: AWS_REGION, or us-east-1")
-      .addOption(
-        new Option("--addressing <style>", "whether requests name the bucket in the path or in the host name").choices([
-          "path",
-          "virtual-host",
-        ]),
-      )
+      .addOption(addressingOption())
       .option("--store-ca <file>", "the CA certificate to verify the store with; default: the system's authorities")
       .option("--backup <id>", "restore this backup of the remote instead of the newest")
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")

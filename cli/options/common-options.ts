@@ -44,6 +44,10 @@ export interface WaitOptions {
   readonly waitLimit: number;
 }
 
+export function waitMsOf({ wait, waitLimit }: WaitOptions): number {
+  return wait === true ? 1000 * waitLimit : 0;
+}
+
 /** Adds `--wait` and `--wait-limit`. `until` is the help text of `--wait`. */
 export function withWait(command: Command, until: string): Command {
   const limit = new Option("--wait-limit <seconds>", "like --wait, but exit with 6 if it takes longer")
@@ -113,4 +117,10 @@ export function parseByteRange(text: string): ByteRange {
   const { end = Number.MAX_SAFE_INTEGER } = range;
   if (range.start < end && end <= Number.MAX_SAFE_INTEGER) return range;
   throw new InvalidArgumentError("Write it as 0-99 or 100-.");
+}
+
+/** `--addressing`, for the store of a remote. */
+export function addressingOption(): Option {
+  const help = "whether requests name the bucket in the path or in the host name";
+  return new Option("--addressing <style>", help).choices(["path", "virtual-host"]);
 }

@@ -8,8 +8,6 @@ import type { Session } from "../session.ts";
 export interface PrefixSummary {
   readonly files: number;
   readonly bytes: number;
-  /** The highest version seen. Any later change has a higher version, regardless of the nodes' clocks. */
-  readonly maxVersion: number;
 }
 
 /** Yields all files whose names start with `prefix`, in name order, fetching one page at a time. */
@@ -26,15 +24,14 @@ export async function scanPrefix(
   prefix: string,
   visit: (record: FileRecordJson) => void = () => undefined,
 ): Promise<PrefixSummary> {
-  let [files, bytes, maxVersion] = [0, 0, 0];
+  let [files, bytes] = [0, 0];
   for await (const record of listPrefix(session, prefix)) {
     visit(record);
     files += 1;
     bytes += record.size;
-    maxVersion = Math.max(maxVersion, record.version);
   }
   if (files === 0) throw emptyPrefixError(session, prefix);
-  return { files, bytes, maxVersion };
+  return { files, bytes };
 }
 
 export function emptyPrefixError({ output }: Session, prefix: string): CommandError {

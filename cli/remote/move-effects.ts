@@ -13,16 +13,12 @@ export function readPublications(session: Session): Promise<readonly PublicFolde
 }
 
 export function readRules(session: Session): Promise<readonly FolderRulesJson[]> {
-  return unlessHidden(
-    session
-      .client()
-      .rules.overview({ signal: session.signal })
-      .then(({ folders }) => folders),
-  );
+  const overview = session.client().rules.overview({ signal: session.signal });
+  return unlessHidden(overview.then(({ folders }) => folders));
 }
 
 /** A restricted key may not see the rules, nor the public folders of an older node. The oldest nodes have neither. */
-async function unlessHidden<Setting>(settings: Promise<readonly Setting[]>): Promise<readonly Setting[]> {
+export async function unlessHidden<Setting>(settings: Promise<readonly Setting[]>): Promise<readonly Setting[]> {
   try {
     return await settings;
   } catch (error) {

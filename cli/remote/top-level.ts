@@ -1,8 +1,9 @@
 /** What `deposito ls` tells a person about top-level folders, beyond the files' names. */
 
 import { shellQuote } from "../../client/display/shell-quote.ts";
-import { type Bucket, DepositoProblem, isBucketName, suggestBucketName } from "../../client/index.ts";
+import { type Bucket, isBucketName, suggestBucketName } from "../../client/index.ts";
 import type { Session } from "../session.ts";
+import { unlessHidden } from "./move-effects.ts";
 
 const maxRenames = 5;
 
@@ -14,14 +15,8 @@ export async function isBucket(session: Session, prefix: string): Promise<boolea
 
 /** Empty if the node is too old to list buckets, or the key may not. */
 export async function bucketsByFolder(session: Session): Promise<ReadonlyMap<string, Bucket>> {
-  try {
-    const buckets = await session.client().buckets({ signal: session.signal });
-    return new Map(buckets.map((bucket) => [`${bucket.name}/`, bucket]));
-  } catch (error) {
-    if (error instanceof DepositoProblem && (error.slug === "no-such-route" || error.slug === "forbidden"))
-      return new Map();
-    throw error;
-  }
+  const buckets = await unlessHidden(session.client().buckets({ signal: session.signal }));
+  return new Map(buckets.map((bucket) => [`${bucket.name}/`, bucket]));
 }
 
 export function isMissingFromS3(folder: string): boolean {

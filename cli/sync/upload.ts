@@ -3,7 +3,7 @@
 import { sizeText } from "../../client/display/sizes.ts";
 import { fromSourceMetadata } from "../fs/fs-attributes.ts";
 import { replicasText } from "../remote/replica-status.ts";
-import { isNotFound } from "../remote/resolve-name.ts";
+import { unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
 import { depositFile } from "../upload/deposit-file.ts";
 import { depositByDigest, isUnreadable } from "../upload/deposit-unchanged.ts";
@@ -60,12 +60,7 @@ export function uploadDirection(
       if (remote === undefined) return "kept";
       const { name, etag } = remote;
       // `ifMatch` protects a version that another program deposited after the listing.
-      await session
-        .batch()
-        .remove(name, { ifMatch: etag })
-        .catch((error: unknown) => {
-          if (!isNotFound(error)) throw error;
-        });
+      await unlessNotFound(session.batch().remove(name, { ifMatch: etag }));
       output.result({ name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);
       return "removed";
     },

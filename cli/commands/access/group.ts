@@ -2,11 +2,11 @@
 
 import type { Command } from "commander";
 import type { Group } from "../../../client/index.ts";
+import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
 import { repeated } from "../../options/right-options.ts";
 import type { Output } from "../../output/output.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface AddOptions extends CommonOptions {
   readonly member?: readonly string[];
@@ -23,6 +23,13 @@ interface SetOptions extends AddOptions {
 const names = repeated(String);
 const addRules = { "--member": "always", "--policy": "always" } as const;
 
+const hints: Hints = ({ groups }) => ({
+  "key-not-found": groups.listHint,
+  "name-taken": groups.changeHint,
+  "precondition-failed": groups.changeHint,
+  forbidden: groups.forbiddenHint,
+});
+
 export function addGroup(program: Command): void {
   const group = program
     .command("group")
@@ -30,21 +37,19 @@ export function addGroup(program: Command): void {
     .description(
       "The members of a group get its policies, in addition to their own rights. deposito mc admin policy manages policies.",
     );
-  withCommonOptions(
+  clusterCommand(
     withAddOptions(group.command("add <group>"))
       .summary("add a group")
       .description("Adds a group.\n  deposito group add staff --member ana --member bob --policy readwrite"),
     addRules,
-  ).action((name: string, options: AddOptions) =>
-    managing(options, async (session) => {
-      const wanted = { name, members: options.member, policies: options.policy };
-      await print(session.output, [await session.client().addGroup(wanted, { signal: session.signal })]);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session, name: string, options: AddOptions) => {
+    const wanted = { name, members: options.member, policies: options.policy };
+    await print(session.output, [await session.client().addGroup(wanted, { signal: session.signal })]);
+  }, hints);
+  clusterCommand(
     group.command("ls").summary("list the groups").description("Lists the groups, their members and their policies."),
-  ).action((options: CommonOptions) => managing(options, list));
-  withCommonOptions(
+  ).run(list, hints);
+  clusterCommand(
     withAddOptions(group.command("set <group>"))
       .summary("change a group's members or policies, or disable the group")
       .description("Changes a group. The members and policies that you do not name stay.")
@@ -59,39 +64,23 @@ export function addGroup(program: Command): void {
       "--disable": { conflicts: ["--enable"] },
       "--enable": "always",
     },
-  ).action((name: string, options: SetOptions) => managing(options, (session) => set(session, name, options)));
-  withCommonOptions(
+  ).run(set, hints);
+  clusterCommand(
     group
       .command("remove <group>")
       .summary("remove a group that has no members")
       .description("Removes a group. First take its members out, with deposito group set --remove-member."),
-  ).action((name: string, options: CommonOptions) =>
-    managing(options, async (session) => {
-      const { output, signal } = session;
-      await session.client().removeGroup(name, { signal });
-      output.result({ name, removed: true }, `${output.texts.outcomes.removed}  ${name}`);
-    }),
-  );
+  ).run(async (session, name: string) => {
+    const { output, signal } = session;
+    await session.client().removeGroup(name, { signal });
+    output.result({ name, removed: true }, `${output.texts.outcomes.removed}  ${name}`);
+  }, hints);
 }
 
 function withAddOptions(command: Command): Command {
   return command
     .option("--member <user>", "add this user to the group; repeat it for several", names)
     .option("--policy <policy>", "attach this policy, such as readwrite; repeat it for several", names);
-}
-
-/** Like `inSession`, with hints about groups instead of those about keys and files. */
-function managing(options: CommonOptions, action: (session: Session) => Promise<void>): Promise<void> {
-  return inSession(options, (session) => {
-    const { listHint, changeHint, forbiddenHint } = session.output.texts.groups;
-    session.useHints({
-      "key-not-found": listHint,
-      "name-taken": changeHint,
-      "precondition-failed": changeHint,
-      forbidden: forbiddenHint,
-    });
-    return action(session);
-  });
 }
 
 async function list(session: Session): Promise<void> {

@@ -5,10 +5,11 @@
 import { type Command, Option } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import type { ClientKey, NewKey } from "../../../client/index.ts";
-import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
-import { type CommonOptions, inSession } from "../../session.ts";
+import type { CommonOptions } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
 
 interface AddOptions extends CommonOptions {
@@ -34,7 +35,7 @@ export function addKey(program: Command): void {
     .description(
       "Manages access keys for programs and people that should not have the client's full-access secret. A user manages keys for their own programs, which never have more rights than the user.",
     );
-  withCommonOptions(
+  clusterCommand(
     key
       .command("add [label]")
       .summary("create a key; its secret is shown only once")
@@ -71,69 +72,62 @@ export function addKey(program: Command): void {
       "--admin": "always",
       "--no-admin": "always",
     },
-  ).action((label: string | undefined, options: AddOptions) =>
-    inSession(options, async (session) => {
-      const { can, folder: folders = [], id: keyId, secretFile, expires, admin } = options;
-      const secret =
-        secretFile === undefined
-          ? undefined
-          : await readChosenSecret(session, secretFile, session.output.texts.questions.keySecret);
-      // Nodes of older releases know only `folder`.
-      const scope =
-        folders.length > 1 && !folders.includes("")
-          ? { folders: [...folders] }
-          : { folder: folders.includes("") ? "" : folders[0] };
-      const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
-      const created = await session
-        .client()
-        .addKey({ label, can, ...scope, endsAt, keyId, secret, admin }, { signal: session.signal });
-      // Whoever chose the secret has it, and the output may go to a log.
-      if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
-      else session.output.result({ ...created, secret: undefined }, created.keyId);
-      await warnOfLeftBehind(session, folders);
-      const { keys } = session.output.texts;
-      if (admin === undefined && can === "write")
-        session.output.note(isAdmin(created) ? keys.isAdmin : keys.isNotAdmin);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session, label: string | undefined, options: AddOptions) => {
+    const { can, folder: folders = [], id: keyId, secretFile, expires, admin } = options;
+    const secret =
+      secretFile === undefined
+        ? undefined
+        : await readChosenSecret(session, secretFile, session.output.texts.questions.keySecret);
+    // Nodes of older releases know only `folder`.
+    const scope =
+      folders.length > 1 && !folders.includes("")
+        ? { folders: [...folders] }
+        : { folder: folders.includes("") ? "" : folders[0] };
+    const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
+    const created = await session
+      .client()
+      .addKey({ label, can, ...scope, endsAt, keyId, secret, admin }, { signal: session.signal });
+    // Whoever chose the secret has it, and the output may go to a log.
+    if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
+    else session.output.result({ ...created, secret: undefined }, created.keyId);
+    await warnOfLeftBehind(session, folders);
+    const { keys } = session.output.texts;
+    if (admin === undefined && can === "write") session.output.note(isAdmin(created) ? keys.isAdmin : keys.isNotAdmin);
+  });
+  clusterCommand(
     key
       .command("ls")
       .summary("list the keys")
       .description(
         "Lists the client's keys, without their secrets. A user sees their own keys, and a restricted key only its own permissions.",
       ),
-  ).action((options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const keys = await session.client().keys({ signal });
-      const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
-      const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);
-      await output.list(keys, (listed) => ({
-        key: listed.keyId,
-        label: listed.label,
-        can: isAdmin(listed) ? `${listed.can}, admin` : listed.can,
-        folder: listed.folder || null,
-        ends: listed.endsAt && timeText(listed.endsAt),
-        lastUsed: listed.lastUsedAt && timeText(listed.lastUsedAt),
-        ...(hasServiceAccounts && {
-          user: listed.userDisplayName === undefined ? listed.user : `${listed.userDisplayName} (${listed.user})`,
-        }),
-        ...(hasParentKeys && { parentKey: listed.parentKey }),
-      }));
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session) => {
+    const { output, signal } = session;
+    const keys = await session.client().keys({ signal });
+    const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
+    const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);
+    await output.list(keys, (listed) => ({
+      key: listed.keyId,
+      label: listed.label,
+      can: isAdmin(listed) ? `${listed.can}, admin` : listed.can,
+      folder: listed.folder || null,
+      ends: listed.endsAt && timeText(listed.endsAt),
+      lastUsed: listed.lastUsedAt && timeText(listed.lastUsedAt),
+      ...(hasServiceAccounts && {
+        user: listed.userDisplayName === undefined ? listed.user : `${listed.userDisplayName} (${listed.user})`,
+      }),
+      ...(hasParentKeys && { parentKey: listed.parentKey }),
+    }));
+  });
+  clusterCommand(
     key
       .command("remove <key>")
       .summary("remove a key")
       .description(
         "Removes a key by its id. The key and its service accounts stop working, and their requests in flight are aborted.",
       ),
-  ).action((id: string, options: CommonOptions) =>
-    inSession(options, async (session) => {
-      await session.client().removeKey(id, { signal: session.signal });
-      session.output.result({ keyId: id, removed: true }, id);
-    }),
-  );
+  ).run(async (session, id: string) => {
+    await session.client().removeKey(id, { signal: session.signal });
+    session.output.result({ keyId: id, removed: true }, id);
+  });
 }

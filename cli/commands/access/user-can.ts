@@ -4,12 +4,12 @@ import type { Command } from "commander";
 import { actions } from "../../../client/base/rights.ts";
 import { describeReason } from "../../../client/display/access-answer.ts";
 import { type AccessQuestion, DepositoProblem } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Session } from "../../session.ts";
 
 export function addUserCan(user: Command): void {
-  withCommonOptions(
+  clusterCommand(
     user
       .command("can <user> <action> <path>")
       .summary("tell whether a user may do something, and which statement decides")
@@ -20,9 +20,7 @@ export function addUserCan(user: Command): void {
           "  deposito user can ana delete photos/2026/\n" +
           "  deposito user can ana s3:GetObject docs/plan.pdf",
       ),
-  ).action((name: string, action: string, path: string, options: CommonOptions) =>
-    inSession(options, (session) => can(session, name, { action, path })),
-  );
+  ).run((session, name: string, action: string, path: string) => can(session, name, { action, path }));
 }
 
 async function can(session: Session, name: string, question: AccessQuestion): Promise<void> {

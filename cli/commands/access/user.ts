@@ -5,8 +5,8 @@ import { actions, allows } from "../../../client/base/rights.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Right, User } from "../../../client/index.ts";
+import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
 import {
   describeRight,
   givenRights,
@@ -24,7 +24,7 @@ import {
 } from "../../options/secret-input.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
 import { addUserCan } from "./user-can.ts";
 
@@ -42,6 +42,12 @@ interface RemoveOptions extends CommonOptions {
   readonly force?: boolean;
 }
 
+const hints: Hints = ({ users }) => ({
+  "key-not-found": users.listHint,
+  "name-taken": users.takenHint,
+  forbidden: users.forbiddenHint,
+});
+
 export function addUser(program: Command): void {
   const user = program
     .command("user")
@@ -50,7 +56,7 @@ export function addUser(program: Command): void {
       "A user has a name, a password, and rights on some of the client's folders. Name and password work in the " +
         "console, with deposito login --user, and as S3's access key and secret key.",
     );
-  withCommonOptions(
+  clusterCommand(
     withPasswordOptions(withRightOptions(user.command("add <user>")))
       .summary("add a user")
       .description(
@@ -58,17 +64,17 @@ export function addUser(program: Command): void {
           "and covers the subfolders. / is all files.\n" +
           "  deposito user add ana --read photos --write docs --add inbox",
       ),
-  ).action((name: string, options: AddOptions) => managing(options, (session) => add(session, name, options)));
-  withCommonOptions(
+  ).run(add, hints);
+  clusterCommand(
     user
       .command("ls")
       .summary("list the users")
       .description(
         "Lists the users and their rights. A person from the identity provider has a generated id, and their name as its label. A user sees no others.",
       ),
-  ).action((options: CommonOptions) => managing(options, list));
+  ).run(list, hints);
   addUserCan(user);
-  withCommonOptions(
+  clusterCommand(
     withPasswordOptions(
       withRightOptions(user.command("set <user>"))
         .option("--revoke <folder>", "take away the rights on this folder and inside it", repeated(parseFolder))
@@ -91,31 +97,20 @@ export function addUser(program: Command): void {
       "--enable": "always",
       "--sign-out": "always",
     },
-  ).action((name: string, options: SetOptions) => managing(options, (session) => set(session, name, options)));
-  withCommonOptions(
+  ).run(set, hints);
+  clusterCommand(
     user
       .command("remove <user>")
       .summary("remove a user; the files stay")
       .description("Removes a user with their sessions and service accounts. The files stay.")
       .option("-f, --force", "skip the confirmation"),
     { "--force": "always" },
-  ).action((name: string, options: RemoveOptions) => managing(options, (session) => remove(session, name, options)));
-  withCommonOptions(
+  ).run(remove, hints);
+  clusterCommand(
     withPasswordOptions(user.command("password"))
       .summary("change your own password")
       .description("Asks for your new password, and saves it in your profiles. Your sessions in the console end."),
-  ).action((options: CommonOptions & PasswordOptions) =>
-    inSession(options, (session) => changeOwnPassword(session, options)),
-  );
-}
-
-/** Like `inSession`, with hints about users instead of those about keys. */
-function managing(options: CommonOptions, action: (session: Session) => Promise<void>): Promise<void> {
-  return inSession(options, (session) => {
-    const { listHint, takenHint, forbiddenHint } = session.output.texts.users;
-    session.useHints({ "key-not-found": listHint, "name-taken": takenHint, forbidden: forbiddenHint });
-    return action(session);
-  });
+  ).run(changeOwnPassword);
 }
 
 async function add(session: Session, name: string, options: AddOptions): Promise<void> {
@@ -196,16 +191,12 @@ async function remove(session: Session, typedName: string, { force = false }: Re
   const { texts } = output;
   const client = session.client();
   const { name, person } = await client.user(typedName, { signal });
-  if (!force && !canPrompt(session))
-    throw new CommandError("usage", texts.users.needsForce(name), texts.needsForceHint);
-  if (
-    !force &&
-    !(await confirm(
-      session,
-      person === undefined ? texts.users.confirmRemoval(name) : texts.users.confirmPersonRemoval(person.displayName),
-    ))
-  )
-    return;
+  if (!force) {
+    const { users } = texts;
+    if (!canPrompt(session)) throw new CommandError("usage", users.needsForce(name), texts.needsForceHint);
+    const question = person === undefined ? users.confirmRemoval(name) : users.confirmPersonRemoval(person.displayName);
+    if (!(await confirm(session, question))) return;
+  }
   await client.removeUser(name, { signal });
   output.result({ name, removed: true }, `${texts.outcomes.removed}  ${name}`);
 }

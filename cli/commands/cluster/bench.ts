@@ -3,8 +3,9 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { integerParser, parseByteSize } from "../../options/common-options.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
 interface BenchOptions extends CommonOptions {
@@ -27,7 +28,7 @@ interface BenchResult {
 }
 
 export function addBench(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("bench")
       .summary("measure upload and download performance from this machine")
@@ -40,7 +41,7 @@ export function addBench(program: Command): void {
       .option("--size <bytes>", "the size of each file, such as 4KiB or 10MiB", parseByteSize, 4096)
       .option("-r, --replicas <count>", "the number of replicas of each file", integerParser(1)),
     { "--seconds": "always", "--parallel": "always", "--size": "always", "--replicas": "always" },
-  ).action((options: BenchOptions) => inSession(options, (session) => bench(session, options)));
+  ).run(bench);
 }
 
 async function bench(session: Session, options: BenchOptions): Promise<void> {

@@ -4,12 +4,13 @@ import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { parseByteSize } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Output } from "../../output/output.ts";
 import { recoveryCommand } from "../../profile/recovery-command.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface AddOptions extends CommonOptions {
   readonly quota?: number | null;
@@ -36,7 +37,7 @@ export function addClient(program: Command): void {
     .command("client")
     .summary("manage client accounts: quotas, secrets, disabling and removal")
     .description("Lists and manages the cluster's clients (accounts). Requires the admin token or the root key.");
-  withCommonOptions(
+  clusterCommand(
     client
       .command("add [label]")
       .summary("add a client, with files and a quota of its own")
@@ -46,32 +47,26 @@ export function addClient(program: Command): void {
       )
       .option(...quotaOption),
     { "--quota": "always" },
-  ).action((label: string | undefined, options: AddOptions) =>
-    inSession(options, (session) => add(session, label, options)),
-  );
-  withCommonOptions(
+  ).run(add);
+  clusterCommand(
     client.command("ls").summary("list the clients").description("Lists every client with its usage and quota."),
-  ).action((options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const clients = await Array.fromAsync(session.operator().clients({ signal: session.signal }));
-      await printClients(session.output, clients);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session) => {
+    const clients = await Array.fromAsync(session.operator().clients({ signal: session.signal }));
+    await printClients(session.output, clients);
+  });
+  clusterCommand(
     client
       .command("new-secret <client>")
       .summary("replace a client's lost secret")
       .description(
         "Creates a new secret for a client and prints the command to log in with it. The old secret stops working at once.",
       ),
-  ).action((id: string, options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const { clientId, secret } = await session.operator().replaceSecret(id, { signal: session.signal });
-      const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
-      session.output.result({ clientId, secret, line }, line);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session, id: string) => {
+    const { clientId, secret } = await session.operator().replaceSecret(id, { signal: session.signal });
+    const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
+    session.output.result({ clientId, secret, line }, line);
+  });
+  clusterCommand(
     client
       .command("set <client>")
       .summary("change a client's label or quota, or disable it")
@@ -81,13 +76,11 @@ export function addClient(program: Command): void {
       .option("--disable", "refuse the client's requests")
       .option("--enable", "accept the client's requests again"),
     { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
-  ).action((id: string, options: SetOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      await printClients(output, [await session.operator().editClient(id, editOf(options), { signal })]);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session, id: string, options: SetOptions) => {
+    const { output, signal } = session;
+    await printClients(output, [await session.operator().editClient(id, editOf(options), { signal })]);
+  });
+  clusterCommand(
     client
       .command("remove <client>")
       .summary("remove a client with all its files")
@@ -97,7 +90,7 @@ export function addClient(program: Command): void {
       )
       .option("-f, --force", "skip the confirmation"),
     { "--force": "always" },
-  ).action((id: string, options: RemoveOptions) => inSession(options, (session) => remove(session, id, options)));
+  ).run(remove);
 }
 
 async function add(session: Session, label: string | undefined, { quota }: AddOptions): Promise<void> {

@@ -1,12 +1,11 @@
 /** `deposito encryption existing`: counts the files that are still plain, and starts or stops encrypting them. */
 
 import { type Command, Option } from "commander";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
-import { type CommonOptions, inSession } from "../../session.ts";
 
 export function addExistingFiles(encryption: Command): void {
-  withCommonOptions(
+  clusterCommand(
     encryption
       .command("existing")
       .summary("count or encrypt the files that are still plain")
@@ -17,19 +16,17 @@ export function addExistingFiles(encryption: Command): void {
       .option("--start", "encrypt them in the background; they keep their ids, times, ETags and locks")
       .addOption(new Option("--stop", "stop that; what is encrypted stays so").conflicts("start")),
     { "--start": "always", "--stop": "always" },
-  ).action(({ start, stop, ...options }: CommonOptions & { readonly start?: true; readonly stop?: true }) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const operator = session.operator();
-      if ((start ?? stop) !== undefined) await operator.encryptPlainFiles(start === true, { signal });
-      const plain = await operator.plainFiles({ signal });
-      const lines = plainFilesLines(plain, output.texts);
-      if (plain.failed > 0 && plain.files + plain.versions > 0) {
-        lines.push(output.texts.plainFiles.failed(plain.failed));
-        for (const { blob, reason } of plain.failures) lines.push(`  blob ${blob}: ${reason}`);
-        if (stop === undefined) session.setExitReason("failed");
-      }
-      output.result(plain, lines);
-    }),
-  );
+  ).run(async (session, { start, stop }: { readonly start?: true; readonly stop?: true }) => {
+    const { output, signal } = session;
+    const operator = session.operator();
+    if ((start ?? stop) !== undefined) await operator.encryptPlainFiles(start === true, { signal });
+    const plain = await operator.plainFiles({ signal });
+    const lines = plainFilesLines(plain, output.texts);
+    if (plain.failed > 0 && plain.files + plain.versions > 0) {
+      lines.push(output.texts.plainFiles.failed(plain.failed));
+      for (const { blob, reason } of plain.failures) lines.push(`  blob ${blob}: ${reason}`);
+      if (stop === undefined) session.setExitReason("failed");
+    }
+    output.result(plain, lines);
+  });
 }

@@ -2,21 +2,17 @@
 
 import type { Command } from "commander";
 import type { EncryptionKeysJson } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { tableLines } from "../../output/table.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Session } from "../../session.ts";
 
 type NodeKeys = EncryptionKeysJson["nodes"][number];
 
+const hints: Hints = ({ encryptionKeys }) => ({ "precondition-failed": encryptionKeys.statusHint });
+
 export function addEncryptionKeyCommands(encryption: Command): void {
   const add = (name: string, summary: string, description: string, run: (session: Session) => Promise<void>) =>
-    withCommonOptions(encryption.command(name).summary(summary).description(description)).action(
-      (options: CommonOptions) =>
-        inSession(options, (session) => {
-          session.useHints({ "precondition-failed": session.output.texts.encryptionKeys.statusHint });
-          return run(session);
-        }),
-    );
+    clusterCommand(encryption.command(name).summary(summary).description(description)).run(run, hints);
   add(
     "status",
     "show the cluster's key, and which key each node has",

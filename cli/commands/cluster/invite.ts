@@ -4,11 +4,11 @@ import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { joinCommand } from "../../../client/display/join-command.ts";
 import { DepositoProblem } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import type { Inviter } from "./find-inviter.ts";
 
 interface InviteOptions extends CommonOptions {
@@ -20,7 +20,7 @@ interface InviteOptions extends CommonOptions {
 const withoutDirectory: OptionScope = { description: "use without a directory", includes: (all) => all.length === 0 };
 
 export function addInvite(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("invite [dir]")
       .summary("print the command that adds a machine to the cluster")
@@ -38,28 +38,26 @@ export function addInvite(program: Command): void {
       "--endpoint": { only: withoutDirectory },
       "--ca": { only: withoutDirectory },
     },
-  ).action((directory: string | undefined, options: InviteOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const { joining } = output.texts;
-      const { findInviter } = await import("./find-inviter.ts");
-      const inviter = findInviter(session, directory, options);
-      if (options.moved === true) return printMoved(session, inviter);
-      const invitation = await inviter.operator
-        .invite({ expiresInSeconds: options.expires }, { signal })
-        .catch((error: unknown) => {
-          // Machines that have all moved cannot form a majority by themselves.
-          if (inviter.movedToken !== undefined && !output.isJson && lacksMajority(error)) printMoved(session, inviter);
-          throw error;
-        });
-      const command = joinCommand(invitation, inviter);
-      const addresses = invitation.addresses.join(", ");
-      output.note(joining.paste(timeText(invitation.expiresAt)));
-      output.result({ ...invitation, command }, command);
-      output.note(joining.keepSecret);
-      output.note(invitation.isLocalOnly ? joining.localOnly(addresses) : joining.mustReach(addresses));
-    }),
-  );
+  ).run(async (session, directory: string | undefined, options: InviteOptions) => {
+    const { output, signal } = session;
+    const { joining } = output.texts;
+    const { findInviter } = await import("./find-inviter.ts");
+    const inviter = findInviter(session, directory, options);
+    if (options.moved === true) return printMoved(session, inviter);
+    const invitation = await inviter.operator
+      .invite({ expiresInSeconds: options.expires }, { signal })
+      .catch((error: unknown) => {
+        // Machines that have all moved cannot form a majority by themselves.
+        if (inviter.movedToken !== undefined && !output.isJson && lacksMajority(error)) printMoved(session, inviter);
+        throw error;
+      });
+    const command = joinCommand(invitation, inviter);
+    const addresses = invitation.addresses.join(", ");
+    output.note(joining.paste(timeText(invitation.expiresAt)));
+    output.result({ ...invitation, command }, command);
+    output.note(joining.keepSecret);
+    output.note(invitation.isLocalOnly ? joining.localOnly(addresses) : joining.mustReach(addresses));
+  });
 }
 
 function printMoved({ output }: Session, inviter: Inviter): void {

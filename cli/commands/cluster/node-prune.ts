@@ -3,10 +3,10 @@
 import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { NodePruning } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface PruneOptions extends CommonOptions {
   readonly dryRun?: boolean;
@@ -24,9 +24,7 @@ export function addNodePrune(node: Command): void {
     )
     .option("--dry-run", "only show what would be deleted")
     .option("-f, --force", "skip the confirmation");
-  withCommonOptions(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).action(
-    (ids: string[], options: PruneOptions) => inSession(options, (session) => prune(session, ids, options)),
-  );
+  clusterCommand(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).run(prune);
 }
 
 async function prune(session: Session, ids: readonly string[], { dryRun = false, force }: PruneOptions): Promise<void> {

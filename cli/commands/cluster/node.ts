@@ -14,11 +14,12 @@ import {
   type NodeMembershipJson,
   type UnsafeFileJson,
 } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
+import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { waitTimeoutError } from "../../remote/replica-status.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { addNodePrune } from "./node-prune.ts";
 
 interface NodeOptions extends CommonOptions, WaitOptions {
@@ -36,7 +37,7 @@ export function addNode(program: Command): void {
     .command("node")
     .summary("add, change, drain and remove nodes")
     .description("Changes the membership of a running cluster without downtime. Requires the admin token.");
-  withCommonOptions(
+  clusterCommand(
     withWait(
       node
         .command("add <id> <peer>")
@@ -46,16 +47,14 @@ export function addNode(program: Command): void {
         ),
       "wait until the node has caught up",
     ),
-  ).action((id: string, peer: string, options: NodeOptions) =>
-    inSession(options, async (session) => {
-      const result = await addMember(session, { id, peer: parsePeer(peer) }, options);
-      // The node that responds may not have applied the change yet.
-      const hasCaughtUp = (node: ClusterNodeJson) => node.membership !== "learner" || node.role === "storage";
-      await printOrWait(session, result, options, (node) => node !== undefined && hasCaughtUp(node));
-    }),
-  );
+  ).run(async (session, id: string, peer: string, options: NodeOptions) => {
+    const result = await addMember(session, { id, peer: parsePeer(peer) }, options);
+    // The node that responds may not have applied the change yet.
+    const hasCaughtUp = (node: ClusterNodeJson) => node.membership !== "learner" || node.role === "storage";
+    await printOrWait(session, result, options, (node) => node !== undefined && hasCaughtUp(node));
+  });
   addSet(node);
-  withCommonOptions(
+  clusterCommand(
     withWait(
       node
         .command("drain <id>")
@@ -67,21 +66,12 @@ export function addNode(program: Command): void {
       "wait until the node has no replicas left",
     ).option("--cancel", "stop draining; the node keeps its remaining replicas and accepts new ones"),
     { "--cancel": "always" },
-  ).action((id: string, options: NodeOptions) =>
-    inSession(options, async (session) => {
-      const { signal } = session;
-      const operator = session.operator();
-      if (options.cancel === true)
-        return await printOrWait(
-          session,
-          await operator.cancelDrain(id, { signal }),
-          { ...options, wait: false },
-          () => true,
-        );
-      await drain(session, id, options);
-    }),
-  );
-  withCommonOptions(
+  ).run(async (session, id: string, options: NodeOptions) => {
+    if (options.cancel !== true) return await drain(session, id, options);
+    const result = await session.operator().cancelDrain(id, { signal: session.signal });
+    await printOrWait(session, result, { ...options, wait: false }, () => true);
+  });
+  clusterCommand(
     withWait(
       node
         .command("remove <name>")
@@ -96,13 +86,13 @@ export function addNode(program: Command): void {
       "the node or machine will never return: give up the files that only it holds (`status --files` lists them)",
     ),
     { "--accept-data-loss": "always" },
-  ).action((name: string, options: NodeOptions) => inSession(options, (session) => remove(session, name, options)));
+  ).run(remove);
   addNodePrune(node);
   addRaiseLevel(node);
 }
 
 function addSet(node: Command): void {
-  withCommonOptions(
+  clusterCommand(
     withWait(
       node
         .command("set <id>")
@@ -120,23 +110,21 @@ function addSet(node: Command): void {
       "wait until the node votes as a voter, or has stopped voting as a storage node",
     ),
     { "--role": "always", "--zone": "always", "--machine": "always" },
-  ).action((id: string, options: NodeOptions & NodeEdit) =>
-    inSession(options, async (session) => {
-      const { role, zone, machine } = options;
-      if ((role ?? zone ?? machine) === undefined)
-        throw new CommandError("usage", `nothing to change for ${id}`, "give --role, --zone or --machine");
-      const result = await session.operator().editNode(id, { role, zone, machine }, { signal: session.signal });
-      const wanted = { voter: "voter", storage: "learner", auto: undefined }[role ?? "auto"];
-      const isDone = (node: ClusterNodeJson | undefined) => wanted === undefined || node?.membership === wanted;
-      const text = `${id}  ${session.output.texts.nodeChanged}`;
-      if (options.wait !== true) return session.output.result(result, text);
-      await printOrWait(session, result, options, isDone, session.output.texts.nodeChanged);
-    }),
-  );
+  ).run(async (session, id: string, options: NodeOptions & NodeEdit) => {
+    const { role, zone, machine } = options;
+    if ((role ?? zone ?? machine) === undefined)
+      throw new CommandError("usage", `nothing to change for ${id}`, "give --role, --zone or --machine");
+    const result = await session.operator().editNode(id, { role, zone, machine }, { signal: session.signal });
+    const wanted = { voter: "voter", storage: "learner", auto: undefined }[role ?? "auto"];
+    const isDone = (node: ClusterNodeJson | undefined) => wanted === undefined || node?.membership === wanted;
+    const text = `${id}  ${session.output.texts.nodeChanged}`;
+    if (options.wait !== true) return session.output.result(result, text);
+    await printOrWait(session, result, options, isDone, session.output.texts.nodeChanged);
+  });
 }
 
 function addRaiseLevel(node: Command): void {
-  withCommonOptions(
+  clusterCommand(
     node
       .command("raise-level")
       .summary("enable the features of a new release")
@@ -144,12 +132,10 @@ function addRaiseLevel(node: Command): void {
         "Raises the cluster to the highest feature level that every node supports. The leader does this automatically once " +
           "all nodes have been up for a while. Afterwards, no node can be downgraded to the older release.",
       ),
-  ).action((options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const { level } = await session.operator().raiseLevel({ signal: session.signal });
-      session.output.result({ level }, String(level));
-    }),
-  );
+  ).run(async (session) => {
+    const { level } = await session.operator().raiseLevel({ signal: session.signal });
+    session.output.result({ level }, String(level));
+  });
 }
 
 /** Adds a node. With `--wait`, a node that is already being added is not an error, so the command can wait for it. */

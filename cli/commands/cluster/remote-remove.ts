@@ -4,11 +4,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { RemoteRemoval } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
+import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { waitTimeoutError } from "../../remote/replica-status.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface RemoveOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;
@@ -29,11 +30,11 @@ export function addRemoteRemove(remote: Command): void {
     .option("--dry-run", "only show the rules that name it, and what would return or be lost")
     .option("--cancel", "stop the removal; the remote takes replicas again")
     .option("--accept-data-loss", "the remote will never return: give up the files that only it holds");
-  withCommonOptions(withWait(command, "wait until the remote has been removed"), {
+  clusterCommand(withWait(command, "wait until the remote has been removed"), {
     "--dry-run": { conflicts: ["--wait", "--wait-limit"] },
     "--cancel": { conflicts: ["--wait", "--wait-limit", "--dry-run", "--accept-data-loss"] },
     "--accept-data-loss": "always",
-  }).action((name: string, options: RemoveOptions) => inSession(options, (session) => remove(session, name, options)));
+  }).run(remove);
 }
 
 async function remove(session: Session, name: string, options: RemoveOptions): Promise<void> {

@@ -1,6 +1,6 @@
 /** `deposito remote add|ls|set|verify|backup|prune|remove`: lets an operator manage the S3 buckets that hold encrypted replicas. */
 
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
 import { ageText, timeText } from "../../../client/display/format.ts";
 import { isFailing, remoteStateText } from "../../../client/display/remote-status.ts";
@@ -12,12 +12,13 @@ import {
   type RemotePruning,
   type RemoteStatusJson,
 } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { addressingOption, integerParser, parseByteSize } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
@@ -68,13 +69,10 @@ export function addRemote(program: Command): void {
       "Adds an empty bucket or prefix as a remote, with the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The " +
         "cluster first tries every kind of request there. Prints the recovery key, once.",
     );
-  withCommonOptions(withSettings(add, " (default: AWS_REGION, or us-east-1)"), settingRules).action(
-    (name: string, address: string, options: SettingOptions) =>
-      inSession(options, (session) => addOne(session, name, address, options)),
-  );
-  withCommonOptions(
+  clusterCommand(withSettings(add, " (default: AWS_REGION, or us-east-1)"), settingRules).run(addOne);
+  clusterCommand(
     remote.command("ls").summary("list the remotes").description("Lists the remotes. Clients see only their names."),
-  ).action((options: CommonOptions) => inSession(options, list));
+  ).run(list);
   const set = remote
     .command("set <name>")
     .summary("change a remote's credentials, address or settings")
@@ -84,36 +82,34 @@ export function addRemote(program: Command): void {
     .option("--accept-data-loss", "with --address: accept that it lacks some of the objects")
     .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
     .option("--take-over", "after a restore or a rollback: become the only cluster that writes and deletes there");
-  withCommonOptions(withSettings(set, ""), {
+  clusterCommand(withSettings(set, ""), {
     ...settingRules,
     "--credentials": "always",
     "--address": "always",
     "--accept-data-loss": { needs: ["--address"] },
     "--rotate-key": "always",
     "--take-over": "always",
-  }).action((name: string, options: SetOptions) => inSession(options, (session) => change(session, name, options)));
-  withCommonOptions(
+  }).run(change);
+  clusterCommand(
     remote
       .command("verify <name>")
       .summary("read and check everything on a remote")
       .description(
         "Reads every backup and replica on the remote, whatever the scrub's budget. Exits with 7 if any is damaged.",
       ),
-  ).action((name: string, options: CommonOptions) => inSession(options, (session) => verify(session, name)));
-  withCommonOptions(
+  ).run(verify);
+  clusterCommand(
     remote
       .command("backup <name>")
       .summary("back up the metadata to a remote now")
       .description("Writes an encrypted backup of the metadata to the remote, and reads it back."),
-  ).action((name: string, options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const backup = await session.operator().remotes.backUp(name, { signal });
-      const size = sizeText(backup.bytes, output.texts.locale);
-      output.result(backup, output.texts.remotes.backedUp(backup.name, timeText(backup.at), size));
-      if (backup.encryptionKey !== undefined) output.note(output.texts.remotes.backupNeedsKey(backup.encryptionKey));
-    }),
-  );
+  ).run(async (session, name: string) => {
+    const { output, signal } = session;
+    const backup = await session.operator().remotes.backUp(name, { signal });
+    const size = sizeText(backup.bytes, output.texts.locale);
+    output.result(backup, output.texts.remotes.backedUp(backup.name, timeText(backup.at), size));
+    if (backup.encryptionKey !== undefined) output.note(output.texts.remotes.backupNeedsKey(backup.encryptionKey));
+  });
   addRemotePrune(remote);
   addRemoteRemove(remote);
 }
@@ -121,12 +117,7 @@ export function addRemote(program: Command): void {
 function withSettings(command: Command, defaultRegion: string): Command {
   return command
     .option("--region <name>", `the store's region${defaultRegion}`)
-    .addOption(
-      new Option("--addressing <style>", "whether requests name the bucket in the path or in the host name").choices([
-        "path",
-        "virtual-host",
-      ]),
-    )
+    .addOption(addressingOption())
     .option("--store-ca <file>", "the CA certificate to verify the store with; system means the system's authorities")
     .option("--limit-rate <size>", "each node's bytes per second, such as 10MiB; 0 means no limit", parseByteSize)
     .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
@@ -289,9 +280,7 @@ function addRemotePrune(remote: Command): void {
     )
     .option("--dry-run", "only list what would be deleted")
     .option("-f, --force", "skip the confirmation");
-  withCommonOptions(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).action(
-    (name: string, options: PruneOptions) => inSession(options, (session) => prune(session, name, options)),
-  );
+  clusterCommand(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).run(prune);
 }
 
 async function prune(session: Session, name: string, { dryRun = false, force }: PruneOptions): Promise<void> {

@@ -3,11 +3,11 @@
 import { type Command, Option } from "commander";
 import type { ServerEncryption } from "../../../client/rules-wire.ts";
 import type { StoreSettingsJson } from "../../../client/store-settings-wire.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { durationParser } from "../../options/duration.ts";
 import { idleUploadsText } from "../../output/cluster-status.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
-import { type CommonOptions, inSession } from "../../session.ts";
+import type { CommonOptions } from "../../session.ts";
 
 interface SettingsOptions extends CommonOptions {
   readonly idleUploads?: number;
@@ -18,7 +18,7 @@ const maxDays = 36_500;
 const daySeconds = 86_400;
 
 export function addSettings(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("settings")
       .summary("show or change the store's settings")
@@ -35,21 +35,19 @@ export function addSettings(program: Command): void {
         ).choices(["sse-s3", "sse-kms", "off"]),
       ),
     { "--idle-uploads": "always", "--encryption": "always" },
-  ).action(({ idleUploads, encryption, ...options }: SettingsOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const edit = { idleUploadsDays: idleUploads, encryption: encryption === "off" ? null : encryption };
-      // A node of an earlier release reports no settings, and aborts no idle upload.
-      const settings: StoreSettingsJson =
-        (idleUploads ?? encryption) === undefined
-          ? ((await session.clusterView().cluster({ signal })).settings ?? { idleUploadsDays: 0 })
-          : await session.operator().editSettings(edit, { signal });
-      const { encryptsAll, encryptsByRule } = output.texts.cluster;
-      const encrypts = settings.encryption === undefined ? encryptsByRule : encryptsAll(settings.encryption);
-      output.result(settings, [idleUploadsText(settings, output.texts), encrypts]);
-      if (!edit.encryption || output.isJson) return;
-      for (const line of plainFilesLines(await session.operator().plainFiles({ signal }), output.texts))
-        output.note(line);
-    }),
-  );
+  ).run(async (session, { idleUploads, encryption }: SettingsOptions) => {
+    const { output, signal } = session;
+    const edit = { idleUploadsDays: idleUploads, encryption: encryption === "off" ? null : encryption };
+    // A node of an earlier release reports no settings, and aborts no idle upload.
+    const settings: StoreSettingsJson =
+      (idleUploads ?? encryption) === undefined
+        ? ((await session.clusterView().cluster({ signal })).settings ?? { idleUploadsDays: 0 })
+        : await session.operator().editSettings(edit, { signal });
+    const { encryptsAll, encryptsByRule } = output.texts.cluster;
+    const encrypts = settings.encryption === undefined ? encryptsByRule : encryptsAll(settings.encryption);
+    output.result(settings, [idleUploadsText(settings, output.texts), encrypts]);
+    if (!edit.encryption || output.isJson) return;
+    for (const line of plainFilesLines(await session.operator().plainFiles({ signal }), output.texts))
+      output.note(line);
+  });
 }

@@ -12,14 +12,15 @@ import { remedyKey } from "../../../client/display/state-labels.ts";
 import { webhookProblem } from "../../../client/display/webhook-status.ts";
 import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { toFailure } from "../../errors/failure.ts";
-import { integerParser, withCommonOptions } from "../../options/common-options.ts";
+import { integerParser } from "../../options/common-options.ts";
 import { describeCluster } from "../../output/cluster-status.ts";
 import { sanitize } from "../../output/terminal-text.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { resolveProfile } from "../../profile/resolve-profile.ts";
 import { type Remedy, reportRemedies } from "../../remote/replica-status.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
 
 interface StatusOptions extends CommonOptions {
@@ -31,7 +32,7 @@ interface StatusOptions extends CommonOptions {
 }
 
 export function addStatus(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
@@ -53,16 +54,14 @@ export function addStatus(program: Command): void {
       "--watch": { conflicts: ["--files", "--check"] },
       "--interval": { needs: ["--watch"] },
     },
-  ).action((options: StatusOptions) =>
-    inSession(options, async (session) => {
-      if (options.watch === true) return await watch(session, options.interval);
-      if (options.jobs === true) return await listJobs(session);
-      if (options.files !== true) return await show(session, options);
-      await listUnsafe(session, options);
-      if (options.check === true)
-        session.setExitReason(exitReasonForStatus(await session.clusterView().cluster({ signal: session.signal })));
-    }),
-  );
+  ).run(async (session, options: StatusOptions) => {
+    if (options.watch === true) return await watch(session, options.interval);
+    if (options.jobs === true) return await listJobs(session);
+    if (options.files !== true) return await show(session, options);
+    await listUnsafe(session, options);
+    if (options.check === true)
+      session.setExitReason(exitReasonForStatus(await session.clusterView().cluster({ signal: session.signal })));
+  });
 }
 
 async function show(session: Session, options: StatusOptions): Promise<void> {

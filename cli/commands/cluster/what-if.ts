@@ -2,15 +2,14 @@
 
 import type { Command } from "commander";
 import type { WhatIfJson } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import type { Output } from "../../output/output.ts";
-import { type CommonOptions, inSession } from "../../session.ts";
 
 /** The maximum number of unavailable files to list by name. */
 const maxNames = 10;
 
 export function addWhatIf(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("what-if <node...>")
       .summary("show which files would be unavailable if some nodes or machines were shut down")
@@ -21,13 +20,11 @@ export function addWhatIf(program: Command): void {
           "works too, or remote:NAME. So " +
           "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
       ),
-  ).action((nodes: string[], options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
-      session.output.result(impact, await describeImpact(impact, session.output));
-      if (!impact.majority || impact.writes === false || impact.files.unreachable > 0) session.setExitReason("unsafe");
-    }),
-  );
+  ).run(async (session, nodes: string[]) => {
+    const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
+    session.output.result(impact, await describeImpact(impact, session.output));
+    if (!impact.majority || impact.writes === false || impact.files.unreachable > 0) session.setExitReason("unsafe");
+  });
 }
 
 async function describeImpact(

@@ -5,10 +5,11 @@ import { ageText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { type BucketDetails, isBucketName, suggestBucketName } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { integerParser, parseByteSize } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface MbOptions extends CommonOptions {
   readonly trash?: boolean;
@@ -26,7 +27,7 @@ const defaultTrashDays = 30;
 const maxDays = 36_500;
 
 export function addMb(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("mb <bucket>")
       .summary("make a bucket")
@@ -39,18 +40,16 @@ export function addMb(program: Command): void {
         new Option("--trash-days <days>", "like --trash, for this many days").argParser(integerParser(1, maxDays)),
       ),
     { "--trash": "always", "--trash-days": "always" },
-  ).action((bucket: string, options: MbOptions) =>
-    inSession(options, (session) => mb(session, nameOf(bucket), options)),
-  );
+  ).run((session, bucket: string, options: MbOptions) => mb(session, nameOf(bucket), options));
 }
 
 export function addRb(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("rb <bucket>")
       .summary("remove an empty bucket")
       .description("Removes an empty bucket with its rules and settings. Files in its trash keep their period."),
-  ).action((bucket: string, options: CommonOptions) => inSession(options, (session) => rb(session, nameOf(bucket))));
+  ).run((session, bucket: string) => rb(session, nameOf(bucket)));
 }
 
 export function addBucket(program: Command): void {
@@ -58,14 +57,12 @@ export function addBucket(program: Command): void {
     .command("bucket")
     .summary("show or change a bucket's settings")
     .description("Shows and changes how a bucket treats keys, when it aborts idle uploads, and its quota.");
-  withCommonOptions(
+  clusterCommand(
     bucket.command("show <bucket>").summary("show a bucket's settings").description("Shows a bucket's settings."),
-  ).action((name: string, options: CommonOptions) =>
-    inSession(options, async (session) =>
-      printBucket(session, await session.client().bucket(nameOf(name), { signal: session.signal })),
-    ),
+  ).run(async (session, name: string) =>
+    printBucket(session, await session.client().bucket(nameOf(name), { signal: session.signal })),
   );
-  withCommonOptions(
+  clusterCommand(
     bucket
       .command("set <bucket>")
       .summary("change a bucket's settings")
@@ -88,7 +85,7 @@ export function addBucket(program: Command): void {
         text === "none" ? text : parseByteSize(text),
       ),
     { "--keys": "always", "--idle-uploads": "always", "--quota": "always" },
-  ).action((name: string, options: SetOptions) => inSession(options, (session) => set(session, nameOf(name), options)));
+  ).run((session, name: string, options: SetOptions) => set(session, nameOf(name), options));
 }
 
 async function set(session: Session, name: string, { keys, idleUploads, quota }: SetOptions): Promise<void> {

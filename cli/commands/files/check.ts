@@ -5,10 +5,11 @@
 
 import type { Command } from "commander";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { findLocalFiles, searchOptionsFor } from "../../fs/local-files.ts";
-import { copyLinksOption, withCommonOptions } from "../../options/common-options.ts";
+import { copyLinksOption } from "../../options/common-options.ts";
 import { type Remedy, reportRemedies } from "../../remote/replica-status.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { compareBytes, withRecords } from "../../upload/remote-records.ts";
 
@@ -22,7 +23,7 @@ interface CheckOptions extends CommonOptions {
 const concurrency = 4;
 
 export function addCheck(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("check <path...>")
       .summary("verify that local files are stored intact and fully replicated")
@@ -38,7 +39,7 @@ export function addCheck(program: Command): void {
       .option("--verify", "make each node reread and verify its whole replica")
       .option(...copyLinksOption),
     { "--name": "always", "--prefix": "always", "--verify": "always", "--copy-links": "always" },
-  ).action((paths: string[], options: CheckOptions) => inSession(options, (session) => check(session, paths, options)));
+  ).run(check);
 }
 
 async function check(session: Session, paths: readonly string[], options: CheckOptions): Promise<void> {

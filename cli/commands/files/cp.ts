@@ -1,10 +1,11 @@
 /** `deposito cp`: copies a file or a folder within the cluster, without downloading it. */
 
 import type { Command } from "commander";
-import { integerParser, withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { integerParser } from "../../options/common-options.ts";
 import { toAlreadyExistsError } from "../../remote/already-exists.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { moveOrCopy } from "./move-or-copy.ts";
 
 interface CpOptions extends CommonOptions {
@@ -13,7 +14,7 @@ interface CpOptions extends CommonOptions {
 }
 
 export function addCp(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("cp <name> <to>")
       .summary("copy a file or a folder in the cluster")
@@ -25,15 +26,13 @@ export function addCp(program: Command): void {
       .option("--new", "do not replace an existing file")
       .option("-r, --replicas <count>", "the number of replicas of the copy", integerParser(1)),
     { "--new": "always", "--replicas": "always" },
-  ).action((name: string, to: string, options: CpOptions) =>
-    inSession(options, (session) =>
-      moveOrCopy(session, name, to, {
-        command: "cp",
-        verb: "copies",
-        beforeWriting: (destination) => warnIfCold(session, options.replicas, [destination]),
-        applyToFile: (from, destination) => copyOne(session, from, destination, options),
-      }),
-    ),
+  ).run((session, name: string, to: string, options: CpOptions) =>
+    moveOrCopy(session, name, to, {
+      command: "cp",
+      verb: "copies",
+      beforeWriting: (destination) => warnIfCold(session, options.replicas, [destination]),
+      applyToFile: (from, destination) => copyOne(session, from, destination, options),
+    }),
   );
 }
 

@@ -3,12 +3,13 @@
 import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderUsage } from "../../../client/index.ts";
-import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { toFolderPrefix } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Session } from "../../session.ts";
 
 export function addDu(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("du [folder]")
       .summary("show the storage used by each folder")
@@ -16,9 +17,7 @@ export function addDu(program: Command): void {
         "Shows each folder's file count, size, and size including replicas. The last line is the total.\n" +
           "Without a folder, also shows how much of the client's quota is used.",
       ),
-  ).action((folder: string | undefined, options: CommonOptions) =>
-    inSession(options, (session) => du(session, folder ?? "/")),
-  );
+  ).run((session, folder: string | undefined) => du(session, folder ?? "/"));
 }
 
 async function du(session: Session, typedFolder: string): Promise<void> {

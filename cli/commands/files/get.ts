@@ -9,10 +9,12 @@ import type { Command } from "commander";
 import { checkName } from "../../../client/base/names.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { ByteRange } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { type Destination, destinationFor } from "../../download/destination.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { DownloadWriter } from "../../download/download-writer.ts";
 import { ConflictCandidates, reportPathConflicts } from "../../download/path-conflicts.ts";
-import { type Destination, destinationFor, type Retrieved, retrieveFile } from "../../download/retrieve-file.ts";
+import { type Retrieved, retrieveFile } from "../../download/retrieve-file.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { fromSourceMetadata } from "../../fs/fs-attributes.ts";
 import {
@@ -21,14 +23,13 @@ import {
   parseByteRange,
   toPrefix,
   versionOption,
-  withCommonOptions,
 } from "../../options/common-options.ts";
 import { getDestination } from "../../options/last-argument.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
 import { withNameOfVersion, withResolvedName } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
@@ -45,7 +46,7 @@ interface GetOptions extends CommonOptions, RateOptions {
 }
 
 export function addGet(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("get <name...>")
       .summary("retrieve files, or everything under a prefix")
@@ -75,14 +76,12 @@ export function addGet(program: Command): void {
       "--file-version": { only: oneFile },
       "--parallel": "always",
     },
-  ).action((names: string[], options: GetOptions) =>
-    inSession(options, async (session) => {
-      const output = options.output === undefined ? await getDestination(session, names) : undefined;
-      await (output === undefined
-        ? get(session, names, options)
-        : get(session, names.slice(0, -1), { ...options, output }));
-    }),
-  );
+  ).run(async (session, names: string[], options: GetOptions) => {
+    const output = options.output === undefined ? await getDestination(session, names) : undefined;
+    await (output === undefined
+      ? get(session, names, options)
+      : get(session, names.slice(0, -1), { ...options, output }));
+  });
 }
 
 async function get(session: Session, names: readonly string[], options: GetOptions): Promise<void> {

@@ -5,9 +5,10 @@ import { filteredRuleLabels } from "../../../client/display/filtered-rules.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
-import { toPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { toPrefix } from "../../options/common-options.ts";
 import { lockText } from "../../output/lock-text.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
 
 interface HistoryOptions extends CommonOptions {
@@ -20,7 +21,7 @@ type Entry = FileVersion | HistoryEvent;
 const rowsPerTable = 1000;
 
 export function addHistory(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("history <name>")
       .summary("list the versions of a file")
@@ -31,9 +32,7 @@ export function addHistory(program: Command): void {
       )
       .option("--deleted", "list only the deleted files in a folder"),
     { "--deleted": "always" },
-  ).action((name: string, options: HistoryOptions) =>
-    inSession(options, (session) => history(session, name, options.deleted === true)),
-  );
+  ).run((session, name: string, options: HistoryOptions) => history(session, name, options.deleted === true));
 }
 
 async function history(session: Session, name: string, deleted: boolean): Promise<void> {

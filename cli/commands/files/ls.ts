@@ -4,11 +4,12 @@ import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { Bucket } from "../../../client/index.ts";
-import { toPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { toPrefix } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { presentReplicas } from "../../remote/replica-status.ts";
 import { bucketsByFolder, isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface LsOptions extends CommonOptions {
   readonly recursive?: boolean;
@@ -16,7 +17,7 @@ interface LsOptions extends CommonOptions {
 }
 
 export function addLs(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("ls [prefix]")
       .summary("list files")
@@ -28,9 +29,7 @@ export function addLs(program: Command): void {
       .option("-r, --recursive", "also list the files in subfolders")
       .option("--names", "print only the names, one per line"),
     { "--recursive": "always", "--names": "always" },
-  ).action((prefix: string | undefined, options: LsOptions) =>
-    inSession(options, (session) => ls(session, toPrefix(prefix ?? "/"), options)),
-  );
+  ).run((session, prefix: string | undefined, options: LsOptions) => ls(session, toPrefix(prefix ?? "/"), options));
 }
 
 async function ls(session: Session, prefix: string, { recursive, names }: LsOptions): Promise<void> {

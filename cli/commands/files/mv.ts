@@ -4,11 +4,11 @@ import type { Command } from "commander";
 import { publicationsLeftBy } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { BatchingClient, PublicFolderJson, RulesMoved } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { toAlreadyExistsError } from "../../remote/already-exists.ts";
 import { earlierDeletionWarner, readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
 import { isPreconditionFailure } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { moveOrCopy } from "./move-or-copy.ts";
 
 interface MvOptions extends CommonOptions {
@@ -16,7 +16,7 @@ interface MvOptions extends CommonOptions {
 }
 
 export function addMv(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("mv <name> <to>")
       .summary("move or rename a file or a folder")
@@ -28,9 +28,7 @@ export function addMv(program: Command): void {
       )
       .option("--new", "do not replace an existing file"),
     { "--new": "always" },
-  ).action((name: string, to: string, options: MvOptions) =>
-    inSession(options, (session) => mv(session, name, to, options)),
-  );
+  ).run(mv);
 }
 
 async function mv(session: Session, name: string, destination: string, options: MvOptions): Promise<void> {

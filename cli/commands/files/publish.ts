@@ -6,11 +6,12 @@ import { isS3Guessed } from "../../../client/connection/s3-address.ts";
 import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { toFolderPrefix } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import { isForbidden } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface PublishOptions extends CommonOptions {
   readonly as?: string;
@@ -22,7 +23,7 @@ interface PublishOptions extends CommonOptions {
 const folderScope: OptionScope = { description: "publishing a folder", includes: (folders) => folders.length > 0 };
 
 export function addPublish(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("publish [folder]")
       .summary("make a folder public, or list the public folders")
@@ -42,39 +43,35 @@ export function addPublish(program: Command): void {
       "--error": { only: folderScope },
       "--list": "always",
     },
-  ).action((folder: string | undefined, options: PublishOptions) =>
-    inSession(options, async (session) => {
-      const { output, signal } = session;
-      const client = session.client();
-      if (folder === undefined) {
-        const folders = await client.publicFolders({ signal });
-        if (output.isJson) for (const entry of folders) output.result(entry, "");
-        else output.result(folders, await tableOf(session, folders.filter(isAnyPartPublic)));
-        const hasBareUrl = folders.some(
-          (entry) => isAnyPartPublic(entry) && entry.url !== null && !hasFrontPage(entry),
-        );
-        if (hasBareUrl && !process.stdout.isTTY) output.note(output.texts.publishing.noPage);
-        return;
-      }
-      const { as: name, list, index: indexPage, error: errorPage } = options;
-      const settings: Publication = { name, list, indexPage, errorPage };
-      const publication = await client.publish(requireFolder(folder), settings, { signal }).catch((error: unknown) => {
-        if (name !== undefined || !isBadName(error)) throw error;
-        throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);
-      });
-      const { publishing } = output.texts;
-      const address = output.isJson ? "" : await describeAddress(session, publication);
-      output.result(publication, address);
-      if (publication.url === null) output.note(publishing.noS3);
-      else if (!hasFrontPage(publication))
-        output.note(process.stdout.isTTY ? publishing.noFrontPage(publication.folder) : publishing.noPage);
-      if (publication.url !== null && (await isAddressGuessed(session))) output.note(publishing.guessedAddress);
-    }),
-  );
+  ).run(async (session, folder: string | undefined, options: PublishOptions) => {
+    const { output, signal } = session;
+    const client = session.client();
+    if (folder === undefined) {
+      const folders = await client.publicFolders({ signal });
+      if (output.isJson) for (const entry of folders) output.result(entry, "");
+      else output.result(folders, await tableOf(session, folders.filter(isAnyPartPublic)));
+      const hasBareUrl = folders.some((entry) => isAnyPartPublic(entry) && entry.url !== null && !hasFrontPage(entry));
+      if (hasBareUrl && !process.stdout.isTTY) output.note(output.texts.publishing.noPage);
+      return;
+    }
+    const { as: name, list, index: indexPage, error: errorPage } = options;
+    const settings: Publication = { name, list, indexPage, errorPage };
+    const publication = await client.publish(requireFolder(folder), settings, { signal }).catch((error: unknown) => {
+      if (name !== undefined || !isBadName(error)) throw error;
+      throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);
+    });
+    const { publishing } = output.texts;
+    const address = output.isJson ? "" : await describeAddress(session, publication);
+    output.result(publication, address);
+    if (publication.url === null) output.note(publishing.noS3);
+    else if (!hasFrontPage(publication))
+      output.note(process.stdout.isTTY ? publishing.noFrontPage(publication.folder) : publishing.noPage);
+    if (publication.url !== null && (await isAddressGuessed(session))) output.note(publishing.guessedAddress);
+  });
 }
 
 export function addUnpublish(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("unpublish <folder>")
       .summary("make a public folder private again")
@@ -82,9 +79,7 @@ export function addUnpublish(program: Command): void {
         "Revokes public access to a folder and its subfolders, including access granted by S3 ACLs, and releases their public names.\n" +
           "Fails if a parent folder still makes these files public.",
       ),
-  ).action((typedFolder: string, options: CommonOptions) =>
-    inSession(options, (session) => unpublish(session, requireFolder(typedFolder))),
-  );
+  ).run((session, typedFolder: string) => unpublish(session, requireFolder(typedFolder)));
 }
 
 async function unpublish(session: Session, folder: string): Promise<void> {

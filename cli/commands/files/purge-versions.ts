@@ -2,12 +2,12 @@
 
 import type { Command } from "commander";
 import type { FileVersion } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
 import { parseFolder } from "../../options/right-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { isForbidden, unlessNotFound } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
@@ -17,7 +17,7 @@ interface PurgeOptions extends CommonOptions {
 }
 
 export function addPurge(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("purge")
       .argument("<folder>", "the folder, or / for all files", parseFolder)
@@ -28,7 +28,7 @@ export function addPurge(program: Command): void {
       .option("--left-behind", "only the versions of files that were moved, renamed or deleted")
       .option("-f, --force", "skip the confirmation"),
     { "--left-behind": "always", "--force": "always" },
-  ).action((prefix: string, options: PurgeOptions) => inSession(options, (session) => purge(session, prefix, options)));
+  ).run(purge);
 }
 
 async function purge(session: Session, prefix: string, { leftBehind, force }: PurgeOptions): Promise<void> {

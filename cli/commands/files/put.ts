@@ -15,6 +15,7 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { DepositResult } from "../../../client/index.ts";
 import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { findLocalFiles, type LocalFile, openReadStream, searchOptionsFor } from "../../fs/local-files.ts";
 import { stableInput } from "../../fs/stable-file.ts";
@@ -24,7 +25,7 @@ import {
   parseEntityTag,
   parseHeaderValue,
   type WaitOptions,
-  withCommonOptions,
+  waitMsOf,
   withWait,
 } from "../../options/common-options.ts";
 import { putDestination } from "../../options/last-argument.ts";
@@ -32,7 +33,7 @@ import type { TransferProgress } from "../../output/progress.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
 import { unlessNotFound } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
@@ -54,7 +55,7 @@ interface PutOptions extends CommonOptions, RateOptions, WaitOptions {
 }
 
 export function addPut(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     withWait(
       program
         .command("put [path...]")
@@ -91,15 +92,13 @@ export function addPut(program: Command): void {
       "--limit-rate": "always",
       "--parallel": "always",
     },
-  ).action((paths: string[], options: PutOptions) =>
-    inSession(options, (session) => {
-      const prefix =
-        (options.prefix ?? options.name ?? options.fromCommand) === undefined ? putDestination(paths) : undefined;
-      return prefix === undefined
-        ? put(session, paths, options)
-        : put(session, paths.slice(0, -1), { ...options, prefix });
-    }),
-  );
+  ).run((session, paths: string[], options: PutOptions) => {
+    const prefix =
+      (options.prefix ?? options.name ?? options.fromCommand) === undefined ? putDestination(paths) : undefined;
+    return prefix === undefined
+      ? put(session, paths, options)
+      : put(session, paths.slice(0, -1), { ...options, prefix });
+  });
 }
 
 function parseSingleLine(text: string): string {
@@ -112,7 +111,7 @@ async function put(session: Session, paths: readonly string[], options: PutOptio
     replicas: options.replicas,
     contentType: options.type,
     description: options.description,
-    waitMs: options.wait === true ? 1000 * options.waitLimit : 0,
+    waitMs: waitMsOf(options),
     ifMatch: options.ifMatch,
     ifNoneMatch: options.new === true ? "*" : undefined,
   };

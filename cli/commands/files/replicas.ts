@@ -4,13 +4,14 @@ import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
-import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
-import type { TransferProgress } from "../../output/progress.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { integerParser, type WaitOptions, waitMsOf, withWait } from "../../options/common-options.ts";
+import { silentProgress } from "../../output/progress.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { listPrefix, scanPrefix } from "../../remote/list-prefix.ts";
 import { replicasText, requireAllReplicas, waitForReplicas } from "../../remote/replica-status.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
@@ -19,7 +20,7 @@ interface ReplicasOptions extends CommonOptions, WaitOptions {
 }
 
 export function addReplicas(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     withWait(
       program
         .command("replicas")
@@ -33,14 +34,12 @@ export function addReplicas(program: Command): void {
       "wait until all replicas are stored",
     ).option("--dry-run", "only show what would be copied and freed, and where"),
     { "--dry-run": "always" },
-  ).action((name: string, count: number, options: ReplicasOptions) =>
-    inSession(options, async (session) => {
-      const isFolder = name.endsWith("/");
-      await warnIfCold(session, count, [name]);
-      if (options.dryRun === true) return (isFolder ? planFolder : plan)(session, name, count);
-      return (isFolder ? changeFolder : change)(session, name, count, options);
-    }),
-  );
+  ).run(async (session, name: string, count: number, options: ReplicasOptions) => {
+    const isFolder = name.endsWith("/");
+    await warnIfCold(session, count, [name]);
+    if (options.dryRun === true) return (isFolder ? planFolder : plan)(session, name, count);
+    return (isFolder ? changeFolder : change)(session, name, count, options);
+  });
 }
 
 const folderHint = (folder: string): string => {
@@ -64,11 +63,8 @@ async function changeFolder(session: Session, folder: string, count: number, opt
   await inParallel(listPrefix(session, folder), batchConcurrency, async ({ name }) => {
     const transfer = progress.start(name);
     await session.attempt(name, async () => {
-      printResult(
-        session,
-        await waitIfRequested(session, await client.edit(name, { replicas: count }), options, transfer),
-        options,
-      );
+      const record = await client.edit(name, { replicas: count });
+      printResult(session, await waitForReplicas(session, record, transfer, waitMsOf(options)), options);
     });
     transfer.end();
   });
@@ -95,15 +91,6 @@ async function planFolder(session: Session, folder: string, count: number): Prom
   output.result({ name: folder, ...result }, describePlan(session, result));
 }
 
-async function waitIfRequested(
-  session: Session,
-  record: FileRecordJson,
-  options: ReplicasOptions,
-  transfer: TransferProgress,
-) {
-  return options.wait === true ? await waitForReplicas(session, record, transfer, 1000 * options.waitLimit) : record;
-}
-
 function printResult(session: Session, record: FileRecordJson, options: ReplicasOptions): void {
   const { output } = session;
   const nodes = record.placement.map(({ node }) => node).join(", ");
@@ -119,12 +106,8 @@ async function change(session: Session, name: string, count: number, options: Re
     (resolvedName) => session.client().edit(resolvedName, { replicas: count }, { signal }),
     folderHint,
   );
-  const progress = options.wait === true ? await output.openProgress(1, record.size) : undefined;
-  printResult(
-    session,
-    progress === undefined ? record : await waitIfRequested(session, record, options, progress.start(name)),
-    options,
-  );
+  const progress = options.wait === true ? await output.openProgress(1, record.size) : silentProgress;
+  printResult(session, await waitForReplicas(session, record, progress.start(name), waitMsOf(options)), options);
 }
 
 async function plan(session: Session, name: string, count: number): Promise<void> {

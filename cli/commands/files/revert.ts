@@ -12,15 +12,16 @@ import {
   type FolderRevertResult,
   type HistoryEvent,
 } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
 import { readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
 import { unlessNotFound, withNameOfVersion } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
 
 interface RevertOptions extends CommonOptions {
@@ -45,7 +46,7 @@ interface ReportOptions {
 }
 
 export function addRevert(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("revert <name>")
       .summary("restore a file or a folder to an earlier state")
@@ -64,12 +65,10 @@ export function addRevert(program: Command): void {
       "--dry-run": "always",
       "--force": "always",
     },
-  ).action((name: string, options: RevertOptions) =>
-    inSession(options, (session) =>
-      options.asOf === undefined
-        ? revertToVersion(session, name, options)
-        : revertToTime(session, name, options.asOf, options),
-    ),
+  ).run((session, name: string, options: RevertOptions) =>
+    options.asOf === undefined
+      ? revertToVersion(session, name, options)
+      : revertToTime(session, name, options.asOf, options),
   );
 }
 

@@ -6,13 +6,14 @@
 import type { Command } from "commander";
 import { shellQuote, shellQuoteAscii } from "../../../client/display/shell-quote.ts";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { parseEntityTag, withCommonOptions } from "../../options/common-options.ts";
+import { parseEntityTag } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { lockText } from "../../output/lock-text.ts";
 import { emptyPrefixError, hasAny, listPrefix } from "../../remote/list-prefix.ts";
 import { findSimilarName, isNotFound, isPreconditionFailure, unlessNotFound } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { concurrentChangeError, earlierNames, purgeFolder, purgeHistory, purgeNames, removeVersions } from "./purge.ts";
@@ -25,7 +26,7 @@ interface RmOptions extends CommonOptions {
 }
 
 export function addRm(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("rm <name...>")
       .summary("remove files")
@@ -38,7 +39,7 @@ export function addRm(program: Command): void {
       .option("--forever", "also delete all versions under that name permanently, even if the file was already removed")
       .option("--if-match <etag>", "remove the file only if it has this ETag", parseEntityTag),
     { "--recursive": "always", "--force": "always", "--forever": "always", "--if-match": "always" },
-  ).action((names: string[], options: RmOptions) => inSession(options, (session) => rm(session, names, options)));
+  ).run(rm);
 }
 
 async function rm(session: Session, names: readonly string[], options: RmOptions): Promise<void> {
@@ -166,17 +167,6 @@ async function removeListed(
   return isRemoved;
 }
 
-/** Returns false if the file did not exist. */
-async function didRemove(removal: Promise<void>): Promise<boolean> {
-  return await removal.then(
-    () => true,
-    (error: unknown) => {
-      if (isNotFound(error)) return false;
-      throw error;
-    },
-  );
-}
-
 type Remover = Pick<DepositoClient, "remove">;
 
 async function removeOne(
@@ -190,7 +180,7 @@ async function removeOne(
   // A file that was not seen matches no entity tag, so its versions stay.
   if (forever !== true || more.version === undefined) await removal;
   else {
-    const existed = await didRemove(removal);
+    const existed = await unlessNotFound(removal.then(() => true));
     const versions = removeVersions(session, name, more.version);
     // If the file existed, finding no noncurrent versions is not an error.
     if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;

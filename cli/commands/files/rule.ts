@@ -10,13 +10,14 @@ import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "..
 import { ageText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Output } from "../../output/output.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 
 interface ChangeOptions extends CommonOptions {
   readonly dryRun?: boolean;
@@ -67,7 +68,7 @@ export function addRule(program: Command): void {
       "Folder rules set the default replica count, what happens to files as they age, and how long replaced and deleted " +
         "files can be restored. For each kind of rule, the most specific folder wins.",
     );
-  withCommonOptions(
+  clusterCommand(
     rule
       .command("set")
       .argument("<folder>", "a folder such as backups/, or / for all files", toFolderPrefix)
@@ -124,18 +125,16 @@ export function addRule(program: Command): void {
       "--dry-run": "always",
       "--force": "always",
     },
-  ).action((folder: string, options: SetOptions) => inSession(options, (session) => set(session, folder, options)));
-  withCommonOptions(
-    rule.command("ls").summary("list the rules").description("Lists the folders that have rules."),
-  ).action((options: CommonOptions) =>
-    inSession(options, async (session) => {
+  ).run(set);
+  clusterCommand(rule.command("ls").summary("list the rules").description("Lists the folders that have rules.")).run(
+    async (session) => {
       const { output, signal } = session;
       const { folders } = await session.client().rules.overview({ signal });
       if (output.isJson) for (const entry of folders) output.result(entry, "");
       else output.result(folders, await tableOf(folders, output));
-    }),
+    },
   );
-  withCommonOptions(
+  clusterCommand(
     rule
       .command("remove")
       .argument("<folder>", "a folder such as backups/, or / for all files")
@@ -148,9 +147,7 @@ export function addRule(program: Command): void {
       .option(...dryRun)
       .option(...force),
     { "--dry-run": "always", "--force": "always" },
-  ).action((folder: string, names: readonly string[], options: ChangeOptions) =>
-    inSession(options, (session) => remove(session, folder, names, options)),
-  );
+  ).run(remove);
 }
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {

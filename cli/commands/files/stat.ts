@@ -5,31 +5,29 @@ import { timeText } from "../../../client/display/format.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { stateText } from "../../remote/replica-status.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Session } from "../../session.ts";
 
 export function addStat(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("stat <name...>")
       .summary("show a file's metadata and where its replicas are")
       .description(
         "Shows each file's size, SHA-256, encryption, media type, version and health, and the node and state of each replica.",
       ),
-  ).action((names: string[], options: CommonOptions) =>
-    inSession(options, async (session) => {
-      for (const name of names) {
-        await session.attempt(name, async () => {
-          const record = await withResolvedName(session, name, (resolvedName) =>
-            session.client().stat(resolvedName, { signal: session.signal }),
-          );
-          session.output.result(record, await describe(session, record));
-        });
-      }
-    }),
-  );
+  ).run(async (session, names: string[]) => {
+    for (const name of names) {
+      await session.attempt(name, async () => {
+        const record = await withResolvedName(session, name, (resolvedName) =>
+          session.client().stat(resolvedName, { signal: session.signal }),
+        );
+        session.output.result(record, await describe(session, record));
+      });
+    }
+  });
 }
 
 async function describe({ output }: Session, record: FileRecordJson): Promise<readonly string[]> {

@@ -5,14 +5,15 @@
 
 import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
+import { clusterCommand } from "../../cluster-command.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { copyLinksOption, integerParser, withCommonOptions } from "../../options/common-options.ts";
+import { copyLinksOption, integerParser } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import { repeated } from "../../options/right-options.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
-import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { CommonOptions, Session } from "../../session.ts";
 import { detectTimePrecision } from "../../sync/compare-files.ts";
 import { downloadDirection } from "../../sync/download.ts";
 import { compileExcludes, patternRoot } from "../../sync/exclude-patterns.ts";
@@ -45,7 +46,7 @@ const intoAllFiles: OptionScope = {
 };
 
 export function addSync(program: Command): void {
-  withCommonOptions(
+  clusterCommand(
     program
       .command("sync <from> <to>")
       .summary("mirror a local folder to the cluster, or the reverse")
@@ -90,9 +91,7 @@ export function addSync(program: Command): void {
       "--limit-rate": "always",
       "--parallel": "always",
     },
-  ).action((from: string, to: string, options: SyncOptions) =>
-    inSession(options, (session) => sync(session, from, to, options)),
-  );
+  ).run(sync);
 }
 
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
