@@ -8,7 +8,7 @@ import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/res
 import { type ClusterEvent, followCluster } from "./operations/cluster-events.ts";
 import type { SessionJson, SessionRequest } from "./session-wire.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
-import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson, UnsafeFilePage } from "./wire.ts";
+import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson } from "./wire.ts";
 
 /** The calls that are available to both clients and operators. */
 export class ClusterView {
@@ -80,12 +80,6 @@ export async function* paginateFiles(
   path: string,
   { state, signal }: UnsafeFilesOptions,
 ): AsyncGenerator<UnsafeFileJson> {
-  let after: string | null = "";
-  while (after !== null) {
-    const query = new URLSearchParams({ limit: "1000", ...(state && { state }), ...(after === "" ? {} : { after }) });
-    const request = { method: "GET", path: `${path}?${query.toString()}`, signal };
-    const page: UnsafeFilePage = await connection.requestJson(request, unsafeFilePage);
-    yield* page.files;
-    after = page.next;
-  }
+  const pages = connection.pages({ method: "GET", path, signal }, { limit: 1000, state }, unsafeFilePage);
+  for await (const { files } of pages) yield* files;
 }

@@ -25,43 +25,22 @@ import type { FileToPut } from "./batch/upload-archive.ts";
 import type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
-import {
-  account,
-  clientKeys,
-  createdKey,
-  editPlan,
-  newSecret,
-  publicFolder,
-  publicFolders,
-  record,
-  recordPage,
-  requireFile,
-  usagePage,
-} from "./connection/response-checks.ts";
+import { collect, pagesOf, queryOf } from "./connection/paging.ts";
+import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
 import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
-import { createBucket, deleteBucket, editBucket, listBuckets, readBucket } from "./operations/buckets.ts";
 import { followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
-import { addGroup, listGroups, removeGroup, setGroup } from "./operations/groups.ts";
+import { changePassword, endSessions } from "./operations/credentials.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
+import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink, endLinks } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
-import {
-  addUser,
-  changePassword,
-  checkAccess,
-  endSessions,
-  getUser,
-  listUsers,
-  removeUser,
-  setUser,
-} from "./operations/users.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
 import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
@@ -150,7 +129,7 @@ export class DepositoClient extends ClusterView {
 
   /** The number and size of this client's files, who the caller is, and the caller's rights. */
   account(options: Abortable = {}): Promise<ClientAccount> {
-    return this.connection.requestJson({ method: "GET", path: "/v1/clients/me", ...options }, account);
+    return this.connection.requestJson({ method: "GET", path: "/v1/clients/me", ...options }, checks.account);
   }
 
   /**
@@ -161,12 +140,12 @@ export class DepositoClient extends ClusterView {
   rotateSecret({ key }: { readonly key?: string | undefined } = {}): Promise<RotatedSecret> {
     const headers = key === undefined ? {} : { "idempotency-key": `"${key}"` };
     const request = { method: "POST", path: "/v1/clients/me/secret", headers, isChange: true };
-    return this.connection.requestJson(request, newSecret);
+    return this.connection.requestJson(request, checks.newSecret);
   }
 
   /** Lists this client's additional keys, oldest first. A user sees its own, and a restricted key only itself. */
   async keys(options: Abortable = {}): Promise<readonly ClientKey[]> {
-    return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, clientKeys)).keys;
+    return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, checks.clientKeys)).keys;
   }
 
   /**
@@ -176,58 +155,68 @@ export class DepositoClient extends ClusterView {
   addKey(key: NewKey, options: Abortable = {}): Promise<MadeKey> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/keys", json: key, isChange: true, ...options },
-      createdKey,
+      checks.createdKey,
     );
   }
 
   /** Lists this client's users in name order. A user sees only itself. */
-  users(options: Abortable = {}): Promise<readonly User[]> {
-    return listUsers(this.connection, options);
+  async users({ signal }: Abortable = {}): Promise<readonly User[]> {
+    const pages = this.connection.pages({ method: "GET", path: "/v1/users", signal }, {}, checks.userList);
+    return (await onNewerNode(abilities.users, collect(pages))).flatMap(({ users }) => users);
   }
 
   /** One user. A user may ask only for itself. @throws {DepositoProblem} `key-not-found` */
-  user(name: string, options: Abortable = {}): Promise<User> {
-    return getUser(this.connection, name, options);
+  async user(name: string, { signal }: Abortable = {}): Promise<User> {
+    const request = { method: "GET", path: userPath(name), signal };
+    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
   /** Whether a user or a service account may do something, and which statement decides. A user may ask for itself. */
-  userCan(name: string, question: AccessQuestion, options: Abortable = {}): Promise<AccessAnswer> {
-    return checkAccess(this.connection, name, question, options);
+  async userCan(name: string, question: AccessQuestion, { signal }: Abortable = {}): Promise<AccessAnswer> {
+    const request = { method: "POST", path: `${userPath(name)}/can`, json: question, signal };
+    return await onNewerNode("tell what a user can do", this.connection.requestJson(request, checks.accessAnswer));
   }
 
   /** Adds a user, who signs in with the name as `clientId` and the password as `secret`. */
-  addUser(user: NewUser, options: Abortable = {}): Promise<User> {
-    return addUser(this.connection, user, options);
+  async addUser(user: NewUser, { signal }: Abortable = {}): Promise<User> {
+    const request = { method: "POST", path: "/v1/users", json: user, isChange: true, signal };
+    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
   /** Changes a user. A list replaces the previous one. Disabling and a new password end the user's sessions. */
-  setUser(name: string, edit: UserEdit, options: Abortable = {}): Promise<User> {
-    return setUser(this.connection, name, edit, options);
+  async setUser(name: string, edit: UserEdit, { signal }: Abortable = {}): Promise<User> {
+    const request = { method: "PATCH", path: userPath(name), json: edit, isChange: true, signal };
+    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
   /** Removes a user with its sessions and service accounts. The files stay. */
-  removeUser(name: string, options: Abortable = {}): Promise<void> {
-    return removeUser(this.connection, name, options);
+  async removeUser(name: string, { signal }: Abortable = {}): Promise<void> {
+    const request = { method: "DELETE", path: userPath(name), isChange: true, signal };
+    await onNewerNode(abilities.users, this.connection.requestNoContent(request));
   }
 
   /** Lists this client's groups in name order, with their members and policies. */
-  groups(options: Abortable = {}): Promise<readonly Group[]> {
-    return listGroups(this.connection, options);
+  async groups({ signal }: Abortable = {}): Promise<readonly Group[]> {
+    const request = { method: "GET", path: "/v1/groups", signal };
+    return (await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.groupList))).groups;
   }
 
   /** Adds a group, whose members get its policies. */
-  addGroup(group: NewGroup, options: Abortable = {}): Promise<Group> {
-    return addGroup(this.connection, group, options);
+  async addGroup(group: NewGroup, { signal }: Abortable = {}): Promise<Group> {
+    const request = { method: "POST", path: "/v1/groups", json: group, isChange: true, signal };
+    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.group));
   }
 
   /** Changes a group's members or policies, or disables it, which takes all rights from its members. */
-  setGroup(name: string, edit: GroupEdit, options: Abortable = {}): Promise<Group> {
-    return setGroup(this.connection, name, edit, options);
+  async setGroup(name: string, edit: GroupEdit, { signal }: Abortable = {}): Promise<Group> {
+    const request = { method: "PATCH", path: groupPath(name), json: edit, isChange: true, signal };
+    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.group));
   }
 
   /** Removes a group. @throws {DepositoProblem} `precondition-failed` if it has members */
-  removeGroup(name: string, options: Abortable = {}): Promise<void> {
-    return removeGroup(this.connection, name, options);
+  async removeGroup(name: string, { signal }: Abortable = {}): Promise<void> {
+    const request = { method: "DELETE", path: groupPath(name), isChange: true, signal };
+    await onNewerNode(abilities.groups, this.connection.requestNoContent(request));
   }
 
   /**
@@ -244,40 +233,52 @@ export class DepositoClient extends ClusterView {
   }
 
   /** Lists the top-level folders that S3 lists as buckets. */
-  buckets(options: Abortable = {}): Promise<readonly Bucket[]> {
-    return listBuckets(this.connection, options);
+  async buckets({ signal }: Abortable = {}): Promise<readonly Bucket[]> {
+    const request = { method: "GET", path: "/v1/buckets", signal };
+    const pages = this.connection.pages(request, { limit: 1000 }, checks.bucketPage);
+    return (await onNewerNode(abilities.buckets, collect(pages))).flatMap(({ buckets }) => buckets);
   }
 
   /**
    * Creates a bucket, unless it exists. With `trashDays`, the bucket keeps deleted and replaced files for at least that
    * long.
    */
-  createBucket(name: string, options: NewBucket & Abortable = {}): Promise<Bucket> {
-    return createBucket(this.connection, name, options);
+  async createBucket(name: string, { signal, ...json }: NewBucket & Abortable = {}): Promise<Bucket> {
+    const request = { method: "PUT", path: bucketPath(name), json, isChange: true, signal };
+    return await onNewerNode(abilities.buckets, this.connection.requestJson(request, checks.bucket));
   }
 
   /** Reads a bucket's settings. @throws {DepositoProblem} `bucket-not-found` */
-  bucket(name: string, options: Abortable = {}): Promise<BucketDetails> {
-    return readBucket(this.connection, name, options);
+  async bucket(name: string, { signal }: Abortable = {}): Promise<BucketDetails> {
+    const request = { method: "GET", path: bucketPath(name), signal };
+    return await onNewerNode(
+      abilities.bucketSettings,
+      this.connection.requestJson<BucketDetails>(request, checks.bucket),
+    );
   }
 
   /**
    * Changes the settings that are given. A shorter `idleUploadsDays` also aborts uploads that are idle already.
    * @throws {DepositoProblem} `bucket-not-found`; `precondition-failed` if `minioKeys` would hide an object
    */
-  editBucket(name: string, options: BucketEdit & Abortable): Promise<BucketDetails> {
-    return editBucket(this.connection, name, options);
+  async editBucket(name: string, { signal, ...json }: BucketEdit & Abortable): Promise<BucketDetails> {
+    const request = { method: "PATCH", path: bucketPath(name), json, isChange: true, signal };
+    return await onNewerNode(
+      abilities.bucketSettings,
+      this.connection.requestJson<BucketDetails>(request, checks.bucket),
+    );
   }
 
   /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */
-  deleteBucket(name: string, options: Abortable = {}): Promise<void> {
-    return deleteBucket(this.connection, name, options);
+  async deleteBucket(name: string, { signal }: Abortable = {}): Promise<void> {
+    const request = { method: "DELETE", path: bucketPath(name), isChange: true, signal };
+    await onNewerNode(abilities.buckets, this.connection.requestNoContent(request));
   }
 
   /** Lists the published folders in name order. */
   async publicFolders(options: Abortable = {}): Promise<readonly PublicFolderJson[]> {
     const request = { method: "GET", path: "/v1/public-folders", ...options };
-    return (await this.connection.requestJson(request, publicFolders)).folders;
+    return (await this.connection.requestJson(request, checks.publicFolders)).folders;
   }
 
   /**
@@ -287,7 +288,7 @@ export class DepositoClient extends ClusterView {
     const path = `/v1/public-folders/${encodeName(folder)}`;
     return this.connection.requestJson(
       { method: "PUT", path, json: settings, isChange: true, ...options },
-      publicFolder,
+      checks.publicFolder,
     );
   }
 
@@ -340,7 +341,7 @@ export class DepositoClient extends ClusterView {
     const { range, ifNoneMatch, signal } = options;
     const headers = { ...identityEncoding, range: range && rangeHeader(range), "if-none-match": ifNoneMatch };
     const path = filePath(name, options);
-    const first = await this.connection.open({ method: "GET", path, headers, signal }, requireFile);
+    const first = await this.connection.open({ method: "GET", path, headers, signal }, checks.requireFile);
     const { status, headers: responseHeaders, body } = first.response;
     if (status === 304) return undefined;
     const retrieval = () => new Retrieval(this.connection, name, first, options);
@@ -358,13 +359,15 @@ export class DepositoClient extends ClusterView {
 
   /** The record of a file, with its replicas. */
   async stat(name: string, options: Abortable = {}): Promise<FileRecordJson> {
-    return withHealth(await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, record));
+    return withHealth(
+      await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, checks.record),
+    );
   }
 
   /** Like `stat`, but each holder first reads its whole replica to detect damage. This is slow for large files. */
   verify(name: string, options: Abortable = {}): Promise<FileRecordJson> {
     const path = `${recordPath(name)}?verify=true`;
-    return this.connection.requestJson({ method: "GET", path, ...options }, record);
+    return this.connection.requestJson({ method: "GET", path, ...options }, checks.record);
   }
 
   /**
@@ -413,7 +416,7 @@ export class DepositoClient extends ClusterView {
     const { ifMatch, ...others } = options;
     const headers = { "if-match": ifMatch };
     const request = { method: "PATCH", path: recordPath(name), headers, json: change, isChange: true, ...others };
-    return withHealth(await this.connection.requestJson(request, record));
+    return withHealth(await this.connection.requestJson(request, checks.record));
   }
 
   /**
@@ -480,26 +483,22 @@ export class DepositoClient extends ClusterView {
   /** A dry run of `edit`: reports which nodes would gain or free a replica if the replica count changed. */
   planEdit(name: string, change: EditRequest, options: Abortable = {}): Promise<EditPlanJson> {
     const path = `${recordPath(name)}?dryRun=true`;
-    return this.connection.requestJson({ method: "PATCH", path, json: change, ...options }, editPlan);
+    return this.connection.requestJson({ method: "PATCH", path, json: change, ...options }, checks.editPlan);
   }
 
   /** One page of records, in name order. */
   async page(options: PageOptions & Abortable = {}): Promise<RecordPage> {
     const { signal, ...query } = options;
     const request = { method: "GET", path: `/v1/records${queryOf(query)}`, signal };
-    const page = await this.connection.requestJson(request, recordPage);
+    const page = await this.connection.requestJson(request, checks.recordPage);
     return { ...page, records: page.records.map(withHealth) };
   }
 
   /** The number and total size of the files under a prefix. With a delimiter, also the totals of each folder. */
   async usage(options: Omit<PageOptions, "after" | "limit" | "search" | "words"> & Abortable = {}): Promise<Usage> {
     const { signal, ...query } = options;
-    return await sumUsagePages((after) =>
-      this.connection.requestJson(
-        { method: "GET", path: `/v1/usage${queryOf({ ...query, after, limit: 1000 })}`, signal },
-        usagePage,
-      ),
-    );
+    const request = { method: "GET", path: "/v1/usage", signal };
+    return await sumUsagePages(this.connection.pages(request, { ...query, limit: 1000 }, checks.usagePage));
   }
 
   /** Like `events`, and also yields each change of a file under `prefix` that this key may list. */
@@ -514,17 +513,19 @@ export class DepositoClient extends ClusterView {
   list(options?: { readonly prefix?: string | undefined } & Abortable): AsyncGenerator<FileRecordJson>;
   list(options: Omit<PageOptions, "limit"> & Abortable): AsyncGenerator<FileRecordJson | CommonPrefix>;
   async *list(options: Omit<PageOptions, "limit"> & Abortable = {}): AsyncGenerator<FileRecordJson | CommonPrefix> {
-    let after: string | null | undefined = options.after;
-    while (after !== null) {
-      const page: RecordPage = await this.page({ ...options, after, limit: 1000 });
-      yield* sortedEntries(page);
-      after = page.next;
-    }
+    const read = (after = options.after) => this.page({ ...options, after, limit: 1000 });
+    for await (const page of pagesOf(read)) yield* sortedEntries(page);
   }
 }
 
-function queryOf(query: PageOptions): string {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined);
-  const text = new URLSearchParams(given.map(([key, value]) => [key, String(value)])).toString();
-  return text === "" ? "" : `?${text}`;
+function groupPath(name: string): string {
+  return `/v1/groups/${encodeName(name)}`;
+}
+
+function bucketPath(name: string): string {
+  return `/v1/buckets/${encodeName(name)}`;
+}
+
+function userPath(name: string): string {
+  return `/v1/users/${encodeName(name)}`;
 }

@@ -29,7 +29,6 @@ import type {
   AddNodeRequest,
   ClientEdit,
   ClientEntry,
-  ClientPage,
   ClientRemoval,
   GroupLevel,
   Leadership,
@@ -192,14 +191,8 @@ export class OperatorClient extends ClusterView {
 
   /** Yields every registered client, ordered by id. */
   async *clients({ signal }: Abortable = {}): AsyncGenerator<ClientEntry> {
-    let after = "";
-    do {
-      const path = `/v1/clients?limit=1000${after}`;
-      const page = await this.connection.requestJson<ClientPage>({ method: "GET", path, signal }, clientPage);
-      yield* page.clients;
-      if (page.next === null) return;
-      after = `&after=${page.next}`;
-    } while (true);
+    const request = { method: "GET", path: "/v1/clients", signal };
+    for await (const { clients } of this.connection.pages(request, { limit: 1000 }, clientPage)) yield* clients;
   }
 
   /**

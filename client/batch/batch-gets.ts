@@ -1,8 +1,7 @@
 /** Implements `getMany`: downloads many small files per request as a tar archive, and verifies each file's sha256. */
 
 import { sha256Of } from "../base/sha256.ts";
-import type { Connection } from "../connection/connection.ts";
-import type { OpenResponse } from "../connection/response-checks.ts";
+import { type Connection, readChunks } from "../connection/connection.ts";
 import { NodesUnreachable } from "../errors.ts";
 import { sha256Keyword } from "../tar/digests.ts";
 import { TarReader } from "../tar/read.ts";
@@ -105,14 +104,4 @@ function fetchArchive(
     }
     return files;
   });
-}
-
-async function* readChunks({ response, onActivity }: OpenResponse): AsyncGenerator<Uint8Array> {
-  const reader = response.body?.getReader();
-  for (;;) {
-    const { value } = (await reader?.read()) ?? {};
-    if (value === undefined) return;
-    onActivity();
-    yield value;
-  }
 }

@@ -20,6 +20,7 @@ import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts
 import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
+import { type Paged, pagesOf, type Query, queryOf } from "./paging.ts";
 import { account, hasNodeHeaders, hasShape, type OpenResponse, type Shape } from "./response-checks.ts";
 import { type AttemptFailure, type RetryOptions, RetryPolicy, retrySettingsOf } from "./retry-policy.ts";
 
@@ -190,6 +191,13 @@ export class Connection {
     return this.request(request, (open) => readJson(open, shape));
   }
 
+  /** Yields the pages of a listing. Each request has `query`, and the previous page's `next` as `after`. */
+  pages<T extends Paged>(request: RequestOptions, query: Query, shape: Shape<T>): AsyncGenerator<T> {
+    return pagesOf((after) =>
+      this.requestJson({ ...request, path: request.path + queryOf({ ...query, after }) }, shape),
+    );
+  }
+
   /** Sends a request whose response has no body. */
   requestNoContent(request: RequestOptions): Promise<void> {
     return this.request(request, async ({ response, endpoint }) => {
@@ -286,16 +294,23 @@ export async function readJson<T>(open: OpenResponse, shape: Shape<T>): Promise<
 }
 
 /** Reads a response as text. A large response may take any time, as long as bytes keep arriving. */
-async function readText({ response, onActivity }: OpenResponse): Promise<string> {
+async function readText(open: OpenResponse): Promise<string> {
+  const { response } = open;
   if (Number(response.headers.get("content-length") ?? largeBytes) < largeBytes) return await response.text();
-  const reader = response.body?.getReader();
   const decoder = new TextDecoder();
   let text = "";
+  for await (const chunk of readChunks(open)) text += decoder.decode(chunk, { stream: true });
+  return text + decoder.decode();
+}
+
+/** Yields the body, and resets the idle timer at each chunk. */
+export async function* readChunks({ response, onActivity }: OpenResponse): AsyncGenerator<Uint8Array> {
+  const reader = response.body?.getReader();
   for (;;) {
     const { value } = (await reader?.read()) ?? {};
-    if (value === undefined) return text + decoder.decode();
+    if (value === undefined) return;
     onActivity();
-    text += decoder.decode(value, { stream: true });
+    yield value;
   }
 }
 

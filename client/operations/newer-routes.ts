@@ -3,6 +3,14 @@
 import { isUnknownRoute } from "../batch/results.ts";
 import { DepositoProblem } from "../errors.ts";
 
+/** The `ability` of the calls that share one. */
+export const abilities = {
+  users: "have users",
+  groups: "have groups",
+  buckets: "manage buckets through the HTTP API",
+  bucketSettings: "show or change a bucket's settings",
+};
+
 /**
  * Awaits a call whose route older nodes lack. `ability` completes the sentence "… is too old to".
  * @throws {DepositoProblem} `no-such-route`, with a `detail` that says to upgrade

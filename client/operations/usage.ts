@@ -6,18 +6,16 @@ import type { FolderUsage, UsagePage } from "../wire.ts";
 export interface Usage extends Omit<UsagePage, "next"> {}
 
 /** Reads and sums all pages. A folder may span several pages. */
-export async function sumUsagePages(read: (after: string | undefined) => Promise<UsagePage>): Promise<Usage> {
+export async function sumUsagePages(pages: AsyncIterable<UsagePage>): Promise<Usage> {
   const sum = { files: 0, bytes: 0, replicaBytes: 0 };
   const folders = new Map<string, FolderUsage>();
-  for (let after: string | null | undefined; after !== null; ) {
-    const page = await read(after);
+  for await (const page of pages) {
     add(sum, page);
     for (const folder of page.folders) {
       const existing = folders.get(folder.prefix);
       if (existing === undefined) folders.set(folder.prefix, { ...folder });
       else addFolder(existing, folder);
     }
-    after = page.next;
   }
   return { ...sum, folders: [...folders.values()] };
 }

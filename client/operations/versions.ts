@@ -4,6 +4,7 @@ import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
+import { pagesOf, type Query, queryOf } from "../connection/paging.ts";
 import { folderReverted, pastPage, purged, record, versionPage } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type { FileVersion, FolderReverted, HistoryEvent, PastPage, Purged, VersionPage } from "../versions-wire.ts";
@@ -95,11 +96,7 @@ export class Versions {
     }
   }
 
-  async *#entries(
-    name: string,
-    query: Record<string, string>,
-    options: Abortable,
-  ): AsyncGenerator<FileVersion | HistoryEvent> {
+  async *#entries(name: string, query: Query, options: Abortable): AsyncGenerator<FileVersion | HistoryEvent> {
     const positionOf = (entry: FileVersion | HistoryEvent) =>
       "ended" in entry && entry.ended === null ? Number.MAX_SAFE_INTEGER : entry.version;
     for await (const { versions, events = [] } of this.#pages(pathOf(name), query, options))
@@ -121,11 +118,7 @@ export class Versions {
     readonly deleted?: boolean | undefined;
     readonly leftBehind?: boolean | undefined;
   } = {}): AsyncGenerator<FileVersion> {
-    return this.#versions(
-      "/v1/versions",
-      { prefix, deleted: String(deleted), ...(leftBehind && { leftBehind: "true" }) },
-      options,
-    );
+    return this.#versions("/v1/versions", { prefix, deleted, leftBehind: leftBehind || undefined }, options);
   }
 
   /**
@@ -136,21 +129,15 @@ export class Versions {
     readonly names: readonly string[];
     readonly isComplete: boolean;
   }> {
-    const path = `/v1/versions?${new URLSearchParams({ prefix, leftBehind: "true", limit: "20" }).toString()}`;
+    const path = `/v1/versions${queryOf({ prefix, leftBehind: true, limit: 20 })}`;
     const { versions, next } = await this.#connection.requestJson({ method: "GET", path, signal }, versionPage);
     return { names: [...new Set(versions.map(({ name }) => name))], isComplete: next === null };
   }
 
   /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */
   async *pastPages({ at, prefix = "", delimiter, changed = false, signal }: PastOptions): AsyncGenerator<PastPage> {
-    const query = { at: at.toISOString(), prefix, changed: String(changed), ...(delimiter && { delimiter }) };
-    for (let after: string | null = ""; after !== null; ) {
-      const parameters = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
-      const path = `/v1/past?${parameters.toString()}`;
-      const page: PastPage = await this.#connection.requestJson({ method: "GET", path, signal }, pastPage);
-      yield page;
-      after = page.next;
-    }
+    const query = { at: at.toISOString(), prefix, changed, delimiter, limit: 1000 };
+    yield* this.#connection.pages({ method: "GET", path: "/v1/past", signal }, query, pastPage);
   }
 
   /**
@@ -199,10 +186,7 @@ export class Versions {
   /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
   async remove(name: string, options: PurgeOptions & { readonly version?: number } = {}): Promise<void> {
     const { version, upTo, signal } = options;
-    const query = Object.entries({ version, upTo }).flatMap(([key, value]) =>
-      value === undefined ? [] : `${key}=${value}`,
-    );
-    const path = query.length === 0 ? pathOf(name) : `${pathOf(name)}?${query.join("&")}`;
+    const path = pathOf(name) + queryOf({ version, upTo });
     try {
       await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
     } catch (error) {
@@ -230,12 +214,10 @@ export class Versions {
   async purge({ prefix, upTo, signal }: PurgeOptions & { readonly prefix: string }): Promise<PurgeSums> {
     const sums = { versions: 0, bytes: 0, locked: 0 };
     try {
-      for (let after: string | null | undefined; after !== null; ) {
-        const request = { method: "POST", path: "/v1/purges", json: { prefix, after, upTo }, isChange: true, signal };
-        const part: Purged = await this.#connection.requestJson(request, purged);
-        addTo(sums, part);
-        after = part.next;
-      }
+      const request = { method: "POST", path: "/v1/purges", isChange: true, signal };
+      const read = (after?: string) =>
+        this.#connection.requestJson({ ...request, json: { prefix, after, upTo } }, purged);
+      for await (const part of pagesOf(read)) addTo(sums, part);
     } catch (error) {
       if (!isUnknownRoute(error)) throw error;
       sums.locked = 0; // the fallback for older nodes counts them again
@@ -266,20 +248,12 @@ export class Versions {
     };
   }
 
-  async *#versions(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<FileVersion> {
+  async *#versions(path: string, query: Query, options: Abortable): AsyncGenerator<FileVersion> {
     for await (const { versions } of this.#pages(path, query, options)) yield* versions;
   }
 
-  async *#pages(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<VersionPage> {
-    for (let after: string | null = ""; after !== null; ) {
-      const parameters = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
-      const page = await this.#connection.requestJson(
-        { method: "GET", path: `${path}?${parameters.toString()}`, ...options },
-        versionPage,
-      );
-      yield page;
-      after = page.next;
-    }
+  #pages(path: string, query: Query, options: Abortable): AsyncGenerator<VersionPage> {
+    return this.#connection.pages({ method: "GET", path, ...options }, { ...query, limit: 1000 }, versionPage);
   }
 }
 

@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
-import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
+import { Choice, Field, fieldValue, Select } from "../components/form-fields.tsx";
 import { S3AddressField } from "../components/s3-address-field.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
@@ -50,16 +50,12 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
       >
         <Field label={strings.label} name="label" maxLength={200} />
-        <label>
-          <span>{strings.can}</span>
-          <select name="can" onChange={({ currentTarget }) => setCan(currentTarget.value)}>
-            {Object.entries(strings.rights).map(([right, optionLabel]) => (
-              <option key={right} value={right}>
-                {optionLabel}
-              </option>
-            ))}
-          </select>
-        </label>
+        <Select
+          label={strings.can}
+          options={Object.entries(strings.rights)}
+          name="can"
+          onChange={({ currentTarget }) => setCan(currentTarget.value)}
+        />
         {/* The path can also be typed, because a key may be for a folder that does not exist yet. */}
         <div class="field-with-button">
           <Field
@@ -79,16 +75,13 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
         <div role="status">
           {folder !== "" && <LeftBehindNote prefix={folder.replace(/\/?$/, "/").replace(/^\/$/, "")} />}
         </div>
-        <label>
-          <span>{strings.expires}</span>
-          <select name="days" onChange={({ currentTarget }) => setDays(currentTarget.value)}>
-            {expiryOptions.map(([value, optionLabel]) => (
-              <option key={value} value={value} selected={value === days}>
-                {optionLabel}
-              </option>
-            ))}
-          </select>
-        </label>
+        <Select
+          label={strings.expires}
+          options={expiryOptions}
+          value={days}
+          name="days"
+          onChange={({ currentTarget }) => setDays(currentTarget.value)}
+        />
         {canBeAdmin && <Choice label={strings.adminChoice} name="admin" />}
       </Confirm>
       {isBrowsing && (

@@ -5,7 +5,7 @@ import { joinCommand } from "../../client/display/join-command.ts";
 import type { InvitationJson, OperatorClient } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
-import { fieldValue } from "../components/form-fields.tsx";
+import { fieldValue, Select } from "../components/form-fields.tsx";
 import { dateTime, list } from "../format.ts";
 import { text } from "../text/text.ts";
 import { ShellCommands } from "./shell-commands.tsx";
@@ -29,16 +29,7 @@ export function InviteMachine({ operator }: { readonly operator: OperatorClient 
           onClose={() => setAsking(false)}
           onConfirm={invite}
         >
-          <label>
-            <span>{expires}</span>
-            <select name="seconds">
-              {Object.entries(strings.expiryOptions).map(([seconds, label]) => (
-                <option key={seconds} value={seconds}>
-                  {label}
-                </option>
-              ))}
-            </select>
-          </label>
+          <Select label={expires} options={Object.entries(strings.expiryOptions)} name="seconds" />
         </Confirm>
       )}
       {invitation !== undefined && !isAsking && (

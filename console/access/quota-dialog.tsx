@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { ClientEntry } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
-import { Field } from "../components/form-fields.tsx";
+import { Field, Select } from "../components/form-fields.tsx";
 import {
   parseQuota,
   type QuotaFields,
@@ -64,17 +64,12 @@ export function QuotaInputs({ fields, describedBy, onChange }: InputsProps) {
         aria-describedby={describedBy}
         onInput={({ currentTarget }) => onChange({ ...fields, amount: currentTarget.value })}
       />
-      <label>
-        <span>{strings.unit}</span>
-        <select
-          value={fields.unit}
-          onChange={({ currentTarget }) => onChange({ ...fields, unit: currentTarget.value as QuotaUnit })}
-        >
-          {Object.keys(quotaUnits).map((unit) => (
-            <option key={unit}>{unit}</option>
-          ))}
-        </select>
-      </label>
+      <Select
+        label={strings.unit}
+        options={Object.keys(quotaUnits).map((unit) => [unit, unit])}
+        value={fields.unit}
+        onChange={({ currentTarget }) => onChange({ ...fields, unit: currentTarget.value as QuotaUnit })}
+      />
     </div>
   );
 }

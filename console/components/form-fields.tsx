@@ -13,8 +13,32 @@ export function Field({ label, ...attributes }: FieldProps) {
   );
 }
 
+type SelectProps = ComponentProps<"select"> & {
+  readonly label: string;
+  /** The value and the text of each option. */
+  readonly options: readonly (readonly [value: string | number, text: string])[];
+};
+
+export function Select({ label, options, ...attributes }: SelectProps) {
+  return (
+    <label>
+      <span>{label}</span>
+      <select {...attributes}>
+        {options.map(([value, text]) => (
+          <option key={value} value={value}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+type ChoiceAttribute = "name" | "value" | "checked" | "defaultChecked" | "onChange" | "aria-describedby";
+type ChoiceProps = Pick<FieldProps, "label" | ChoiceAttribute> & { readonly type?: "radio" };
+
 /** A checkbox, or with `type` a radio button. */
-export function Choice({ label, ...attributes }: FieldProps) {
+export function Choice({ label, ...attributes }: ChoiceProps) {
   return (
     <label class="choice">
       <input type="checkbox" {...attributes} />

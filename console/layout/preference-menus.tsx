@@ -1,5 +1,6 @@
 /** The language and theme selectors, shown on the sign-in page and in the session menu. */
 
+import { Select } from "../components/form-fields.tsx";
 import { language, languages, theme, themes } from "../state/preferences.ts";
 import { en } from "../text/en.ts";
 import { pt } from "../text/pt.ts";
@@ -26,21 +27,14 @@ export function Preferences() {
           ))}
         </select>
       </label>
-      <label>
-        <span>{preferences.theme}</span>
-        <select
-          value={theme.value}
-          onChange={({ currentTarget: { value } }) => {
-            theme.value = themes.find((option) => option === value) ?? "system";
-          }}
-        >
-          {themes.map((option) => (
-            <option key={option} value={option}>
-              {preferences.themes[option]}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Select
+        label={preferences.theme}
+        options={themes.map((option) => [option, preferences.themes[option]])}
+        value={theme.value}
+        onChange={({ currentTarget: { value } }) => {
+          theme.value = themes.find((option) => option === value) ?? "system";
+        }}
+      />
     </div>
   );
 }

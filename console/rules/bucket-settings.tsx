@@ -79,8 +79,14 @@ function KeysForm({ bucket, ...form }: FormProps) {
   const { keys: strings } = text.value.rules.bucket;
   return (
     <EditForm {...form} strings={strings} edit={{ minioKeys }}>
-      <Choice label={strings.s3} isChosen={!minioKeys} onChoose={() => setMinioKeys(false)} />
-      <Choice label={strings.minio} isChosen={minioKeys} onChoose={() => setMinioKeys(true)} />
+      <Choice type="radio" name="choice" label={strings.s3} checked={!minioKeys} onChange={() => setMinioKeys(false)} />
+      <Choice
+        type="radio"
+        name="choice"
+        label={strings.minio}
+        checked={minioKeys}
+        onChange={() => setMinioKeys(true)}
+      />
     </EditForm>
   );
 }
@@ -100,8 +106,20 @@ function IdleUploadsForm({ bucket: { idleUploadsDays: before }, ...form }: FormP
       problem={fields.invalid(maxAmount(draft.unit))}
       warning={isShorter ? strings.warning(period(days)) : undefined}
     >
-      <Choice label={strings.never} isChosen={!draft.isOn} onChoose={() => setDraft({ ...draft, isOn: false })} />
-      <Choice label={strings.set} isChosen={draft.isOn} onChoose={() => setDraft({ ...draft, isOn: true })} />
+      <Choice
+        type="radio"
+        name="choice"
+        label={strings.never}
+        checked={!draft.isOn}
+        onChange={() => setDraft({ ...draft, isOn: false })}
+      />
+      <Choice
+        type="radio"
+        name="choice"
+        label={strings.set}
+        checked={draft.isOn}
+        onChange={() => setDraft({ ...draft, isOn: true })}
+      />
       <div class="setting-fields">
         <PeriodFields draft={draft} units={units} onChange={(typed) => setDraft({ ...draft, ...typed, isOn: true })} />
       </div>
@@ -122,10 +140,6 @@ function QuotaForm({ bucket, ...form }: FormProps) {
       <QuotaInputs fields={fields} onChange={setFields} />
     </EditForm>
   );
-}
-
-function Choice(props: { readonly label: string; readonly isChosen: boolean; readonly onChoose: () => void }) {
-  return <Choice label={props.label} type="radio" name="choice" checked={props.isChosen} onChange={props.onChoose} />;
 }
 
 interface EditFormProps extends Omit<FormProps, "bucket"> {

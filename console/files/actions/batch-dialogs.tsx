@@ -8,6 +8,7 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { Select } from "../../components/form-fields.tsx";
 import { bytes, list, period } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
@@ -108,16 +109,12 @@ export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps 
       onClose={onClose}
       onConfirm={async () => void runBatch(entries, { type: "keep", replicas }, sum.files)}
     >
-      <label>
-        <span>{file.wanted}</span>
-        <select value={replicas} onChange={({ currentTarget }) => setReplicas(Number(currentTarget.value))}>
-          {Array.from({ length: max }, (_, index) => (
-            <option key={index} value={index + 1}>
-              {files.count(index + 1)}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Select
+        label={file.wanted}
+        options={Array.from({ length: max }, (_, index) => [index + 1, files.count(index + 1)])}
+        value={replicas}
+        onChange={({ currentTarget }) => setReplicas(Number(currentTarget.value))}
+      />
       {isCold && (
         <p class="only-copy" role="alert">
           {file.cold.detail(list(remotes))}

@@ -11,7 +11,7 @@ import { Button } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Confirm, Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
-import { Field } from "../../components/form-fields.tsx";
+import { Field, Select } from "../../components/form-fields.tsx";
 import { dateTime } from "../../format.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
@@ -42,16 +42,12 @@ export function ShareDialog({ name, onClose }: { readonly name: string; readonly
   return (
     <Dialog title={strings.title(escapeUnprintable(name.slice(name.lastIndexOf("/") + 1)))} onClose={onClose}>
       <div class="fields">
-        <label>
-          <span>{strings.validFor}</span>
-          <select value={duration} onChange={({ currentTarget }) => setDuration(currentTarget.value as Duration)}>
-            {Object.keys(durations).map((option) => (
-              <option key={option} value={option}>
-                {strings.durations[option as Duration]}
-              </option>
-            ))}
-          </select>
-        </label>
+        <Select
+          label={strings.validFor}
+          options={Object.keys(durations).map((option) => [option, strings.durations[option as Duration]])}
+          value={duration}
+          onChange={({ currentTarget }) => setDuration(currentTarget.value as Duration)}
+        />
         <ErrorMessage error={error} />
         {data !== undefined && error === undefined && (
           <>

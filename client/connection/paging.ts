@@ -1,0 +1,33 @@
+/** Builds query strings, and follows the cursors of the API's paged responses. */
+
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** Returns `?name=value&…` without the undefined values, or an empty string if none is left. */
+export function queryOf(query: Query): string {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined);
+  const text = new URLSearchParams(given.map(([key, value]) => [key, String(value)])).toString();
+  return text === "" ? "" : `?${text}`;
+}
+
+export interface Paged {
+  readonly next?: string | null | undefined;
+}
+
+/** Yields one page after another. `read` gets the `next` of the previous page, or undefined for the first. */
+export async function* pagesOf<Page extends Paged>(
+  read: (after: string | undefined) => Promise<Page>,
+): AsyncGenerator<Page> {
+  let after: string | undefined;
+  do {
+    const page = await read(after);
+    after = page.next ?? undefined;
+    yield page;
+  } while (after !== undefined);
+}
+
+/** `Array.fromAsync`, which Node 20 lacks. */
+export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
