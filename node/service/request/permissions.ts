@@ -45,7 +45,8 @@ export function depositLimits(
 
 /**
  * Runs a deposit whose body is at hand. A key that may not read the name must not learn whether the file had the same
- * bytes, or inherit its attributes, so its deposit always makes a new version from the request alone.
+ * bytes, or inherit its attributes, so its deposit always makes a new version from the request alone. So does one with
+ * tags from a key that may not delete versions: the same bytes would give the stored version these tags (`retagging.ts`).
  * @throws {DepositoError} `forbidden`, and the errors of `deposit`
  */
 export async function depositAsAllowed(
@@ -59,8 +60,11 @@ export async function depositAsAllowed(
   const redact = (error: unknown): never => {
     throw redactDepositError(grant, name, error);
   };
-  if (grant.may("get", name) || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
-  const attributes = { ...metadata.attributes, tags: metadata.attributes?.tags ?? {} };
+  const { tags = {} } = metadata.attributes ?? {};
+  const mayKeepVersion =
+    grant.may("get", name) && (Object.keys(tags).length === 0 || grant.may("delete", name, { isVersion: true }));
+  if (mayKeepVersion || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
+  const attributes = { ...metadata.attributes, tags };
   const fresh: DepositRequest = { ...limited, metadata: { ...metadata, attributes }, isNewVersion: true };
   const { outcome, record } = await deposit(fresh).catch(redact);
   return { outcome: outcome === "created" ? outcome : "replaced", record };

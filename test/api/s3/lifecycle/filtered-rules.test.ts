@@ -215,3 +215,16 @@ test("S3: a user who may not delete cannot put a stored version under a rule by 
   await allow({ "box/": ["put", "delete"] });
   assert.deepEqual(await statuses(tagging(temporary)), [200, 200]);
 });
+
+test("HTTP: nor can that user tag a version by copying the same bytes over it", async () => {
+  const { owner, user, allow } = await openWithUser();
+  await owner("PUT /box");
+  await owner("PUT /box?versioning", { body: versioning("Enabled") });
+  const id = String((await owner("PUT /box/a", { body: "1" })).headers["x-amz-version-id"]);
+  await owner("PUT /box/tagged", { body: "1", headers: asTemporary });
+  await owner("PUT /box?lifecycle", { body: documentOf([rule("tmp", temporary, afterADay)]) });
+  await allow({ "box/": ["get", "put"] });
+  assert.equal((await user("POST /v1/copies/box/a", { body: { from: "box/tagged" } })).status, 200);
+  assert.doesNotMatch((await owner(`GET /box/a?tagging&versionId=${id}`)).text, /tmp/);
+  assert.match((await owner("GET /box/a?tagging")).text, /tmp/);
+});
