@@ -119,7 +119,8 @@ export class SendQueue {
       this.#setLimit(this.#limit + (tookMs < postDeadlineMs / 6 ? 1 : -1));
       this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
       if (attempt.lane.failing !== undefined) this.#curedMs = nowMs;
-      this.#restUntilMs = nowMs;
+      // A retry that always followed an accepted request would always meet a rate limit, and seem refused.
+      if (attempt.lane.failing !== undefined || !this.#restsOnlyRetries) this.#restUntilMs = nowMs;
       this.#blamedSinceMs = undefined;
       this.drop(attempt);
       return "delivered";

@@ -124,3 +124,19 @@ test("refused records neither fill the window nor slow the events behind them", 
   run(1000, refusingBad);
   assert.deepEqual(seen.delivered, [10_501]);
 });
+
+test("a target that takes ten events a second loses nothing while new ones come faster", () => {
+  const { add, run, seen } = target();
+  for (let tick = 0; tick < 12 * 60 * 30; tick++) {
+    // Only the first request of every third tick finds room.
+    let hasRoom = tick % 3 === 0;
+    const statusOf = () => {
+      const status = hasRoom ? 200 : 500;
+      hasRoom = false;
+      return status;
+    };
+    add(`${tick}`);
+    run(33, statusOf, 33);
+  }
+  assert.equal(seen.givenUp.length, 0);
+});
