@@ -10,8 +10,9 @@ import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { firstLevel, hasFeature } from "../model/level.ts";
 import type { CatalogView, Founding, MemberInfo, MemberRecord, Write } from "../model/types.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
+import { encodeEncryptionRun, readEncryptionRun } from "../tables/encryption-run.ts";
 import { webhooksKey } from "../tables/event-keys.ts";
-import { ancestorsKey, levelKey, membersKey, storeSettingsKey } from "../tables/keys.ts";
+import { ancestorsKey, encryptionRunKey, levelKey, membersKey, storeSettingsKey } from "../tables/keys.ts";
 import { encodeAncestors, readLineage } from "../tables/lineage.ts";
 import { encodeMembers, levelOfMember } from "../tables/member-codec.ts";
 import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../tables/meta.ts";
@@ -67,7 +68,8 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
 /**
  * The writes that turn a backup's catalog into the initial catalog of a new cluster. The log index and the file
  * versions continue from the backup, but the memberships are new. Nodes that are not in the new cluster are marked as
- * lost, so that their replicas are reassigned. The webhooks are paused.
+ * lost, so that their replicas are reassigned. The webhooks are paused. Encrypting existing files stops, because it
+ * deletes plain blobs that the replaced metadata may need.
  */
 export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
   const before = readMeta(backup);
@@ -81,6 +83,9 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
     rows.push({ key: ancestorsKey, value: encodeAncestors(readLineage(backup)) });
   const webhooks = pausedWebhooks(backup, "restored");
   if (webhooks !== undefined) rows.push({ key: webhooksKey, value: webhooks });
+  const run = readEncryptionRun(backup);
+  if (run?.isRunning === true)
+    rows.push({ key: encryptionRunKey, value: encodeEncryptionRun({ ...run, isRunning: false }) });
   const digest = new DigestAccumulator(before.digest);
   for (const { key, value } of rows) {
     const replaced = backup.get(key);

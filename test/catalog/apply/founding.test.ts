@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { logIndex } from "../../../node/base/ids.ts";
 import { foundingWrites, restoredWrites } from "../../../node/catalog/apply/founding.ts";
 import { commandFields, levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
 import type { CatalogView, MemberInfo, Write } from "../../../node/catalog/model/types.ts";
 import { initialRole, type RoleSetting } from "../../../node/catalog/placement/members.ts";
-import { keyText } from "../../../node/catalog/tables/keys.ts";
+import { encodeEncryptionRun, readEncryptionRun } from "../../../node/catalog/tables/encryption-run.ts";
+import { encryptionRunKey, keyText } from "../../../node/catalog/tables/keys.ts";
 import { readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import { createFounding } from "../../../node/consensus/membership/founding.ts";
 import { encodeHello, parseHello } from "../../../node/peers/calls/hello.ts";
@@ -66,4 +68,12 @@ describe("founding with machines and automatic roles", () => {
     assert.equal(levelOfCommand(plain), 1);
     assert.equal((commandFields(plain)[0] as readonly unknown[]).length, 8);
   });
+});
+
+test("a restore stops the encryption of existing files, whose plain blobs newer metadata may need", () => {
+  const run = { since: logIndex(1), isRunning: true, failed: 0, failures: [] };
+  const founded = createFounding("test", seeds("voter"));
+  const backup = [...foundingWrites(founded).writes, { key: encryptionRunKey, value: encodeEncryptionRun(run) }];
+  const restored = viewOf([...restoredWrites(viewOf(backup), founded), ...backup]);
+  assert.deepEqual(readEncryptionRun(restored), { ...run, isRunning: false });
 });
