@@ -1,6 +1,7 @@
 /** The startup step that gives the cluster its encryption key, and applies `autoEncryption`. */
 
 import { DepositoError } from "../base/errors.ts";
+import type { Job } from "../base/flow/job.ts";
 import { readStoreSettings } from "../catalog/tables/store-settings.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import { Keyring } from "../encryption/cluster-keys.ts";
@@ -8,13 +9,15 @@ import {
   type AdoptionOptions,
   adoptOperatorKey,
   firstKeyObstacle,
+  keyedStandIns,
   needsAdoption,
-  nodeKeys,
 } from "../service/cluster/encryption-keys.ts";
 import { setStoreSettings } from "../service/cluster/store-settings.ts";
 import type { NodeContext } from "./node-context.ts";
 
 const checkMs = 1000;
+/** Nothing can be proposed during an attempt. */
+const handOverEveryMs = 10_000;
 
 export class EncryptionSetup {
   readonly keyring: Keyring;
@@ -22,6 +25,7 @@ export class EncryptionSetup {
   readonly #options: AdoptionOptions;
   /** The setting is made once per start, so that an operator can change it afterwards. */
   #wantsSetting: boolean;
+  #nextHandOverMs = Number.NEGATIVE_INFINITY;
   /** See `NodeOptions.trouble`. Stored, because it is read from the gossip and is also a part of it. */
   trouble: string | undefined;
 
@@ -50,7 +54,7 @@ export class EncryptionSetup {
   readiness(): ReturnType<Replication["readiness"]> {
     const readiness = this.#options.replication.readiness();
     const trouble = this.keyring.trouble();
-    if (trouble === undefined || !nodeKeys(this.#options).some(({ isUp, opens }) => isUp && opens)) return readiness;
+    if (trouble === undefined || keyedStandIns(this.#options, this.#context.nodeId).length === 0) return readiness;
     return { ready: false, reasons: [...readiness.reasons, trouble] };
   }
 
@@ -68,15 +72,36 @@ export class EncryptionSetup {
   watch(until: AbortSignal): void {
     if (until.aborted) return;
     const { replication, operatorKey } = this.#options;
-    const unsubscribe = replication.onClusterChange(() => this.#noteTrouble());
-    until.addEventListener("abort", unsubscribe, { once: true });
-    this.#noteTrouble();
     const step = async (): Promise<number> => {
       this.#noteTrouble();
+      this.#handOver();
       await this.#apply();
       return checkMs;
     };
-    if (operatorKey !== undefined) this.#context.jobs.add({ name: "encryption-key", step, until }).wake();
+    let job: Job | undefined;
+    const follow = (): void => {
+      this.#noteTrouble();
+      if (job !== undefined || (operatorKey === undefined && this.trouble === undefined)) return;
+      job = this.#context.jobs.add({ name: "encryption-key", step, until });
+      job.wake();
+    };
+    until.addEventListener("abort", replication.onClusterChange(follow), { once: true });
+    follow();
+  }
+
+  /** Events, remotes and the encryption of existing files need a leader that has the key. */
+  #handOver(): void {
+    const { replication } = this.#options;
+    const { nodeId, environment } = this.#context;
+    const nowMs = environment.clock.monotonicMs();
+    if (this.keyring.trouble() === undefined || replication.raft().role !== "leader" || nowMs < this.#nextHandOverMs)
+      return;
+    const successor = keyedStandIns(this.#options, nodeId).find((id) =>
+      replication.configuration().voters.includes(id),
+    );
+    if (successor === undefined) return;
+    this.#nextHandOverMs = nowMs + handOverEveryMs;
+    replication.transferLeadership(successor);
   }
 
   async #apply(): Promise<void> {

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
 import { environmentOf, runCommand, runDeposito } from "../support/run-deposito.ts";
@@ -126,6 +128,43 @@ test("Encryption key: a cluster in use gets it and changes it one machine at a t
 
   await launch(one, withKeys());
   await other.until("it can be reached to start over", async () => (await probes(other)).join() === "200,200");
+});
+
+test("Encryption key: a listed machine without it sends no events, and hands the leadership on", async (t) => {
+  const machines = await Promise.all([1, 2, 3].map(() => InProcessServer.create(t)));
+  const [keyed, , keyless] = machines.toSorted((a, b) => a.s3Url.localeCompare(b.s3Url));
+  assert.ok(keyed && keyless);
+  const tags: string[] = [];
+  const hook = { MINIO_NOTIFY_WEBHOOK_ENABLE_hook: "on", MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: "http://hook.invalid/" };
+  for (const server of machines) {
+    server.environment = {
+      ...server.environment,
+      async postEvent({ body }) {
+        tags.push(JSON.parse(body).Records[0].s3.object.eTag);
+        return { status: 200 };
+      },
+    };
+    await server.launch(machines, { ...withKeys(server === keyless ? undefined : oldKey), ...hook });
+  }
+  for (const server of machines) await server.until("it serves", async () => server.logged.includes("serving"));
+  const operator = operatorOf(keyed);
+  await keyed.until(
+    "all vote",
+    async () => (await operator.cluster()).nodes.filter(({ membership }) => membership === "voter").length === 3,
+  );
+  await operator.webhooks.pause("hook");
+  await keyed.s3("PUT", "/files");
+  const body =
+    "<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::hook:webhook</Queue>" +
+    "<Event>s3:ObjectCreated:*</Event></QueueConfiguration></NotificationConfiguration>";
+  await keyed.s3("PUT", "/files?notification", { body });
+  await keyed.s3("PUT", "/files/a", { body: "a", headers: { "x-amz-server-side-encryption": "AES256" } });
+
+  await operator.moveLeadership(readServerDirectory(keyless.directory).manifest.nodeId);
+  await operator.webhooks.resume("hook");
+
+  await keyed.until("the event is sent", async () => tags.length > 0);
+  assert.equal(tags[0], createHash("md5").update("a").digest("hex"));
 });
 
 async function backUp({ folder, directory }: InProcessServer) {

@@ -151,6 +151,12 @@ export function nodeKeys({ replication, gossip }: Options): readonly NodeKeys[] 
   });
 }
 
+/** The running nodes that can do what this one cannot, because it lacks the key. Empty if it has the key. */
+export function keyedStandIns(options: Options, self: NodeId): readonly NodeId[] {
+  const keyed = nodeKeys(options).flatMap(({ id, isUp, opens }) => (isUp && opens ? id : []));
+  return keyed.includes(self) ? [] : keyed;
+}
+
 function withoutKey(nodes: readonly NodeKeys[], { fingerprint }: OperatorKeyLabel): readonly NodeKeys[] {
   return nodes.filter(({ keys: [own] }) => own?.fingerprint !== fingerprint);
 }

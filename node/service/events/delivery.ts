@@ -12,6 +12,7 @@ import { outboxEntryOf } from "../../catalog/events/outbox.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
 import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
+import { keyedStandIns } from "../cluster/encryption-keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import { webhookBody } from "./minio-record.ts";
 import { type EventPost, postInTime } from "./post-event.ts";
@@ -84,10 +85,12 @@ export class Delivery {
   }
 
   async #step(signal: AbortSignal): Promise<number | undefined> {
-    const { replication, clock } = this.#options;
+    const { replication, clock, clusterKeys, self } = this.#options;
     if (this.#target === undefined) {
       // A new leader may not have applied a pause, or the notes of its predecessor.
       await unlessAborted(signal, replication.barrier());
+      // Without the key, records would have wrong ETags. This throws until the leadership has moved on.
+      if (keyedStandIns(this.#options, self).length > 0) clusterKeys.current();
       const target = await targetOf(this.#options, this.webhook);
       signal.throwIfAborted();
       this.#target = target;
