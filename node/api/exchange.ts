@@ -109,7 +109,12 @@ export interface Exchange {
  * @throws {DepositoError} `invalid-name`
  */
 export function fileNameOf(exchange: Exchange, prefix: string): FileName {
-  return parseFileName(percentDecode(exchange.target.path.slice(prefix.length), "invalid-name"));
+  return parseFileName(nameAfter(exchange, prefix));
+}
+
+/** The decoded rest of the path. @throws {DepositoError} `invalid-name` */
+export function nameAfter({ target }: Exchange, prefix: string): string {
+  return percentDecode(target.path.slice(prefix.length), "invalid-name");
 }
 
 /** The path under which a file's bytes are served, percent-encoded. */

@@ -28,7 +28,6 @@ import type { AuditLog } from "./observability/audit-log.ts";
 import type { HttpMetrics } from "./observability/http-metrics.ts";
 import type { ShareLinks } from "./server/share-links.ts";
 
-/** The dependencies of the API. */
 export interface ApiOptions {
   readonly service: Service;
   readonly replication: Pick<Replication, "raft">;
@@ -138,33 +137,24 @@ export interface ApiConfig {
 }
 
 /** Rate limits per address, and limits for the whole node. */
-export interface ApiLimits {
-  readonly registrationsPerMinute: number;
-  readonly failedAuthenticationsPerMinute: number;
-  /** Anonymous reads of public files. */
-  readonly publicReadsPerMinute: number;
-  /** Open connections, idle or not. One address may use half of them. */
-  readonly connections: number;
-  /** One address, or one client, may use half of these slots. */
-  readonly requestsInFlight: number;
-  /** Event streams opened by clients, on each port. One client may use half of them. */
-  readonly eventStreams: number;
-  /** The connection is reset if a client reads nothing of its response for this long. */
-  readonly downloadIdleMs: number;
-  /** The time allowed for a request's headers to arrive and, on a busy node, to be read. */
-  readonly headersTimeoutMs: number;
-}
+export type ApiLimits = Readonly<typeof defaultApiLimits>;
 
-export const defaultApiLimits: ApiLimits = {
+export const defaultApiLimits = {
   registrationsPerMinute: 600,
   failedAuthenticationsPerMinute: 600,
+  /** Anonymous reads of public files. */
   // Many people may share an address, and one page may load a hundred images.
   publicReadsPerMinute: 12_000,
+  /** Open connections, idle or not. One address may use half of them. */
   // Reserve file descriptors for the databases: if they cannot open a file, the node exits.
   connections: Math.min(8192, Math.floor(maxOpenFiles() / 3)),
+  /** One address, or one client, may use half of these slots. */
   requestsInFlight: 2000,
+  /** Event streams opened by clients, on each port. One client may use half of them. */
   eventStreams: 256,
+  /** The connection is reset if a client reads nothing of its response for this long. */
   // A client may pause for a long time to process data, as when a database restored from a stream builds its indexes.
   downloadIdleMs: 600_000,
+  /** The time allowed for a request's headers to arrive and, on a busy node, to be read. */
   headersTimeoutMs: 60_000,
 };

@@ -9,7 +9,6 @@ import compression from "compression";
 import type { Clock } from "../base/clock.ts";
 import type { ApiResponse, Exchange } from "./exchange.ts";
 
-/** A complete response. */
 export interface Payload {
   readonly status: number;
   readonly headers: OutgoingHttpHeaders;

@@ -22,7 +22,6 @@ export interface Protocol {
   readonly formatRawError: FormatRawError;
   /** Whether an `Expect` other than `100-continue` is refused; otherwise it has no effect (RFC 9110 §10.1.1). */
   readonly refusesExpectations: boolean;
-  /** Sets the CORS response headers. */
   setCorsHeaders(request: Request, response: ApiResponse): void;
   /** Runs the protocol's own header checks. Returns the error if the request must be refused. */
   checkHeaders(request: Request): Error | undefined;

@@ -19,7 +19,6 @@ export interface SessionTokensOptions extends ClusterSecrets {
 /** Whose token it is: the id that is sent with it, the operators', or a browser's that is away at the provider. */
 export type SessionOwner = { readonly type: "client"; readonly id: string } | { readonly type: "operator" | "sign-in" };
 
-/** The content of a token. */
 export interface Session {
   /** `Grant.sessionFingerprint`, or the hash of the admin token. The session ends when that changes. */
   readonly fingerprint: string;

@@ -23,7 +23,6 @@ const parameters = '(?: *; *[\\w-]+=(?:[\\w.-]+|"[\\w., -]*"))*$';
 /** Audio and video content types. */
 const playableTypes = new RegExp(`^(?:audio|video)/[\\w.-]+${parameters}`, "i");
 
-/** The Content-Security-Policy of a file. */
 export function securityPolicyOf({ contentType }: Pick<FileRecord, "contentType">): string {
   return playableTypes.test(contentType) ? playerPolicy : documentPolicy;
 }

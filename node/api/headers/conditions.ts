@@ -11,10 +11,9 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { ApiOptions } from "../options.ts";
-import { matchesTag, parseIfMatch, parseIfNoneMatch } from "./entity-tags.ts";
+import { matchesTag, parseMatch } from "./entity-tags.ts";
 import { parseHttpDate } from "./http-date.ts";
 
-/** The validators of a representation. */
 export interface Validators {
   /** Strong ETags, with their quotes. A condition may match any of them. */
   readonly tags: readonly string[];
@@ -49,8 +48,8 @@ export function evaluateReadConditions(
   validators: Validators,
   nowMs: number,
 ): ReadVerdict {
-  const ifMatch = parseIfMatch(headers["if-match"]);
-  const ifNoneMatch = parseIfNoneMatch(headers["if-none-match"]);
+  const ifMatch = parseMatch("If-Match", headers["if-match"]);
+  const ifNoneMatch = parseMatch("If-None-Match", headers["if-none-match"]);
   const matches = (match: Match) => validators.tags.some((tag) => matchesTag(match, tag));
   if (ifMatch !== undefined) {
     if (!matches(ifMatch)) return "precondition-failed";

@@ -28,18 +28,10 @@ const encodingSuffix = /-(?:gzip|br|zstd)"$/;
 
 /** Parses the preconditions of a write request. Tags keep their quotes. @throws {DepositoError} `invalid-header` */
 export function parsePreconditions(headers: IncomingHttpHeaders): Preconditions {
-  const [ifMatch, ifNoneMatch] = [parseIfMatch(headers["if-match"]), parseIfNoneMatch(headers["if-none-match"])];
-  return { ifMatch: stripContentTypes(ifMatch), ifNoneMatch: stripContentTypes(ifNoneMatch) };
-}
-
-/** @throws {DepositoError} `invalid-header` */
-export function parseIfMatch(value: string | undefined): Match | undefined {
-  return parseMatch("If-Match", value);
-}
-
-/** @throws {DepositoError} `invalid-header` */
-export function parseIfNoneMatch(value: string | undefined): Match | undefined {
-  return parseMatch("If-None-Match", value);
+  return {
+    ifMatch: stripContentTypes(parseMatch("If-Match", headers["if-match"])),
+    ifNoneMatch: stripContentTypes(parseMatch("If-None-Match", headers["if-none-match"])),
+  };
 }
 
 /** Makes the ETags sent to browsers (see `displayTagOf`) usable in preconditions. */
@@ -57,7 +49,8 @@ export function matchesTag(match: Match, quoted: string): boolean {
   return match.type === "any" || match.tags.includes(quoted);
 }
 
-function parseMatch(field: string, value: string | undefined): Match | undefined {
+/** @throws {DepositoError} `invalid-header` */
+export function parseMatch(field: string, value: string | undefined): Match | undefined {
   if (value === undefined) return undefined;
   if (value.length > maxConditionLength)
     throw new DepositoError("invalid-header", `${field} must have at most ${maxConditionLength} characters`);

@@ -21,7 +21,6 @@ export function metadataFromJson({ replicas, contentType, ...rest }: FileMetadat
   return { replicas, contentType, ...(Object.keys(attributes).length === 0 ? {} : { attributes }) };
 }
 
-/** The metadata fields of a record's JSON representation. */
 export function metadataJson(record: FileRecord): Pick<FileRecordJson, MetadataField> {
   const { contentType, replicas } = record;
   return { contentType, replicas, ...attributesJson(record) };

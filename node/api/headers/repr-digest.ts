@@ -78,7 +78,6 @@ export async function* verifyDigests(
   if (heldBack !== undefined) yield heldBack;
 }
 
-/** Formats a SHA-256 as a `Repr-Digest` value. */
 export function formatReprDigest(sha256: Sha256): string {
   return `sha-256=:${Buffer.from(sha256, "hex").toString("base64")}:`;
 }

@@ -2,19 +2,20 @@
 
 import { contentTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
-import type { RequestQueue } from "../admission/request-queue.ts";
-import type { SessionTokens } from "../admission/session-tokens.ts";
-import type { HttpMetrics } from "../observability/http-metrics.ts";
-import type { ApiOptions } from "../options.ts";
 import type { PageOptions } from "../pages/page-files.ts";
 import type { EventStreams } from "../transfer/event-streams.ts";
 import type { Authenticator } from "./authenticator.ts";
-import type { Route } from "./route.ts";
+import type { Route, RouteOptions } from "./route.ts";
 import { checkAccessRoute } from "./routes/clients/check-access.ts";
-import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
+import {
+  clientAccountRoute,
+  clientsRoutes,
+  registerClientRoute,
+  resetSecretRoute,
+  rotateSecretRoute,
+} from "./routes/clients/clients.ts";
 import { groupRoutes } from "./routes/clients/groups.ts";
 import { keyRoutes } from "./routes/clients/keys.ts";
-import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
 import { sessionRoute, signOutRoute } from "./routes/clients/sessions.ts";
 import { signInRoutes } from "./routes/clients/sign-in.ts";
 import { passwordRoute, userRoutes } from "./routes/clients/users.ts";
@@ -62,37 +63,29 @@ import { livezRoute, readyzRoute, stopzRoute } from "./routes/system/probes.ts";
 import { problemPageRoutes } from "./routes/system/problem-pages.ts";
 import { withUnmodifiedSince } from "./unmodified-since.ts";
 
-/** What the routes share. */
-interface RoutesOptions {
-  readonly streams: EventStreams;
-  readonly sessions: SessionTokens;
-  readonly largeRequests: RequestQueue;
-  readonly authenticator: Pick<Authenticator, "authenticate" | "openSession">;
-}
-
 /** Returns all routes. They are matched in this order, so the busiest come first. */
 export function apiRoutes(
-  options: ApiOptions & PageOptions,
-  metrics: HttpMetrics,
-  { streams, largeRequests, authenticator, sessions }: RoutesOptions,
+  options: RouteOptions & PageOptions,
+  streams: EventStreams,
+  authenticator: Authenticator,
 ): readonly Route[] {
   const { config, limits, clock } = options;
   // Operators are authenticated, and may register any number of clients.
   const perMinute = config.registration === "admin" ? Number.POSITIVE_INFINITY : limits.registrationsPerMinute;
   const registrations = new AttemptLimit({ description: "registrations", perMinute, clock });
   const routes: Route[] = [
-    ...retrieveRoutes(options, metrics),
-    withUnmodifiedSince(options, depositRoute(options, metrics), contentTag),
+    ...retrieveRoutes(options),
+    withUnmodifiedSince(options, depositRoute(options), contentTag),
     withUnmodifiedSince(options, removeRoute(options), contentTag),
     recordRoute(options),
     withUnmodifiedSince(options, editRoute(options), ({ version }) => recordTag(version)),
     copyRoute(options),
-    listRoute(options, largeRequests),
+    listRoute(options),
     usageRoute(options),
-    ...uploadRoutes(options, metrics),
-    depositArchiveRoute(options, metrics, largeRequests),
-    ...retrieveArchiveRoutes(options, metrics, largeRequests),
-    batchChangesRoute(options, largeRequests),
+    ...uploadRoutes(options),
+    depositArchiveRoute(options),
+    ...retrieveArchiveRoutes(options),
+    batchChangesRoute(options),
     registerClientRoute(options, registrations),
     clientAccountRoute(options),
     ...clientsRoutes(options),
@@ -104,7 +97,7 @@ export function apiRoutes(
     passwordRoute(options),
     sessionRoute(options, authenticator),
     signOutRoute(options),
-    ...signInRoutes({ ...options, sessions }),
+    ...signInRoutes(options),
     linkRoute(options),
     endLinksRoute(options),
     ...publicationRoutes(options),
@@ -114,7 +107,7 @@ export function apiRoutes(
     ...versionRoutes(options),
     clusterStatusRoute(options),
     clusterEventsRoute(options, streams),
-    clusterTrafficRoute(options, largeRequests),
+    clusterTrafficRoute(options),
     unsafeFilesRoute(options),
     whatIfRoute(options),
     jobsRoute(options),
@@ -142,6 +135,6 @@ export function apiRoutes(
     ...problemPageRoutes,
     ...consoleRoutes(options),
   ];
-  routes.push(...apiDocsRoutes(routes, largeRequests));
+  routes.push(...apiDocsRoutes(routes, options.largeRequests));
   return routes;
 }

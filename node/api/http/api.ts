@@ -6,6 +6,7 @@
 import type { Server } from "node:http";
 import type { Express } from "express";
 import { DepositoError } from "../../base/errors.ts";
+import { localSealedCursors } from "../../service/access/sealed-cursors.ts";
 import { ClientAccess } from "../admission/client-access.ts";
 import { localSessionTokens } from "../admission/session-tokens.ts";
 import { HttpMetrics } from "../observability/http-metrics.ts";
@@ -39,26 +40,16 @@ export interface Api {
  * The server is not listening yet. Close it with `server.close()`.
  */
 export function createApi(options: ApiOptions & PageOptions): Api {
-  const metrics = options.httpMetrics ?? new HttpMetrics(options.metrics);
+  const httpMetrics = options.httpMetrics ?? new HttpMetrics(options.metrics);
   const problems = new ProblemHandler(options);
   const admission = options.admission ?? createAdmissionControl(options);
   const streams = new EventStreams(options.limits.eventStreams);
   const sessions = options.sessions ?? localSessionTokens();
   const authenticator = new Authenticator({ ...options, sessions });
-  const routes = apiRoutes(options, metrics, {
-    streams,
-    largeRequests: admission.largeRequests,
-    authenticator,
-    sessions,
-  });
-  const app = mountRoutes(routes, {
-    clock: options.clock,
-    config: options.config,
-    authenticator,
-    access: new ClientAccess({ ...options, admission }),
-    problems,
-    throttle: admission.transfers,
-  });
+  const shared = { httpMetrics, sessions, cursors: options.cursors ?? localSealedCursors() };
+  const routes = apiRoutes({ ...options, ...shared, largeRequests: admission.largeRequests }, streams, authenticator);
+  const access = new ClientAccess({ ...options, admission });
+  const app = mountRoutes(routes, { ...options, authenticator, access, problems, throttle: admission.transfers });
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute });
   const server = createApiServer({
@@ -66,7 +57,7 @@ export function createApi(options: ApiOptions & PageOptions): Api {
     app,
     protocol,
     admission,
-    httpMetrics: metrics,
+    httpMetrics,
     divert: options.shareLinks?.serve,
   });
   return { app, routes, server, closeStreams: () => streams.close() };

@@ -26,7 +26,6 @@ export class CorsPolicy {
     this.#allowsAnyOrigin = this.#origins.has("*");
   }
 
-  /** Sets the CORS response headers. */
   setHeaders({ method, headers }: RequestHead, response: ApiResponse): void {
     const { origin } = headers;
     let allowed = "*";

@@ -4,8 +4,8 @@ import type { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { declaredDigests } from "../headers/repr-digest.ts";
+import { documentBody } from "../transfer/file-body.ts";
 import { hasBody } from "../transfer/unused-body.ts";
-import { UploadBody } from "../transfer/upload-body.ts";
 import { describeIssues, plainMessages } from "./validation.ts";
 
 const defaultMaxBytes = 64 * 1024;
@@ -67,18 +67,13 @@ async function readWithDeadline(
   }
 }
 
-async function readAll({ request, response, clock }: Exchange, idleMs: number, maxBytes: number): Promise<Buffer> {
+async function readAll(exchange: Exchange, idleMs: number, maxBytes: number): Promise<Buffer> {
   const tooLarge = (): DepositoError =>
     new DepositoError("invalid-body", `the JSON body must not exceed ${maxBytes} bytes`);
-  if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
-  const chunks: Uint8Array[] = [];
-  const { access } = response.locals;
-  const digests = declaredDigests(request.headers);
-  const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs, clock, access, digests });
-  for await (const chunk of body) {
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const { headers } = exchange.request;
+  if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
+  const body = documentBody(exchange, idleMs, { maxBytes, tooLarge }, declaredDigests(headers));
+  return Buffer.concat(await Array.fromAsync(body));
 }
 
 function parse(bytes: Buffer): unknown {

@@ -23,9 +23,7 @@ import { actionsOfRoute } from "./route-actions.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
-export interface MountOptions {
-  readonly clock: ApiOptions["clock"];
-  readonly config: ApiOptions["config"];
+export interface MountOptions extends Pick<ApiOptions, "clock" | "config"> {
   readonly authenticator: Pick<Authenticator, "authenticate" | "authenticateOptimistically">;
   readonly access: ClientAccess;
   readonly problems: ProblemHandler;

@@ -4,9 +4,14 @@
  */
 
 import type { RouteConfig } from "@asteasolutions/zod-to-openapi";
+import type { SealedCursors } from "../../service/access/sealed-cursors.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
+import type { RequestQueue } from "../admission/request-queue.ts";
+import type { SessionTokens } from "../admission/session-tokens.ts";
 import type { Exchange } from "../exchange.ts";
+import type { HttpMetrics } from "../observability/http-metrics.ts";
+import type { ApiOptions } from "../options.ts";
 import type { ProblemCode } from "./problems/problems.ts";
 
 /** Who may use a route. `either` is a client or an operator. */
@@ -73,4 +78,12 @@ export function refusesConditions(route: Route): boolean {
 
 export function isChange({ method }: Route): boolean {
   return method !== "get" && method !== "head" && method !== "options";
+}
+
+/** The API's options, with what all routes share. */
+export interface RouteOptions extends ApiOptions {
+  readonly httpMetrics: HttpMetrics;
+  readonly largeRequests: RequestQueue;
+  readonly sessions: SessionTokens;
+  readonly cursors: SealedCursors;
 }

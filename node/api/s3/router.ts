@@ -17,7 +17,7 @@ import { checkLockHeaders } from "./object/lock.ts";
 import { requestedVersionId } from "./object/versions.ts";
 import { getAcl, prepareObjectAcl, putAcl } from "./operations/acl.ts";
 import { deleteBucket, getLocation, headBucket, listBuckets } from "./operations/bucket/buckets.ts";
-import { deleteBucketCors, getBucketCors, putBucketCors } from "./operations/bucket/cors.ts";
+import { getBucketCors, putBucketCors } from "./operations/bucket/cors.ts";
 import { createBucket } from "./operations/bucket/create-bucket.ts";
 import { deleteBucketEncryption, getBucketEncryption, putBucketEncryption } from "./operations/bucket/encryption.ts";
 import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket/lifecycle.ts";
@@ -25,6 +25,7 @@ import { listen } from "./operations/bucket/listen.ts";
 import { getBucketLock, putBucketLock } from "./operations/bucket/lock.ts";
 import { getNotification, putNotification } from "./operations/bucket/notification.ts";
 import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket/policy.ts";
+import { deleteSetting } from "./operations/bucket/settings.ts";
 import {
   deleteMissingSetting,
   fixedSettings,
@@ -43,14 +44,7 @@ import { listObjects, listObjectsV2 } from "./operations/object/list-objects.ts"
 import { listVersions } from "./operations/object/list-versions.ts";
 import { putObject } from "./operations/object/put-object.ts";
 import { getLegalHold, getRetention, putLegalHold, putRetention } from "./operations/object/retention.ts";
-import {
-  deleteBucketTagging,
-  deleteTagging,
-  getBucketTagging,
-  getTagging,
-  putBucketTagging,
-  putTagging,
-} from "./operations/tagging.ts";
+import { deleteTagging, getBucketTagging, getTagging, putBucketTagging, putTagging } from "./operations/tagging.ts";
 import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unsupported.ts";
 import { adoptLinkedHeaders } from "./request/presigned-headers.ts";
 import { findSubresource } from "./request/subresource.ts";
@@ -110,7 +104,7 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "GET requestPayment": getDefaultSetting("RequestPaymentConfiguration", { Payer: "BucketOwner" }),
   "GET tagging": getBucketTagging,
   "PUT tagging": putBucketTagging,
-  "DELETE tagging": deleteBucketTagging,
+  "DELETE tagging": deleteSetting("tags"),
   "GET lifecycle": getLifecycle,
   "PUT lifecycle": putLifecycle,
   "DELETE lifecycle": deleteLifecycle,
@@ -120,7 +114,7 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "GET policyStatus": getPolicyStatus,
   "GET cors": getBucketCors,
   "PUT cors": putBucketCors,
-  "DELETE cors": deleteBucketCors,
+  "DELETE cors": deleteSetting("cors"),
   "GET encryption": getBucketEncryption,
   "PUT encryption": putBucketEncryption,
   "DELETE encryption": deleteBucketEncryption,

@@ -8,28 +8,19 @@ import { createServer as createSecureServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Express, Request } from "express";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
-import { type Protocol, RequestPipeline } from "../admission/request-pipeline.ts";
+import type { RequestPipelineOptions } from "../admission/request-pipeline.ts";
+import { RequestPipeline } from "../admission/request-pipeline.ts";
 import type { ApiResponse, ResponseLocals } from "../exchange.ts";
-import type { AuditLog } from "../observability/audit-log.ts";
-import type { HttpMetrics } from "../observability/http-metrics.ts";
 import { requestIdFor } from "../observability/request-id.ts";
-import type { AdmissionControl, ApiConfig, ApiLimits, ApiOptions, ServerCertificate } from "../options.ts";
+import type { ApiConfig, ApiLimits, ApiOptions } from "../options.ts";
 import * as http from "./node-http.ts";
 import { endWithError, type FormatRawError, handleParserErrors } from "./parser-errors.ts";
 
-export interface ServerOptions extends Pick<ApiOptions, "clock" | "logger"> {
+export interface ServerOptions extends RequestPipelineOptions, Pick<ApiOptions, "certificate"> {
   /** Supplies the prototypes of requests and responses. The HTTP API also uses it for routing. */
   readonly app: Express;
-  readonly protocol: Protocol;
-  readonly admission: AdmissionControl;
   readonly config: Pick<ApiConfig, "trustedProxies">;
   readonly limits: Pick<ApiLimits, "headersTimeoutMs" | "connections">;
-  /** Omitted while the node is starting. */
-  readonly httpMetrics?: HttpMetrics | undefined;
-  /** If omitted, requests are not audited. */
-  readonly audit?: AuditLog | undefined;
-  /** If omitted, the port serves plain HTTP. */
-  readonly certificate?: ServerCertificate | undefined;
   /** Sees each request first, and returns true if another server responds to it. */
   readonly divert?: ((request: IncomingMessage, response: ServerResponse) => boolean) | undefined;
 }

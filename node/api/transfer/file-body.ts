@@ -1,8 +1,9 @@
-/** Wraps the body of a file upload in an `UploadBody` that uses the node's configured timeout and throttle. */
+/** Wraps a request's body in an `UploadBody` that uses the node's configured timeout. */
 
 import type { Exchange } from "../exchange.ts";
 import { declaredDigests } from "../headers/repr-digest.ts";
 import type { ApiOptions } from "../options.ts";
+import type { UploadBodyOptions } from "./upload-body.ts";
 import { UploadBody } from "./upload-body.ts";
 
 /**
@@ -24,4 +25,14 @@ export function fileBody(
     digests,
     access: response.locals.access,
   });
+}
+
+/** Returns the body of a request that carries a document. `tooLarge` is the error for one above `maxBytes`. */
+export function documentBody(
+  { request, response, clock }: Exchange,
+  idleMs: number,
+  limit: NonNullable<UploadBodyOptions["limit"]>,
+  digests?: UploadBodyOptions["digests"],
+): UploadBody {
+  return new UploadBody({ request, response, clock, access: response.locals.access, idleMs, limit, digests });
 }

@@ -53,8 +53,7 @@ export interface FileResponse {
 
 /** @throws {DepositoError} if the file's bytes cannot be read */
 export async function sendFile(
-  options: ApiOptions,
-  metrics: HttpMetrics,
+  options: ApiOptions & { readonly httpMetrics: HttpMetrics },
   exchange: Exchange,
   { retrieval, bytes, headers: fileHeaders, startMs }: FileResponse,
 ): Promise<void> {
@@ -69,7 +68,17 @@ export async function sendFile(
   }
   const idleMs = options.limits.downloadIdleMs;
   const onFirstBytes = () => options.latencies.recordRetrieval(options.clock.monotonicMs() - startMs);
-  await sendBytes({ exchange, retrieval, start, end, status, headers, idleMs, metrics, onFirstBytes });
+  await sendBytes({
+    exchange,
+    retrieval,
+    start,
+    end,
+    status,
+    headers,
+    idleMs,
+    metrics: options.httpMetrics,
+    onFirstBytes,
+  });
 }
 
 // Parses the HTTP `Range` header for partial downloads.

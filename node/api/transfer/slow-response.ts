@@ -7,7 +7,7 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
 import type { OnRemoteRead } from "../../service/types.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
-import { securityHeaders, startResponse } from "../response.ts";
+import { jsonHeaders, securityHeaders, sendJson, startResponse } from "../response.ts";
 
 /** Some SDKs time out after three seconds without a byte, and proxies after a minute. */
 const keepAliveIntervalMs = 1000;
@@ -92,4 +92,19 @@ export async function respondWithKeepAlive<T>(
   } finally {
     stop();
   }
+}
+
+/** `respondWithKeepAlive` for a result that is sent as JSON. */
+export function sendJsonWithKeepAlive<T>(
+  exchange: Exchange,
+  work: Promise<T>,
+  options: Partial<SlowResponseOptions<T>> = {},
+): Promise<void> {
+  return respondWithKeepAlive(exchange, work, {
+    headers: jsonHeaders,
+    preamble: "",
+    serialize: (json) => JSON.stringify(json),
+    send: (json) => sendJson(exchange, 200, json),
+    ...options,
+  });
 }

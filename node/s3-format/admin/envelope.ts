@@ -93,7 +93,6 @@ function nonceOf(header: Buffer): Buffer {
   return header.subarray(saltBytes + 1, headerBytes);
 }
 
-/** The chunks of one envelope. */
 class ChunkStream {
   readonly #cipher: crypto.CipherGCMTypes;
   readonly #key: Buffer;

@@ -11,9 +11,8 @@ import { shownSha256 } from "../../../encryption/digests.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { Exchange } from "../../exchange.ts";
-import type { HttpMetrics } from "../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../options.ts";
 import { disconnectIdle, securityHeaders, startResponse } from "../../response.ts";
+import type { RouteOptions } from "../route.ts";
 import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
 import { entryName } from "./entry-names.ts";
 
@@ -27,7 +26,7 @@ const flushBytes = 64 * 1024;
 const defaultMode = "0644";
 
 export interface ArchiveResponse {
-  readonly names: AsyncIterable<FileName>;
+  readonly names: Iterable<FileName> | AsyncIterable<FileName>;
   /** The number of leading characters to strip from each name in the archive. */
   readonly prefixLength: number;
   readonly writer: ArchiveWriter;
@@ -49,7 +48,7 @@ interface PrefetchedFile {
  * and the connection is reset, so that no program mistakes the archive for complete.
  */
 export class ArchiveSender {
-  readonly #options: ApiOptions;
+  readonly #options: RouteOptions;
   readonly #exchange: Exchange;
   readonly #grant: Grant;
   readonly #archive: ArchiveResponse;
@@ -58,7 +57,7 @@ export class ArchiveSender {
   #bufferedBytes = 0;
   #sentBytes = 0;
 
-  constructor(options: ApiOptions, exchange: Exchange, grant: Grant, archive: ArchiveResponse) {
+  constructor(options: RouteOptions, exchange: Exchange, grant: Grant, archive: ArchiveResponse) {
     this.#options = options;
     this.#exchange = exchange;
     this.#grant = grant;
@@ -66,7 +65,7 @@ export class ArchiveSender {
   }
 
   /** @throws {DepositoError} if a file cannot be read */
-  async send(metrics: HttpMetrics): Promise<void> {
+  async send(): Promise<void> {
     const { response } = this.#exchange;
     const onClose = () => this.#disconnect.abort();
     response.once("close", onClose);
@@ -83,7 +82,7 @@ export class ArchiveSender {
     } finally {
       stopWatch?.();
       response.off("close", onClose);
-      metrics.countFileBytes("out", this.#sentBytes);
+      this.#options.httpMetrics.countFileBytes("out", this.#sentBytes);
     }
   }
 

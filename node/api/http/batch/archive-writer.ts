@@ -6,7 +6,6 @@
 import { paddingOf } from "../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../client/tar/write.ts";
 
-/** The metadata of one archive entry. */
 export interface ArchiveEntryInfo {
   readonly name: string;
   readonly sizeBytes: number;

@@ -41,7 +41,6 @@ export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecor
   return until === 0 ? {} : { lockedUntil: Number.isFinite(until) ? isoTime(until) : null };
 }
 
-/** The health fields of a record. */
 export function healthJson({
   state,
   isColocated,

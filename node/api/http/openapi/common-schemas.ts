@@ -6,6 +6,15 @@ import { version } from "../../../base/ids.ts";
 import { metadataHeaderSchemas } from "../../headers/file-metadata.ts";
 import { idempotencyKeyDescription, randomKeyDescription } from "../../headers/idempotency-key.ts";
 
+export const headerSchema = (description: string, example?: string) =>
+  z.string().meta({ description, ...(example && { example }) });
+
+export const optionalHeader = (description: string, example?: string) =>
+  z
+    .string()
+    .optional()
+    .meta({ description, ...(example && { example }) });
+
 /** The path parameter of files and records. */
 export const fileNameParameter = z.object({
   name: z.string().meta({
@@ -28,8 +37,6 @@ export const versionNumber = z
   .string()
   .regex(/^\d{1,15}$/, "must be a version number")
   .transform((text) => version(Number(text)));
-
-const headerSchema = (description: string) => z.string().meta({ description });
 
 /** The response headers of a file download and of `HEAD`. */
 export const fileHeaders = z.object({

@@ -7,7 +7,6 @@ import { type ProblemCode, problems } from "./problems.ts";
 /** The media type of problem documents (RFC 9457). */
 export const problemMediaType = "application/problem+json";
 
-/** The problem document for one request. */
 export function problemDocument(code: ProblemCode, detail: string, requestId: string): ProblemDocument {
   const { status, title } = problems[code];
   return { type: `/problems/${code}`, title, status, detail, instance: requestId };

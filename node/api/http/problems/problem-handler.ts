@@ -4,11 +4,10 @@
  */
 
 import type { IncomingMessage } from "node:http";
-import type { Clock } from "../../../base/clock.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
-import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { ApiResponse } from "../../exchange.ts";
+import type { ApiOptions } from "../../options.ts";
 import { send } from "../../response.ts";
 import { problemDocument, problemMediaType } from "./problem-document.ts";
 import { type Problem, type ProblemCode, problemOf, problems } from "./problems.ts";
@@ -19,22 +18,13 @@ interface ResolvedProblem {
   readonly detail: string;
 }
 
-export interface ProblemHandlerOptions {
-  readonly logger: Logger;
-  readonly clock: Clock;
-  /** Called after the response if the node must exit: an invariant was violated, or a write or sync failed. */
-  readonly onFatal: (error: unknown) => void;
-}
+type ProblemHandlerOptions = Pick<ApiOptions, "logger" | "clock" | "onFatal">;
 
 export class ProblemHandler {
-  readonly #logger: Logger;
-  readonly #clock: Clock;
-  readonly #onFatal: (error: unknown) => void;
+  readonly #options: ProblemHandlerOptions;
 
-  constructor({ logger, clock, onFatal }: ProblemHandlerOptions) {
-    this.#logger = logger;
-    this.#clock = clock;
-    this.#onFatal = onFatal;
+  constructor(options: ProblemHandlerOptions) {
+    this.#options = options;
   }
 
   /**
@@ -54,7 +44,7 @@ export class ProblemHandler {
         response.setHeader("Retry-After", String(retryAfter));
       }
       send(
-        { request, response, clock: this.#clock },
+        { request, response, clock: this.#options.clock },
         {
           status: problem.status,
           headers: { "Cache-Control": "no-store", "Content-Type": problemMediaType },
@@ -62,7 +52,7 @@ export class ProblemHandler {
         },
       );
     }
-    if (error instanceof InvariantError || hasCode(error, "storage-failed")) this.#onFatal(error);
+    if (error instanceof InvariantError || hasCode(error, "storage-failed")) this.#options.onFatal(error);
   }
 
   #translate(error: unknown, requestId: string): ResolvedProblem {
@@ -78,9 +68,9 @@ export class ProblemHandler {
 
   #log(error: unknown, { status }: Problem, fields: Readonly<Record<string, unknown>>): void {
     if (hasCode(error, "upload-aborted")) return;
-    if (status === 500) this.#logger.error({ ...fields, err: error }, "a request failed");
+    if (status === 500) this.#options.logger.error({ ...fields, err: error }, "a request failed");
     else
-      this.#logger.warn(
+      this.#options.logger.warn(
         { ...fields, reason: error instanceof Error ? error.message : undefined },
         "a request was refused",
       );

@@ -7,7 +7,6 @@ import type { ErrorCode, ProblemCode } from "../../../base/errors.ts";
 
 export type { ProblemCode };
 
-/** A kind of problem. */
 export interface Problem {
   readonly status: number;
   readonly title: string;

@@ -21,7 +21,6 @@ export interface TusStoreOptions {
   readonly grant: Grant;
   /** The request's `Upload-Offset`, if any. */
   readonly offset: number | undefined;
-  /** The checksum of the request's part. */
   readonly checksum: PartChecksum | undefined;
   readonly bytes: AsyncIterable<Uint8Array>;
   /** Returns the length of the part once all of it has arrived. */

@@ -15,8 +15,8 @@ import { requireFullAccess } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
 import { connectionStateOf } from "../../request-context.ts";
 import { send } from "../../response.ts";
+import { documentBody } from "../../transfer/file-body.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
-import { UploadBody } from "../../transfer/upload-body.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
@@ -135,20 +135,13 @@ function findCall({ request: { method }, target }: Exchange): AdminCall {
 }
 
 /** Returns the body, once all of it matches what was signed. */
-async function readBody({ config, clock }: S3Options, exchange: SignedCall): Promise<Buffer> {
-  const { request, response, payload, signing } = exchange;
+async function readBody({ config }: S3Options, exchange: SignedCall): Promise<Buffer> {
+  const { request, payload, signing } = exchange;
   if (!hasBody(request)) return Buffer.alloc(0);
   const { headers } = request;
   const tooLarge = () => new S3Error("EntityTooLarge", "the body of an admin call is at most 32 KiB").toServiceError();
-  const bytes = new UploadBody({
-    request,
-    response,
-    clock,
-    access: response.locals.access,
-    idleMs: config.limits.uploadIdleMs,
-    digests: extraDigests(headers),
-    limit: { maxBytes: maxBodyBytes, tooLarge },
-  });
+  const limit = { maxBytes: maxBodyBytes, tooLarge };
+  const bytes = documentBody(exchange, config.limits.uploadIdleMs, limit, extraDigests(headers));
   const body = new ObjectBody({ headers, payload, signing, bytes });
   const whole = Buffer.concat(await Array.fromAsync(body));
   if (body.sha256 !== undefined && body.sha256 !== hash("sha256", whole))

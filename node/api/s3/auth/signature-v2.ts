@@ -9,7 +9,14 @@ import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
 import { findSubresource } from "../request/subresource.ts";
 import { HeadSentAsGet } from "./signature-mismatch.ts";
-import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature-v4.ts";
+import {
+  expandCompactTime,
+  maxSkewMs,
+  type SignedRequest,
+  signaturesMatch,
+  skewError,
+  unsignedPayload,
+} from "./signature-v4.ts";
 
 /** A parsed version 2 signature that has not been verified yet. */
 export interface SignatureV2 {
@@ -22,7 +29,6 @@ export interface SignatureV2 {
   readonly payload: string;
 }
 
-const maxSkewMs = 15 * 60_000;
 const presignedParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
 
 /**
@@ -60,17 +66,10 @@ function parsePresigned(query: ReadonlyMap<string, string>, nowMs: number): Omit
 }
 
 function checkClockSkew(date: string, nowMs: number): void {
-  const atMs = parseHttpDate(date, nowMs) ?? Date.parse(date.replace(compactDatePattern, "$1-$2-$3T$4:$5:$6Z"));
+  const atMs = parseHttpDate(date, nowMs) ?? Date.parse(expandCompactTime(date));
   if (!(atMs >= 0)) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
-  if (Math.abs(nowMs - atMs) <= maxSkewMs) return;
-  throw new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", {
-    RequestTime: date,
-    ServerTime: new Date(nowMs).toISOString(),
-  });
+  if (Math.abs(nowMs - atMs) > maxSkewMs) throw skewError(date, nowMs);
 }
-
-/** `20261220T101500Z` */
-const compactDatePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 /**
  * Checks the signature against the one computed from `secret`.

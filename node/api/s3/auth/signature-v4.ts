@@ -60,7 +60,7 @@ export interface SignedRequest {
 }
 
 const algorithm = "AWS4-HMAC-SHA256";
-const maxSkewMs = 15 * 60_000;
+export const maxSkewMs = 15 * 60_000;
 const maxPresignedSeconds = 7 * 24 * 3600;
 export const unsignedPayload = "UNSIGNED-PAYLOAD";
 
@@ -184,16 +184,17 @@ function checkValidity(
   const ageMs = nowMs - signedMs;
   if (ageMs >= -maxSkewMs && ageMs <= lifetimeMs) return;
   if (isPresigned && ageMs > lifetimeMs) throw new S3Error("AccessDenied", "this link has expired");
-  throw new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", {
-    RequestTime: signedAt,
-    ServerTime: new Date(nowMs).toISOString(),
-  });
+  throw skewError(signedAt, nowMs);
 }
 
-/** Converts `20261220T101500Z` to the ISO form that `Date.parse` accepts. */
-function expandCompactTime(time: string): string {
-  const [date, hour] = [`${time.slice(0, 4)}-${time.slice(4, 6)}-${time.slice(6, 8)}`, time.slice(8, 11)];
-  return `${date}${hour}:${time.slice(11, 13)}:${time.slice(13)}`;
+export function skewError(RequestTime: string, nowMs: number): S3Error {
+  const details = { RequestTime, ServerTime: new Date(nowMs).toISOString() };
+  return new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", details);
+}
+
+/** Converts `20261220T101500Z` to the ISO form that `Date.parse` accepts. Leaves any other text as it is. */
+export function expandCompactTime(time: string): string {
+  return time.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, "$1-$2-$3T$4:$5:$6Z");
 }
 
 /**

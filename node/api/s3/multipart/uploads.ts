@@ -35,7 +35,6 @@ import { sendEmpty, sendXml } from "../response/send.ts";
 import { listUploadsActions } from "../route-actions.ts";
 import { clientUploads } from "./requested-upload.ts";
 
-/** CreateMultipartUpload */
 export async function createUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, bucket, key } = exchange;
   const { headers } = request;
@@ -110,7 +109,6 @@ function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload
   return { algorithm, of };
 }
 
-/** AbortMultipartUpload */
 export async function abortUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
   await abortAndRemove(clientUploads(options, exchange), exchange, exchange.query.get("uploadId") ?? "");
   sendEmpty(exchange, 204);
@@ -118,7 +116,6 @@ export async function abortUpload(options: S3Options, exchange: S3Exchange): Pro
 
 const maxUploadsPerPage = 1000;
 
-/** ListMultipartUploads */
 export async function listUploads(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query, bucket } = exchange;
   await requireBucket(options, exchange);

@@ -46,7 +46,6 @@ const aclDocument = documentShape("AccessControlPolicy", {
   }),
 });
 
-/** One grant of an ACL. */
 interface AclGrant {
   /** A client id, or the URI of a group. */
   readonly grantee: string;

@@ -8,9 +8,8 @@ import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { editRequestedVersion, requestedRecord, versionIdHeaders } from "../object/versions.ts";
 import { readDocument } from "../request/read-document.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
-import { changeSettings, readSettings, removeSetting } from "./bucket/settings.ts";
+import { changeSettings, readSettings } from "./bucket/settings.ts";
 
-/** GetObjectTagging */
 export async function getTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const record = await requestedRecord(options, exchange);
@@ -23,37 +22,27 @@ function sendTags(exchange: S3Exchange, tagMap: Tags, headers: OutgoingHttpHeade
   sendXml(exchange, "Tagging", { TagSet: { Tag: tags } }, headers);
 }
 
-/** PutObjectTagging */
 export async function putTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeObject);
   await changeTags(options, exchange, parseTagSet(TagSet), 200);
 }
 
-/** DeleteObjectTagging */
 export async function deleteTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   await changeTags(options, exchange, {}, 204);
 }
 
-/** GetBucketTagging */
 export async function getBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { tags = {} } = await readSettings(options, exchange);
   if (Object.keys(tags).length > 0) return sendTags(exchange, tags);
   throw new S3Error("NoSuchTagSet", "The TagSet does not exist", { BucketName: exchange.bucket });
 }
 
-/** PutBucketTagging */
 export async function putBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeBucket);
   const tags = parseTagSet(TagSet, "bucket");
   await changeSettings(options, exchange, { tags: Object.keys(tags).length > 0 ? tags : null });
   // MinIO's JavaScript library accepts only 200 here, not 204.
   sendEmpty(exchange, 200);
-}
-
-/** DeleteBucketTagging */
-export async function deleteBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await removeSetting(options, exchange, "tags");
-  sendEmpty(exchange, 204);
 }
 
 async function changeTags(options: S3Options, exchange: S3Exchange, tags: Tags, status: number): Promise<void> {

@@ -15,7 +15,6 @@ const reasons: Readonly<Record<string, string>> = {
   replication: "a cluster replicates only among its own nodes; copy to another cluster with mc mirror or rclone sync",
 };
 
-/** Returns the error for a request to an unsupported subresource. */
 export function unsupportedSubresource(description: string, name: string): S3Error {
   const reason = reasons[name];
   return new S3Error("NotImplemented", `${description} is not supported${reason === undefined ? "" : `: ${reason}`}`);

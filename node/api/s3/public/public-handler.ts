@@ -31,6 +31,7 @@ import { unsignedPayload } from "../auth/signature-v4.ts";
 import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
 import { getLocation, headBucket } from "../operations/bucket/buckets.ts";
 import { applyCorsRules, preflightFromRules } from "../operations/bucket/cors.ts";
+import type { ObjectBytes } from "../operations/object/get-object.ts";
 import {
   flattenHeaders,
   isResponseOverride,
@@ -332,21 +333,12 @@ async function sendPublicFile(options: S3Options, exchange: S3Exchange, file: Pu
   const { retrieval, attributes } = openObject(options, exchange, file.retrieval);
   const { record } = retrieval;
   if (!isErrorPage && sendIfNotModified(options, exchange, record)) return;
-  const errorPageBytes = {
-    status: 404,
-    start: 0,
-    end: sizeOf(record),
-    checksum: undefined,
-    partsCount: undefined,
-  } as const;
-  const {
-    checksum: _,
-    partsCount,
-    ...bytes
-  } = isErrorPage ? errorPageBytes : selectBytes(options, exchange, record, attributes);
-  const parts = { "x-amz-mp-parts-count": partsCount };
+  const bytes: ObjectBytes = isErrorPage
+    ? { status: 404, start: 0, end: sizeOf(record), checksum: undefined }
+    : selectBytes(options, exchange, record, attributes);
+  const parts = { "x-amz-mp-parts-count": bytes.partsCount };
   const headers = flattenHeaders({ ...publicHeaders(options, record, file), ...parts, ...requestIdHeader(exchange) });
-  await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
+  await sendFile(options, exchange, { retrieval, bytes, headers, startMs });
 }
 
 /** The headers for anonymous readers. User metadata, tags and the replica count are shown only to the owner. */

@@ -11,7 +11,7 @@ import type { FileRecord } from "../../../catalog/model/types.ts";
 import { preconditionFailedMessage, S3Error } from "../../../s3-format/errors.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { evaluateReadConditions, floorToSecondMs, resolveUnmodifiedSince } from "../../headers/conditions.ts";
-import { parseIfMatch, parsePreconditions, shownFileTag } from "../../headers/entity-tags.ts";
+import { parseMatch, parsePreconditions, shownFileTag } from "../../headers/entity-tags.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { etagOf } from "../object/info.ts";
 import { isSdkRetry } from "./idempotency.ts";
@@ -30,18 +30,22 @@ function withQuotes(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return { ...headers, "if-match": quoted(headers["if-match"]), "if-none-match": quoted(headers["if-none-match"]) };
 }
 
-/** Returns normally if the object should be sent. @throws {S3Error} `PreconditionFailed`, `NotModified` */
-export function checkReadConditions(options: S3Options, headers: IncomingHttpHeaders, record: FileRecord): void {
+/**
+ * Returns the name of the condition that keeps the object from being sent, if any. With `isNotModified`, a plain read
+ * gets 304 for it.
+ */
+export function failedReadCondition(
+  options: S3Options,
+  headers: IncomingHttpHeaders,
+  record: FileRecord,
+): { readonly name: string; readonly isNotModified: boolean } | undefined {
   const changedMs = modifiedAtOf(record);
   const validators = { tags: etagsOf(options, record), changedMs, modifiedMs: floorToSecondMs(changedMs) };
-  switch (evaluateReadConditions(withQuotes(headers), validators, options.clock.wallMs())) {
-    case "send":
-      return;
-    case "not-modified":
-      throw new S3Error("NotModified", "Not Modified");
-    case "precondition-failed":
-      throw preconditionFailed(headers["if-match"] === undefined ? "If-Unmodified-Since" : "If-Match");
-  }
+  const verdict = evaluateReadConditions(withQuotes(headers), validators, options.clock.wallMs());
+  if (verdict === "send") return undefined;
+  const isNotModified = verdict === "not-modified";
+  const [byTag, byDate] = isNotModified ? ["If-None-Match", "If-Modified-Since"] : ["If-Match", "If-Unmodified-Since"];
+  return { name: headers[byTag.toLowerCase()] === undefined ? byDate : byTag, isNotModified };
 }
 
 /** Returns both ETags that identify an object: the S3 one and that of the HTTP API. */
@@ -78,13 +82,12 @@ export function editConditions(options: S3Options, headers: IncomingHttpHeaders,
   const isConditional = names.some((name) =>
     /^(?:x-amz-copy-source-)?if-(?:none-)?match$|if-(?:un)?modified-since$/.test(name),
   );
-  try {
-    checkReadConditions(options, { ...headers, "if-modified-since": undefined }, record);
-  } catch (error) {
-    if (error instanceof S3Error && error.code === "NotModified") throw preconditionFailed("If-None-Match");
-    throw error;
-  }
-  return { ifMatch: isConditional ? parseIfMatch(recordTag(record.version)) : undefined, ifNoneMatch: undefined };
+  const failed = failedReadCondition(options, { ...headers, "if-modified-since": undefined }, record);
+  if (failed !== undefined) throw preconditionFailed(failed.name);
+  return {
+    ifMatch: isConditional ? parseMatch("If-Match", recordTag(record.version)) : undefined,
+    ifNoneMatch: undefined,
+  };
 }
 
 export function preconditionFailed(condition: string): S3Error {

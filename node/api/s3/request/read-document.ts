@@ -8,7 +8,7 @@ import { freeTransient } from "../../../base/transient-buffers.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { xmlReader } from "../../../s3-format/xml/reader.ts";
 import type { DocumentShape, Parsed } from "../../../s3-format/xml/shape.ts";
-import { UploadBody } from "../../transfer/upload-body.ts";
+import { documentBody } from "../../transfer/file-body.ts";
 import type { RightsCheck } from "../auth/rights.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
@@ -71,22 +71,13 @@ function estimateMemoryBytes({ headers }: S3Exchange["request"]): number {
  * Yields the body as text in pieces of at most 64 KiB, or nothing if there is no body. Ends without an error only if
  * the whole document matches what was signed.
  */
-async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
-  const { request, response, payload, signing, query } = exchange;
+async function* streamText({ config }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
+  const { request, payload, signing, query } = exchange;
   const isEmpty = request.headers["content-length"] === undefined && request.headers["transfer-encoding"] === undefined;
   if (isEmpty) return;
-  const bytes = new UploadBody({
-    request,
-    response,
-    clock,
-    access: response.locals.access,
-    idleMs: config.limits.uploadIdleMs,
-    digests: extraDigests(request.headers),
-    limit: {
-      maxBytes: maxDocumentBytes,
-      tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toServiceError(),
-    },
-  });
+  const tooLarge = () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toServiceError();
+  const limit = { maxBytes: maxDocumentBytes, tooLarge };
+  const bytes = documentBody(exchange, config.limits.uploadIdleMs, limit, extraDigests(request.headers));
   // In CompleteMultipartUpload, the checksum headers describe the object, not this document.
   const isObjectChecksum = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");
   const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !isObjectChecksum(name)));

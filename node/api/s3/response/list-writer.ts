@@ -37,7 +37,6 @@ export interface ObjectList extends ListEnvelope, ObjectFormat {
   /** Elements to append to each object. */
   readonly extraFields: XmlFields;
 }
-/** One entry of a version listing. */
 export type VersionListEntry = {
   /** Elements to append to this entry. */
   readonly extraFields: XmlFields;

@@ -63,15 +63,13 @@ export function sendError(
       logger.warn({ requestId, method: request.method, err: error }, "aborted a response that had already started");
     response.destroy();
   } else {
-    // A 304 gets no error body: clients do not read one, and a cache would store its Content-Type.
-    const hasBody = request.method !== "HEAD" && failure.status !== 304;
     const details = { Condition: failedCondition(error, request.headers), ...failure.details };
     const fields = { Code: failure.code, Message: failure.message, ...details, Resource: target.path };
     const seconds = (error instanceof DepositoError ? error.retryAfterSeconds : undefined) ?? 1;
     const retry = failure.status === 503 && !response.hasHeader("Retry-After") ? { "Retry-After": `${seconds}` } : {};
     const headers = { ...requestIdHeader(exchange), ...retry };
     const { status } = failure;
-    if (!hasBody) {
+    if (request.method === "HEAD") {
       send(exchange, { status, headers: { ...minioErrorHeaders(failure), ...headers }, body: undefined });
     } else if (isPageRequest(request)) {
       sendPlainPage(exchange, status, renderErrorPage(exchange, failure, !isUnsigned(exchange)), "no-store", headers);

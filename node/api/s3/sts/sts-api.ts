@@ -5,8 +5,8 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Exchange } from "../../exchange.ts";
 import { parseQuery } from "../../request-target.ts";
+import { documentBody } from "../../transfer/file-body.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
-import { UploadBody } from "../../transfer/upload-body.ts";
 import type { S3Options } from "../exchange.ts";
 import { assumeRole, getCallerIdentity } from "./assume-role.ts";
 import type { StsAction } from "./call.ts";
@@ -57,16 +57,9 @@ export async function serveSts(
   sendStsResult(exchange, name, await action.run(call));
 }
 
-async function readBody({ config, clock }: S3Options, { request, response }: Exchange): Promise<Buffer> {
-  if (!hasBody(request)) return Buffer.alloc(0);
+async function readBody({ config }: S3Options, exchange: Exchange): Promise<Buffer> {
+  if (!hasBody(exchange.request)) return Buffer.alloc(0);
   const tooLarge = () => new S3Error("EntityTooLarge", "the body of an STS call is at most 32 KiB").toServiceError();
-  const bytes = new UploadBody({
-    request,
-    response,
-    clock,
-    access: undefined,
-    idleMs: config.limits.uploadIdleMs,
-    limit: { maxBytes: maxBodyBytes, tooLarge },
-  });
+  const bytes = documentBody(exchange, config.limits.uploadIdleMs, { maxBytes: maxBodyBytes, tooLarge });
   return Buffer.concat(await Array.fromAsync(bytes));
 }

@@ -21,10 +21,14 @@ import {
   registeredClient,
   rotatedSecret,
 } from "../../../../../client/wire.ts";
-import { DepositoError } from "../../../../base/errors.ts";
+import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { type ClientId, parseClientId } from "../../../../base/ids.ts";
 import type { ClientRecord } from "../../../../catalog/model/types.ts";
-import { deriveClientCredentials, deriveRotatedCredentials } from "../../../../service/access/derived-credentials.ts";
+import {
+  deriveClientCredentials,
+  deriveResetSecret,
+  deriveRotatedCredentials,
+} from "../../../../service/access/derived-credentials.ts";
 import { commandIdFor } from "../../../../service/request/propose-once.ts";
 import type { AttemptLimit } from "../../../admission/attempt-limit.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -137,14 +141,13 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
 }
 
 /** @throws {DepositoError} `client-not-found` */
-function clientIdOf({ target }: Exchange): ClientId {
-  const text = percentDecode(target.path.slice(prefix.length), "invalid-request");
+function clientIdOf({ target: { path } }: Exchange, suffix = ""): ClientId {
+  const text = percentDecode(path.slice(prefix.length, path.length - suffix.length), "invalid-request");
   const clientId = parseClientId(text);
   if (clientId === undefined) throw new DepositoError("client-not-found", `'${text}' is not a valid client id`);
   return clientId;
 }
 
-/** `GET /v1/clients/me`: the number and size of the client's files. */
 export function clientAccountRoute({ service }: ApiOptions): Route {
   return {
     method: "get",
@@ -223,7 +226,6 @@ export function registerClientRoute({ service, config }: ApiOptions, registratio
   };
 }
 
-/** `POST /v1/clients/me/secret`: replaces the caller's secret and revokes the old one. */
 export function rotateSecretRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
@@ -243,6 +245,34 @@ export function rotateSecretRoute({ service }: ApiOptions): Route {
         isAborted: () => response.destroyed,
       });
       const json: RotatedSecret = { clientId: grant.clientId, secret };
+      sendJson(exchange, 200, json);
+    },
+  };
+}
+
+export function resetSecretRoute({ service }: ApiOptions): Route {
+  return {
+    method: "post",
+    path: `${prefix}{id}/secret`,
+    auth: "operator",
+    doc: {
+      summary: "Issue a new secret to a client that lost its secret. The old secret stops working immediately",
+      request: { params: idParameter, headers: secretIdempotencyHeader },
+      responses: { 200: jsonResponse("The new secret, which is returned only once", rotatedSecret) },
+      problems: ["client-not-found", "invalid-header"],
+    },
+    async handle(exchange) {
+      const { request, response } = exchange;
+      const clientId = clientIdOf(exchange, "/secret");
+      const options = {
+        secret: deriveResetSecret(idempotencyKeyOf(request), clientId),
+        isAborted: () => response.destroyed,
+      };
+      const { secret } = await service.resetSecret(clientId, options).catch((error: unknown) => {
+        if (!hasCode(error, "unauthenticated")) throw error;
+        throw new DepositoError("client-not-found", `no client is registered as ${clientId}`, { cause: error });
+      });
+      const json: RotatedSecret = { clientId, secret };
       sendJson(exchange, 200, json);
     },
   };

@@ -14,9 +14,9 @@ import type { Group, GroupChange } from "../../../../service/access/groups.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import type { Exchange } from "../../../exchange.ts";
+import { nameAfter } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { percentDecode } from "../../../request-target.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
@@ -25,7 +25,6 @@ import type { Route } from "../../route.ts";
 const path = "/v1/groups";
 const params = z.object({ name: group.shape.name });
 
-/** `GET` and `POST /v1/groups`; `PATCH` and `DELETE /v1/groups/{name}`. */
 export function groupRoutes({ service, config }: ApiOptions): readonly Route[] {
   const set = async (exchange: Exchange, grant: Grant, name: string, change: GroupChange): Promise<GroupJson> => {
     await service.groups.set(grant, name, change, contextOf(exchange, grant, name, change));
@@ -72,7 +71,7 @@ export function groupRoutes({ service, config }: ApiOptions): readonly Route[] {
         problems: ["invalid-name", "invalid-header", "key-not-found", "precondition-failed"],
       },
       async handle(exchange, grant) {
-        const name = nameOf(exchange);
+        const name = nameAfter(exchange, `${path}/`);
         const { disabled: isDisabled, ...rest } = await readJson(exchange, groupEdit, config.limits);
         sendJson(exchange, 200, await set(exchange, grant, name, { ...rest, isDisabled, ifExists: true }));
       },
@@ -88,7 +87,7 @@ export function groupRoutes({ service, config }: ApiOptions): readonly Route[] {
         problems: ["invalid-name", "invalid-header", "key-not-found", "precondition-failed"],
       },
       async handle(exchange, grant) {
-        const name = nameOf(exchange);
+        const name = nameAfter(exchange, `${path}/`);
         await service.groups.remove(grant, name, contextOf(exchange, grant, name, {}));
         sendEmpty(exchange, 204);
       },
@@ -103,10 +102,6 @@ function contextOf(exchange: Exchange, grant: Grant, name: string, change: Group
     operation: "set",
     fingerprint: JSON.stringify(change),
   });
-}
-
-function nameOf({ target }: Exchange): string {
-  return percentDecode(target.path.slice(`${path}/`.length), "invalid-name");
 }
 
 function groupJson({ name, members, policies, isDisabled }: Group): GroupJson {

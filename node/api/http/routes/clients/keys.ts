@@ -31,7 +31,6 @@ import type { Route } from "../../route.ts";
 
 const path = "/v1/keys";
 
-/** `GET` and `POST /v1/keys`, and `DELETE /v1/keys/{id}`. */
 export function keyRoutes({ service, config, clock }: ApiOptions): readonly Route[] {
   return [
     {

@@ -25,23 +25,22 @@ import {
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { LogRateLimiter } from "../../../../base/telemetry/log-rate-limiter.ts";
 import { AttemptLimit } from "../../../admission/attempt-limit.ts";
-import type { SessionTokens } from "../../../admission/session-tokens.ts";
 import { requesterOf } from "../../../exchange.ts";
 import type { IdentityProvider } from "../../../identity/identity-provider.ts";
 import { isoTime } from "../../../iso-time.ts";
-import type { ApiConfig, ApiOptions } from "../../../options.ts";
+import type { ApiConfig } from "../../../options.ts";
 import { forwardHostAdvice } from "../../../proxy-signs.ts";
 import { sendEmpty, sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { SignInCookie } from "../../sign-in-cookie.ts";
 
 const callbackPath = "/oauth_callback";
 const noStore = { "Cache-Control": "no-store" };
 
 /** None if the console is turned off. */
-export function signInRoutes(options: ApiOptions & { readonly sessions: SessionTokens }): readonly Route[] {
+export function signInRoutes(options: RouteOptions): readonly Route[] {
   const { config, clock, limits, identity, logger, service, sessions } = options;
   if (config.console === false) return [];
   const cookie = new SignInCookie(sessions);

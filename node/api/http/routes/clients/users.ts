@@ -17,10 +17,10 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import { senderOf } from "../../../admission/sender.ts";
 import type { Exchange } from "../../../exchange.ts";
+import { nameAfter } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { percentDecode } from "../../../request-target.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
 import { lastUseJson } from "../../json/last-use-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
@@ -31,7 +31,6 @@ import { readQuery } from "../../validation.ts";
 const path = "/v1/users";
 const params = z.object({ name: user.shape.name });
 
-/** `GET` and `POST /v1/users`; `GET`, `PATCH` and `DELETE /v1/users/{name}`. */
 export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
     {
@@ -76,7 +75,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
         problems: ["invalid-name", "key-not-found"],
       },
       async handle(exchange, grant) {
-        sendJson(exchange, 200, userJson(await service.users.get(grant, nameOf(exchange))));
+        sendJson(exchange, 200, userJson(await service.users.get(grant, nameAfter(exchange, `${path}/`))));
       },
     },
     {
@@ -91,7 +90,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
         problems: ["invalid-name", "invalid-header", "key-not-found", "precondition-failed"],
       },
       async handle(exchange, grant) {
-        const name = nameOf(exchange);
+        const name = nameAfter(exchange, `${path}/`);
         const { disabled: isDisabled, signOut, ...rest } = await readJson(exchange, userEdit, config.limits);
         const change = { ...rest, isDisabled, endsSessions: signOut || undefined };
         const changed = await service.users.set(grant, name, change, contextOf(exchange, grant, name, change));
@@ -109,7 +108,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
         problems: ["invalid-name", "invalid-header", "key-not-found"],
       },
       async handle(exchange, grant) {
-        const name = nameOf(exchange);
+        const name = nameAfter(exchange, `${path}/`);
         await service.users.remove(grant, name, contextOf(exchange, grant, name, {}));
         sendEmpty(exchange, 204);
       },
@@ -117,7 +116,6 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
   ];
 }
 
-/** `PUT /v1/password`: replaces the calling user's password. */
 export function passwordRoute({ service, config }: ApiOptions): Route {
   return {
     method: "put",
@@ -155,10 +153,6 @@ function contextOf(
     operation: "set",
     fingerprint: JSON.stringify([fields, password !== undefined]),
   });
-}
-
-function nameOf({ target }: Exchange): string {
-  return percentDecode(target.path.slice(`${path}/`.length), "invalid-name");
 }
 
 function userJson(described: User): UserJson {

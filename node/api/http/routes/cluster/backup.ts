@@ -9,7 +9,6 @@ import { startResponse } from "../../../response.ts";
 import { waitForClient } from "../../../transfer/send-bytes.ts";
 import type { Route } from "../../route.ts";
 
-/** `GET /v1/cluster/backup`. */
 export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "limits">): Route {
   return {
     method: "get",

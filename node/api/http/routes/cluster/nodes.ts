@@ -41,7 +41,6 @@ export const randomIdempotencyHeader = z.object({
   }),
 });
 
-/** `POST /v1/cluster/nodes`: adds a node that is running and waiting to join. */
 export function addNodeRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
@@ -62,7 +61,6 @@ export function addNodeRoute({ service, config }: ApiOptions): Route {
   };
 }
 
-/** `PATCH /v1/cluster/nodes/{id}`: changes a node's role, zone or machine. */
 export function editNodeRoute({ service, config }: ApiOptions): Route {
   return {
     method: "patch",
@@ -115,7 +113,6 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
   ];
 }
 
-/** `POST /v1/cluster/nodes/{id}/prune`: deletes the blobs that a restore has set aside on a node. */
 export function pruneNodeRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
@@ -145,7 +142,6 @@ const query = z.strictObject({
   }),
 });
 
-/** `DELETE /v1/cluster/nodes/{id}`: removes a node from the cluster once other nodes hold its replicas. */
 export function removeNodeRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
@@ -168,7 +164,6 @@ export function removeNodeRoute({ service }: ApiOptions): Route {
 
 const machinePrefix = "/v1/cluster/machines/";
 
-/** `DELETE /v1/cluster/machines/{machine}`: removes all nodes of a machine in one step. */
 export function removeMachineRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
@@ -198,7 +193,6 @@ export function removeMachineRoute({ service }: ApiOptions): Route {
   };
 }
 
-/** `POST /v1/cluster/leader`: transfers leadership to a voter. */
 export function moveLeadershipRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
@@ -221,7 +215,6 @@ export function moveLeadershipRoute({ service, config }: ApiOptions): Route {
   };
 }
 
-/** `POST /v1/cluster/level`: raises the cluster's level, which enables the features of a new release. */
 export function raiseLevelRoute({ service }: ApiOptions): Route {
   return {
     method: "post",

@@ -6,16 +6,14 @@ import {
   plainFilesPage,
   plainFilesQuery,
 } from "../../../../../client/plain-files-wire.ts";
-import { localSealedCursors } from "../../../../service/access/sealed-cursors.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-/** `GET /v1/cluster/plain-files` */
-export function plainFilesRoute({ service, cursors = localSealedCursors() }: ApiOptions): Route {
+export function plainFilesRoute({ service, cursors }: RouteOptions): Route {
   return {
     method: "get",
     path: "/v1/cluster/plain-files",
@@ -46,7 +44,6 @@ export function plainFilesRoute({ service, cursors = localSealedCursors() }: Api
   };
 }
 
-/** `PUT /v1/cluster/plain-files/job` */
 export function encryptionJobRoute({ service, config }: ApiOptions): Route {
   return {
     method: "put",

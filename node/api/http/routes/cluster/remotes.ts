@@ -37,8 +37,8 @@ import type { AuditChange } from "../../../../service/request/audit-changes.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { percentDecode } from "../../../request-target.ts";
-import { jsonHeaders, sendJson } from "../../../response.ts";
-import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendJson } from "../../../response.ts";
+import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
@@ -61,11 +61,7 @@ const pruneQuery = z.strictObject({ ...editQuery.shape, ...verifyQuery.shape });
 /** A failure keeps its status and detail for this long. Clients drop a connection after 30 idle seconds. */
 const maxSilenceMs = 20_000;
 
-export function remoteRoutes(options: ApiOptions): readonly Route[] {
-  return [...listRoutes(options), ...changeRoutes(options), ...removeRoutes(options), ...transferRoutes(options)];
-}
-
-function listRoutes({ service }: ApiOptions): readonly Route[] {
+export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
     {
       method: "get",
@@ -90,11 +86,6 @@ function listRoutes({ service }: ApiOptions): readonly Route[] {
         sendJson(exchange, 200, json);
       },
     },
-  ];
-}
-
-function changeRoutes({ service, config }: ApiOptions): readonly Route[] {
-  return [
     {
       method: "post",
       path,
@@ -167,11 +158,6 @@ function changeRoutes({ service, config }: ApiOptions): readonly Route[] {
         sendJson(exchange, 200, json);
       },
     },
-  ];
-}
-
-function removeRoutes({ service }: ApiOptions): readonly Route[] {
-  return [
     {
       method: "delete",
       path: onePath,
@@ -209,11 +195,6 @@ function removeRoutes({ service }: ApiOptions): readonly Route[] {
         sendJson(exchange, 200, remoteJson(remote));
       },
     },
-  ];
-}
-
-function transferRoutes({ service }: ApiOptions): readonly Route[] {
-  return [
     {
       method: "post",
       path: `${onePath}/verify`,
@@ -283,11 +264,7 @@ function sendSlowly<T>(exchange: Exchange, work: (signal: AbortSignal) => Promis
   const disconnected = new AbortController();
   response.once("close", () => disconnected.abort(new DepositoError("upload-aborted", "the client disconnected")));
   const startMs = clock.monotonicMs();
-  return respondWithKeepAlive(exchange, work(disconnected.signal), {
-    headers: jsonHeaders,
-    preamble: "",
-    serialize: (json) => JSON.stringify(json),
-    send: (json) => sendJson(exchange, 200, json),
+  return sendJsonWithKeepAlive(exchange, work(disconnected.signal), {
     mayStart: () => clock.monotonicMs() - startMs >= maxSilenceMs,
   });
 }

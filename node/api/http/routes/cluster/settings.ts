@@ -11,7 +11,6 @@ import type { Route } from "../../route.ts";
 import { encryptionJson, sealKinds } from "../files/rules.ts";
 import { membershipContextOf, randomIdempotencyHeader } from "./nodes.ts";
 
-/** `PATCH /v1/cluster/settings` */
 export function editSettingsRoute({ service, config }: ApiOptions): Route {
   return {
     method: "patch",

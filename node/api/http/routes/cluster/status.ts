@@ -27,19 +27,18 @@ import type { FailureCost } from "../../../../service/health/failure-cost.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { ClusterStatus, FollowerProgress } from "../../../../service/types.ts";
 import type { ScrubProgress } from "../../../../storage/types.ts";
-import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
+import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson, sendJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
 import { storeSettingsJson } from "./settings.ts";
 import { webhookJson } from "./webhooks.ts";
 
-/** `GET /v1/cluster`: the members, the leader and the health of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
   const { service, endpoints } = options;
   return {
@@ -258,8 +257,7 @@ function scrubJson(progress: ScrubProgress): ClusterNodeJson["scrub"] {
   };
 }
 
-/** `GET /v1/cluster/traffic`: the cluster's request rates and latencies over the last 15 minutes. */
-export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: RequestQueue): Route {
+export function clusterTrafficRoute({ traffic, largeRequests }: RouteOptions): Route {
   return {
     method: "get",
     path: "/v1/cluster/traffic",

@@ -14,14 +14,13 @@ import { DepositoError } from "../../../../base/errors.ts";
 import { parseBlobId } from "../../../../base/ids.ts";
 import { isHidden, originalName } from "../../../../catalog/model/names.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
-import { localSealedCursors } from "../../../../service/access/sealed-cursors.ts";
 import type { UnsafeFile } from "../../../../service/types.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson } from "../../../response.ts";
 import { healthJson } from "../../json/record-json.ts";
 import { jsonResponse, nodeIdParameter } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 import { nodeIdOf, nodePath } from "./nodes.ts";
 
@@ -29,8 +28,7 @@ const drainSuffix = "/drain";
 /** Concurrency is low because scanning the records competes with repair. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
-/** `GET /v1/cluster/unsafe-files`: a client gets its own files with names; an operator gets all files without names. */
-export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: ApiOptions): Route {
+export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {
     method: "get",
@@ -61,7 +59,6 @@ export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: Ap
   };
 }
 
-/** `GET /v1/cluster/nodes/{id}/drain`: the files that keep a node from becoming empty. */
 export function heldFilesRoute({ service }: ApiOptions): Route {
   return {
     method: "get",

@@ -20,7 +20,6 @@ import { machineNamer } from "./machine-names.ts";
 /** Concurrency is low because one request may scan all records of a client. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
-/** `GET /v1/cluster/what-if`: a client gets details of its own files; an operator gets counts over all files. */
 export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {

@@ -15,35 +15,30 @@ import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../../service/batch/types.ts";
 import type { Service } from "../../../../service/service.ts";
-import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
+import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { maxConditionLength, parsePreconditions } from "../../../headers/entity-tags.ts";
 import { metadataFromJson } from "../../../headers/file-metadata.ts";
-import type { ApiOptions } from "../../../options.ts";
-import { jsonHeaders, sendCompressedJson } from "../../../response.ts";
-import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendCompressedJson } from "../../../response.ts";
+import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { parseOrRefuse, refusedFile, runValidItems } from "../../batch/item-refusals.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
-import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import { idempotencyHeader, jsonResponse, optionalHeader } from "../../openapi/common-schemas.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 
 const maxBodyBytes = 2 * 1024 * 1024;
 
 /** RFC 7240 §4.2. */
 const returnMinimal = /(?:^|,)[ \t]*return[ \t]*=[ \t]*("?)minimal\1[ \t]*(?:[,;]|$)/i;
 const headers = idempotencyHeader.extend({
-  Prefer: z
-    .string()
-    .optional()
-    .meta({ description: "`return=minimal` returns only the name and version of each edited file" }),
+  Prefer: optionalHeader("`return=minimal` returns only the name and version of each edited file"),
 });
 
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
 
-/** `POST /v1/changes`. */
-export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQueue): Route {
+export function batchChangesRoute(options: RouteOptions): Route {
   const { service, config } = options;
   return {
     method: "post",
@@ -64,17 +59,14 @@ export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQue
     },
     async handle(exchange, grant) {
       const { response } = exchange;
-      await largeRequests.acquire(grant.share, response, largeResponseBytes);
+      await options.largeRequests.acquire(grant.share, response, largeResponseBytes);
       const { uploadIdleMs } = config.limits;
       const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: maxBodyBytes });
       let isCopying = false;
       const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
-      await respondWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
-        headers: jsonHeaders,
-        preamble: "",
+      await sendJsonWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
         maxBytes: Number.POSITIVE_INFINITY,
         mayStart: () => isCopying,
-        serialize: (body) => JSON.stringify(body),
         send: (body) => sendCompressedJson(exchange, body),
       });
     },

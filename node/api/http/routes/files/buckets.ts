@@ -21,16 +21,17 @@ import { DepositoError } from "../../../../base/errors.ts";
 import type { BucketChange } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { requireBucketOptions } from "../../../../service/folders/buckets.ts";
+import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { trashMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import { creationTimeOf, type ListedBucket, listBucketPage } from "../../../bucket-listing.ts";
 import type { Exchange } from "../../../exchange.ts";
+import { nameAfter } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { percentDecode } from "../../../request-target.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
@@ -39,9 +40,8 @@ import { readQuery } from "../../validation.ts";
 import { idlePeriodMs } from "../cluster/settings.ts";
 
 const path = "/v1/buckets";
-const dayMs = 86_400_000;
+const params = z.object({ name: bucket.shape.name });
 
-/** `GET /v1/buckets`; `GET`, `PUT`, `PATCH` and `DELETE /v1/buckets/{name}`. */
 export function bucketRoutes(options: ApiOptions): readonly Route[] {
   return [listRoute(options), showRoute(options), createRoute(options), editRoute(options), deleteRoute(options)];
 }
@@ -72,7 +72,7 @@ function showRoute({ service }: ApiOptions): Route {
     auth: "client",
     doc: {
       summary: "Read a bucket's settings",
-      request: { params: z.object({ name: bucket.shape.name }) },
+      request: { params },
       responses: { 200: jsonResponse("The bucket", bucketDetails) },
       problems: ["invalid-name", "bucket-not-found"],
     },
@@ -89,11 +89,7 @@ function editRoute({ service, config }: ApiOptions): Route {
     auth: "client",
     doc: {
       summary: "Change a bucket's settings. That needs the right to configure it, and for the quota full access",
-      request: {
-        params: z.object({ name: bucket.shape.name }),
-        headers: idempotencyHeader,
-        body: jsonBody(bucketEdit),
-      },
+      request: { params, headers: idempotencyHeader, body: jsonBody(bucketEdit) },
       responses: { 200: jsonResponse("The bucket", bucketDetails) },
       problems: ["invalid-name", "invalid-header", "precondition-failed", "bucket-not-found"],
     },
@@ -138,11 +134,7 @@ function createRoute({ service, config }: ApiOptions): Route {
     auth: "client",
     doc: {
       summary: "Create a bucket unless it exists, and give it a trash. A trash needs the right to change its rules",
-      request: {
-        params: z.object({ name: bucket.shape.name }),
-        headers: idempotencyHeader,
-        body: { ...jsonBody(newBucket), required: false },
-      },
+      request: { params, headers: idempotencyHeader, body: { ...jsonBody(newBucket), required: false } },
       responses: { 200: jsonResponse("The bucket", bucket) },
       problems: ["invalid-name", "invalid-header", "precondition-failed", "limit-reached", "bucket-not-found"],
     },
@@ -191,7 +183,7 @@ function deleteRoute({ service }: ApiOptions): Route {
       problems: ["invalid-name", "invalid-header", "precondition-failed", "bucket-not-found", "bucket-not-empty"],
     },
     async handle(exchange, grant) {
-      const name = nameOf(exchange);
+      const name = nameAfter(exchange, `${path}/`);
       if (name.includes("/")) throw new DepositoError("invalid-name", "name a top-level folder, without any '/'");
       const folder = parseFileName(`${name}/`);
       const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint: "deletion" });
@@ -220,13 +212,9 @@ async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: F
     );
 }
 
-function nameOf({ target }: Exchange): string {
-  return percentDecode(target.path.slice(`${path}/`.length), "invalid-name");
-}
-
 /** @throws {DepositoError} `invalid-name` */
 function bucketNameOf(exchange: Exchange): string {
-  const name = nameOf(exchange);
+  const name = nameAfter(exchange, `${path}/`);
   if (isBucketName(name)) return name;
   throw new DepositoError(
     "invalid-name",

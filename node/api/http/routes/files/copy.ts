@@ -15,18 +15,23 @@ import { matchesTag, parsePreconditions, shownFileTag } from "../../../headers/e
 import { isMetadataHeader, metadataFromJson } from "../../../headers/file-metadata.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { jsonHeaders, sendJson } from "../../../response.ts";
+import { sendJson } from "../../../response.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields } from "../../../transfer/copy-source.ts";
-import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
-import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../../openapi/common-schemas.ts";
+import {
+  fileNameParameter,
+  idempotencyHeader,
+  jsonResponse,
+  optionalHeader,
+  recordHeaders,
+} from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { unmodifiedSinceDescription, withUnmodifiedSince } from "../../unmodified-since.ts";
 
 type CopyRequestJson = z.infer<typeof copyRequest>;
 
-/** `POST /v1/copies/{name}`. */
 export function copyRoute(options: ApiOptions): Route {
   const { service, config } = options;
   const route: Route = {
@@ -38,15 +43,9 @@ export function copyRoute(options: ApiOptions): Route {
       request: {
         params: fileNameParameter,
         headers: z.object({
-          "If-Match": z
-            .string()
-            .optional()
-            .meta({ description: "Replace the destination only if it has this entity tag" }),
-          "If-None-Match": z
-            .string()
-            .optional()
-            .meta({ description: "`*`: copy only if the destination does not exist" }),
-          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          "If-Match": optionalHeader("Replace the destination only if it has this entity tag"),
+          "If-None-Match": optionalHeader("`*`: copy only if the destination does not exist"),
+          "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
           ...idempotencyHeader.shape,
         }),
         body: jsonBody(copyRequest),
@@ -70,9 +69,7 @@ export function copyRoute(options: ApiOptions): Route {
       const request = await readJson(exchange, copyRequest, config.limits);
       const fingerprint = JSON.stringify(request);
       const context = requestContextOf(exchange, grant, { name, operation: "deposit", fingerprint });
-      await respondWithKeepAlive(exchange, copy(service, exchange, { ...context, name }, request), {
-        headers: jsonHeaders,
-        preamble: "",
+      await sendJsonWithKeepAlive(exchange, copy(service, exchange, { ...context, name }, request), {
         serialize: (result) => JSON.stringify(jsonOf(service, result)),
         send: (result) =>
           sendJson(exchange, 200, jsonOf(service, result), { ETag: shownFileTag(service.clusterKeys, result.record) }),

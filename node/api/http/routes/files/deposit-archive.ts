@@ -12,12 +12,9 @@ import {
 } from "../../../../../client/batch-wire.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireAnywhere } from "../../../../service/request/permissions.ts";
-import type { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
-import type { HttpMetrics } from "../../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../../options.ts";
 import { endStartedResponse, securityHeaders, send, startResponse } from "../../../response.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
 import { waitForClient } from "../../../transfer/send-bytes.ts";
@@ -27,29 +24,22 @@ import { batchContextOf } from "../../batch/batch-context.ts";
 import { problemFromError, refusedFile } from "../../batch/item-refusals.ts";
 import { parseArchiveConditions } from "../../batch/parse-archive-entry.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
-import { idempotencyHeader } from "../../openapi/common-schemas.ts";
-import type { Route, RouteDoc } from "../../route.ts";
+import { idempotencyHeader, optionalHeader } from "../../openapi/common-schemas.ts";
+import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-/** `POST /v1/archive`. */
-export function depositArchiveRoute(options: ApiOptions, metrics: HttpMetrics, largeRequests: RequestQueue): Route {
+export function depositArchiveRoute(options: RouteOptions): Route {
   return {
     method: "post",
     path: "/v1/archive",
     auth: "client",
     doc: depositArchiveDoc,
     readsConditions: true,
-    handle: (exchange, grant) => receive(options, metrics, largeRequests, exchange, grant),
+    handle: (exchange, grant) => receive(options, exchange, grant),
   };
 }
 
-async function receive(
-  options: ApiOptions,
-  metrics: HttpMetrics,
-  largeRequests: RequestQueue,
-  exchange: Exchange,
-  grant: Grant,
-): Promise<void> {
+async function receive(options: RouteOptions, exchange: Exchange, grant: Grant): Promise<void> {
   const { request, response } = exchange;
   requireAnywhere(grant, "add");
   const { prefix } = readQuery(exchange, depositArchiveQuery);
@@ -62,7 +52,7 @@ async function receive(
   const context = batchContextOf(exchange, grant);
   const body = fileBody(options, exchange, []);
   const archive = decodeArchive(exchange, body, digests, (extraBytes) =>
-    largeRequests.acquire(grant.share, response, receiverMemoryBytes + extraBytes),
+    options.largeRequests.acquire(grant.share, response, receiverMemoryBytes + extraBytes),
   );
   const receiver = new ArchiveReceiver(
     options,
@@ -90,7 +80,7 @@ async function receive(
     const problem = problemFromError(error, response.locals.requestId);
     output.end(problem.status, { files, refused, problem });
   } finally {
-    metrics.countFileBytes("in", body.receivedBytes);
+    options.httpMetrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
@@ -108,11 +98,10 @@ const depositArchiveDoc: RouteDoc = {
     query: depositArchiveQuery,
     headers: z.object({
       ...metadataHeaderSchemas,
-      "If-None-Match": z.string().optional().meta({ description: "`*`: deposit only files that do not exist yet" }),
-      "Content-Digest": z
-        .string()
-        .optional()
-        .meta({ description: "The digest of the body, as `sha-256=:<base64>:`. Allowed for bodies of up to 8 MiB" }),
+      "If-None-Match": optionalHeader("`*`: deposit only files that do not exist yet"),
+      "Content-Digest": optionalHeader(
+        "The digest of the body, as `sha-256=:<base64>:`. Allowed for bodies of up to 8 MiB",
+      ),
       ...idempotencyHeader.shape,
     }),
     body: {

@@ -15,20 +15,23 @@ import { type Exchange, fileNameOf, filePath } from "../../../exchange.ts";
 import { parsePreconditions } from "../../../headers/entity-tags.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
 import { declaredDigests, parseReprDigest } from "../../../headers/repr-digest.ts";
-import type { HttpMetrics } from "../../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { refuseContentCoding } from "../../json-body.ts";
-import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../../openapi/common-schemas.ts";
-import type { Route, RouteDoc } from "../../route.ts";
+import {
+  fileNameParameter,
+  idempotencyHeader,
+  jsonResponse,
+  optionalHeader,
+  recordHeaders,
+} from "../../openapi/common-schemas.ts";
+import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
 
-/** `PUT /v1/files/{name}`. */
-export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
+export function depositRoute(options: RouteOptions): Route {
   return {
     method: "put",
     path: "/v1/files/{name}",
@@ -36,16 +39,11 @@ export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
     doc,
     // `ahead` is a grant from the local catalog, which may be stale. Its `confirm` passes the read barrier: it
     // waits until this node has applied every change that was acknowledged before the request arrived.
-    handleOptimistically: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
+    handleOptimistically: (exchange, ahead) => deposit(options, exchange, ahead),
   };
 }
 
-async function deposit(
-  options: ApiOptions,
-  metrics: HttpMetrics,
-  exchange: Exchange,
-  { grant, confirm }: OptimisticGrant,
-): Promise<void> {
+async function deposit(options: RouteOptions, exchange: Exchange, { grant, confirm }: OptimisticGrant): Promise<void> {
   const { headers } = exchange.request;
   const name = fileNameOf(exchange, "/v1/files/");
   refuseContentCoding(exchange);
@@ -84,7 +82,7 @@ async function deposit(
     if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });
     else sendJson(exchange, 200, json, responseHeaders);
   } finally {
-    metrics.countFileBytes("in", body.receivedBytes);
+    options.httpMetrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
@@ -93,9 +91,9 @@ async function deposit(
  * algorithms.
  * @throws {DepositoError} `invalid-header` if a digest header is malformed or the two headers disagree
  */
-function declaredDigest(exchange: Exchange): Sha256 | undefined {
-  const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
-  const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
+function declaredDigest({ request }: Exchange): Sha256 | undefined {
+  const reprDigest = parseReprDigest(request.get("repr-digest"));
+  const contentDigest = parseReprDigest(request.get("content-digest"), "Content-Digest");
   // True if at most one digest is present, or if both are equal.
   if ((reprDigest ?? contentDigest) === (contentDigest ?? reprDigest)) return reprDigest ?? contentDigest;
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
@@ -117,28 +115,19 @@ function contentTypeOf(field: string | undefined): string | undefined {
   return value === formType ? undefined : value;
 }
 
-/** Returns a header's value, with repeated headers joined by commas. */
-function headerOf(exchange: Exchange, name: string): string | undefined {
-  const value = exchange.request.headers[name];
-  return Array.isArray(value) ? value.join(", ") : value;
-}
-
 const doc: RouteDoc = {
   summary: "Deposit a file: create it, replace its bytes or, if the bytes are identical, change its replica count",
   request: {
     params: fileNameParameter,
     headers: z.object({
       ...metadataHeaderSchemas,
-      "Repr-Digest": z
-        .string()
-        .optional()
-        .meta({ description: "The digest of the body, as `sha-256=:<base64>:` (RFC 9530)" }),
-      "Content-MD5": z.string().optional().meta({ description: "The MD5 digest of the body, in Base64" }),
-      "If-Match": z.string().optional().meta({ description: "Replace the file only if it has this entity tag" }),
-      "If-None-Match": z.string().optional().meta({ description: "`*`: deposit only if the file does not exist" }),
-      "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+      "Repr-Digest": optionalHeader("The digest of the body, as `sha-256=:<base64>:` (RFC 9530)"),
+      "Content-MD5": optionalHeader("The MD5 digest of the body, in Base64"),
+      "If-Match": optionalHeader("Replace the file only if it has this entity tag"),
+      "If-None-Match": optionalHeader("`*`: deposit only if the file does not exist"),
+      "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
       ...idempotencyHeader.shape,
-      Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
+      Prefer: optionalHeader(preferDescription, "wait=10"),
       Expect: z
         .string()
         .regex(/^100-continue$/)

@@ -9,7 +9,6 @@ import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { unauthenticated } from "../../../../service/access/authentication.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import { localSessionTokens } from "../../../admission/session-tokens.ts";
 import { fileNameOf } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -17,13 +16,13 @@ import { requestContextOf } from "../../../request-context.ts";
 import { sendEmpty, sendJson } from "../../../response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { fileNameParameter, idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 
 type Signer = Pick<SharedFile, "clientId" | "secret" | "token">;
 
-export function linkRoute(options: ApiOptions): Route {
-  const { service, config, clock, sessions = localSessionTokens() } = options;
+export function linkRoute(options: RouteOptions): Route {
+  const { service, config, clock, sessions } = options;
   const signerOf = async (grant: Grant, name: string, expiresAtMs: number): Promise<Signer> => {
     if (!service.users.canEndLinks()) return { clientId: grant.publicId, secret: await secretOf(service, grant) };
     const limits = { ...grant.sessionLimits, link: { name } };

@@ -19,7 +19,6 @@ import { type Publication, parsePublicName } from "../../../../catalog/tables/pu
 import type { Grant } from "../../../../service/request/grant.ts";
 import { forbidden, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
-import type { RequestContext } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
@@ -34,7 +33,6 @@ const params = z.object({
   name: z.string().meta({ description: "The folder, ending in `/`", example: "photos/" }),
 });
 
-/** `GET /v1/public-folders`, and `PUT` and `DELETE /v1/public-folders/{name}`. */
 export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
   const jsonOf = async ({ request }: Exchange, grant: Grant, publication: Publication): Promise<PublicFolderJson> => {
@@ -105,12 +103,8 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
         const access = { reads: ["*"], lists: list ? [""] : null, isListedByAcl: null, policy: null };
         const change = { name: publicName, ...access, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
         const fingerprint = JSON.stringify([name, list, indexPage, errorPage]);
-        const published = await service.publications.set(
-          grant,
-          folder,
-          change,
-          publishContextOf(exchange, grant, folder, fingerprint),
-        );
+        const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint });
+        const published = await service.publications.set(grant, folder, change, context);
         if (published === undefined) throw forbidden("not publish the folder: a concurrent request unpublished it");
         sendJson(exchange, 200, await jsonOf(exchange, grant, published));
       },
@@ -126,12 +120,8 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       },
       async handle(exchange, grant) {
         const folder = folderOf(exchange);
-        await service.publications.set(
-          grant,
-          folder,
-          { name: null },
-          publishContextOf(exchange, grant, folder, "private"),
-        );
+        const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint: "private" });
+        await service.publications.set(grant, folder, { name: null }, context);
         sendEmpty(exchange, 204);
       },
     },
@@ -150,10 +140,6 @@ async function hasPublicIndexPage(service: Service, publication: Publication): P
     if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name") || hasCode(error, "forbidden")) return false;
     throw error;
   }
-}
-
-function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fingerprint: string): RequestContext {
-  return requestContextOf(exchange, grant, { name, operation: "set", fingerprint });
 }
 
 /**

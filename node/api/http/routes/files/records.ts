@@ -32,12 +32,18 @@ import { metadataFromJson } from "../../../headers/file-metadata.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
-import { delayForRemote, respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { serializeRecordList } from "../../json/record-list.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
-import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../../openapi/common-schemas.ts";
-import type { Route } from "../../route.ts";
+import {
+  fileNameParameter,
+  idempotencyHeader,
+  jsonResponse,
+  optionalHeader,
+  recordHeaders,
+} from "../../openapi/common-schemas.ts";
+import type { Route, RouteOptions } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 import { readQuery } from "../../validation.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
@@ -47,7 +53,6 @@ import { applyWaitPreference, preferDescription } from "../../wait-preference.ts
  */
 const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
 
-/** `GET /v1/records/{name}`: the record of a file. */
 export function recordRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(verifyQueueLimits);
   return {
@@ -83,9 +88,7 @@ export function recordRoute({ service }: ApiOptions): Route {
         const verification = queue
           .acquire(grant.share, exchange.response)
           .then(() => verifyRecord(service, exchange, record));
-        return await respondWithKeepAlive(exchange, verification, {
-          headers: jsonHeaders,
-          preamble: "",
+        return await sendJsonWithKeepAlive(exchange, verification, {
           serialize: ({ json }) => JSON.stringify(json),
           send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
         });
@@ -108,7 +111,6 @@ async function verifyRecord(service: ApiOptions["service"], { response }: Exchan
   return { json, etag: recordTag(record.version) };
 }
 
-/** `PATCH /v1/records/{name}`: changes a file's metadata or name, but not its bytes. */
 export function editRoute({ service, config }: ApiOptions): Route {
   return {
     method: "patch",
@@ -120,10 +122,10 @@ export function editRoute({ service, config }: ApiOptions): Route {
         params: fileNameParameter,
         query: editQuery,
         headers: z.object({
-          "If-Match": z.string().optional().meta({ description: 'The record\'s ETag: "v<version>"' }),
-          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          "If-Match": optionalHeader('The record\'s ETag: "v<version>"'),
+          "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
           ...idempotencyHeader.shape,
-          Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
+          Prefer: optionalHeader(preferDescription, "wait=10"),
         }),
         body: jsonBody(editRequest),
       },
@@ -170,9 +172,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
       const onRemoteRead = delayForRemote(exchange.response);
       const edited = service.edit({ ...request, confirm, onRemoteRead, onCopy: () => (isCopying = true) });
       const work = edited.then((record) => applyWaitPreference(service, exchange, record));
-      await respondWithKeepAlive(exchange, work, {
-        headers: jsonHeaders,
-        preamble: "",
+      await sendJsonWithKeepAlive(exchange, work, {
         mayStart: () => isCopying,
         serialize: ({ record }) => JSON.stringify(recordJson(service, record)),
         send: ({ record, headers }) =>
@@ -196,8 +196,7 @@ function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: Ed
   };
 }
 
-/** `GET /v1/records`: the client's files, in name order by UTF-8 bytes. */
-export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue): Route {
+export function listRoute({ service, largeRequests }: RouteOptions): Route {
   return {
     method: "get",
     path: "/v1/records",

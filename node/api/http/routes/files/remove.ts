@@ -6,11 +6,10 @@ import { parsePreconditions } from "../../../headers/entity-tags.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendEmpty } from "../../../response.ts";
-import { fileNameParameter, idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { fileNameParameter, idempotencyHeader, optionalHeader } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 
-/** `DELETE /v1/files/{name}`. */
 export function removeRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
@@ -21,8 +20,8 @@ export function removeRoute({ service }: ApiOptions): Route {
       request: {
         params: fileNameParameter,
         headers: z.object({
-          "If-Match": z.string().optional().meta({ description: "Delete the file only if it has this entity tag" }),
-          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          "If-Match": optionalHeader("Delete the file only if it has this entity tag"),
+          "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
           ...idempotencyHeader.shape,
         }),
       },

@@ -6,16 +6,13 @@ import { type FileName, parseFileName } from "../../../../catalog/model/names.ts
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireThroughout } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
-import type { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
-import type { HttpMetrics } from "../../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../../options.ts";
 import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../../batch/archive-sender.ts";
 import { TarWriter } from "../../batch/archive-writer.ts";
 import { parseOrRefuse } from "../../batch/item-refusals.ts";
 import { ZipWriter } from "../../batch/zip-writer.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
-import type { Route, RouteDoc } from "../../route.ts";
+import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
 const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
@@ -23,14 +20,9 @@ const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const
 const listPageSize = 1000;
 const maxSelectionBytes = 2 * 1024 * 1024;
 
-/** `GET /v1/archive` and `POST /v1/archive/selection`. */
-export function retrieveArchiveRoutes(
-  options: ApiOptions,
-  metrics: HttpMetrics,
-  largeRequests: RequestQueue,
-): readonly Route[] {
+export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
   const reserveMemory = (exchange: Exchange, { share }: Grant) =>
-    largeRequests.acquire(share, exchange.response, senderMemoryBytes);
+    options.largeRequests.acquire(share, exchange.response, senderMemoryBytes);
   const send = async (
     exchange: Exchange,
     grant: Grant,
@@ -42,7 +34,7 @@ export function retrieveArchiveRoutes(
       "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
     };
     const writer = format === "zip" ? new ZipWriter() : new TarWriter();
-    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send(metrics);
+    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send();
   };
   return [
     {
@@ -99,7 +91,7 @@ export function retrieveArchiveRoutes(
         const names = texts.map(parseFileName);
         if (!checked) for (const name of names) await options.service.record(grant, name);
         const prefixLength = names.every((name) => isValidWithoutPrefix(folder, name)) ? folder.length : 0;
-        const archive = { names: toAsyncIterable(names), prefixLength, isChecked: checked };
+        const archive = { names, prefixLength, isChecked: checked };
         await send(exchange, grant, archive, { format, title: folder.split("/").at(-2) ?? "" });
       },
     },
@@ -113,10 +105,6 @@ export function retrieveArchiveRoutes(
 function isValidWithoutPrefix(prefix: string, name: string): boolean {
   const rest = parseOrRefuse(() => parseFileName(name.slice(prefix.length)));
   return name.startsWith(prefix) && typeof rest === "string";
-}
-
-async function* toAsyncIterable(names: readonly FileName[]): AsyncGenerator<FileName> {
-  yield* names;
 }
 
 async function* listNames(

@@ -18,12 +18,10 @@ import { displayTagOf, isBrowserDisplay, securityPolicyOf } from "../../../heade
 import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
 import { shownFileTag } from "../../../headers/entity-tags.ts";
 import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../../headers/file-headers.ts";
-import type { HttpMetrics } from "../../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../../options.ts";
 import { type HeaderList, sendEmpty, varyBy } from "../../../response.ts";
 import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
-import { fileHeaders, fileNameParameter, versionNumber } from "../../openapi/common-schemas.ts";
-import type { Route, RouteDoc } from "../../route.ts";
+import { fileHeaders, fileNameParameter, optionalHeader, versionNumber } from "../../openapi/common-schemas.ts";
+import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
 const query = z.strictObject({
@@ -36,12 +34,11 @@ const query = z.strictObject({
     .meta({ type: "integer", description: "Retrieve this version from the file's version history" }),
 });
 
-/** `GET` and `HEAD /v1/files/{name}`. */
-export function retrieveRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
+export function retrieveRoutes(options: RouteOptions): readonly Route[] {
   const route = {
     path: "/v1/files/{name}",
     auth: "client",
-    handle: (exchange: Exchange, grant: Grant) => retrieve(options, metrics, exchange, grant),
+    handle: (exchange: Exchange, grant: Grant) => retrieve(options, exchange, grant),
   } as const;
   return [
     { ...route, method: "get", doc: getDoc },
@@ -49,7 +46,7 @@ export function retrieveRoutes(options: ApiOptions, metrics: HttpMetrics): reado
   ];
 }
 
-async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exchange, grant: Grant): Promise<void> {
+async function retrieve(options: RouteOptions, exchange: Exchange, grant: Grant): Promise<void> {
   const { request, response } = exchange;
   const startMs = options.clock.monotonicMs();
   const name = fileNameOf(exchange, "/v1/files/");
@@ -81,7 +78,7 @@ async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exc
       headers.push("Content-Disposition", download === undefined ? disposition : asAttachment(disposition));
       if (coding !== undefined && acceptsEncoding(request, coding)) headers.push("Content-Encoding", coding);
       const bytes = rangeFor(exchange, retrieval, tags);
-      return sendFile(options, metrics, exchange, { retrieval, bytes, headers, startMs });
+      return sendFile(options, exchange, { retrieval, bytes, headers, startMs });
     }
   }
 }
@@ -200,11 +197,8 @@ const getDoc: RouteDoc = {
     params: fileNameParameter,
     query,
     headers: conditions.extend({
-      Range: z
-        .string()
-        .optional()
-        .meta({ description: "A single byte range. A request for several ranges returns the whole file" }),
-      "If-Range": z.string().optional().meta({ description: "An entity tag; a date never matches" }),
+      Range: optionalHeader("A single byte range. A request for several ranges returns the whole file"),
+      "If-Range": optionalHeader("An entity tag; a date never matches"),
     }),
   },
   responses: {

@@ -34,21 +34,19 @@ import {
   trashPeriodMs,
   versionsPeriodMs,
 } from "../../../../catalog/tables/rules.ts";
+import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
 import type { RemoteName } from "../../../../service/remotes/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { jsonHeaders, sendJson } from "../../../response.ts";
-import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendJson } from "../../../response.ts";
+import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-const dayMs = 86_400_000;
-
-/** `GET` and `PATCH /v1/rules`; `POST /v1/rule-moves`. */
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
   const inForceOf = ({ clientId }: Grant, { folder }: FolderRules) =>
@@ -152,12 +150,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           return sendJson(exchange, 200, { ...rulesJson(grant, changed), ...(edit.lock && bucketJson(changed)) });
         }
         // A dry run scans every file in the folder, so it can be slow.
-        await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
-          headers: jsonHeaders,
-          preamble: "",
-          serialize: (plan) => JSON.stringify(plan),
-          send: (plan) => sendJson(exchange, 200, plan),
-        });
+        await sendJsonWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson));
       },
     },
     moveRoute({ service, config }),

@@ -8,23 +8,21 @@ import { tusMetadataKeys } from "../../../../../client/base/file-metadata.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Exchange } from "../../../exchange.ts";
-import type { HttpMetrics } from "../../../observability/http-metrics.ts";
-import type { ApiOptions } from "../../../options.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
 import { refuseContentCoding } from "../../json-body.ts";
+import { headerSchema } from "../../openapi/common-schemas.ts";
 import type { ProblemCode } from "../../problems/problems.ts";
-import type { Route, RouteDoc } from "../../route.ts";
+import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import type { TusRequest } from "../../uploads/tus.ts";
 import { handleTusOptions, uploadsPath } from "../../uploads/tus-options.ts";
 import { refuseMisplacedHeaders } from "../../uploads/upload-metadata.ts";
 
 /** The routes under `/v1/uploads`. */
-export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
+export function uploadRoutes(options: RouteOptions): readonly Route[] {
   const tusHandler = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
     auth: "client" as const,
     readsConditions: true as const,
-    handle: (exchange: Exchange, grant: Grant) =>
-      handle(options, metrics, { exchange, grant, method: methodOf(exchange) }),
+    handle: (exchange: Exchange, grant: Grant) => handle(options, { exchange, grant, method: methodOf(exchange) }),
   });
   const path = `${uploadsPath}/{id}`;
   return [
@@ -44,8 +42,7 @@ export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonl
 }
 
 async function handle(
-  options: ApiOptions,
-  metrics: HttpMetrics,
+  options: RouteOptions,
   { exchange, grant, method }: Pick<TusRequest, "exchange" | "method" | "grant">,
 ): Promise<void> {
   refuseContentCoding(exchange);
@@ -58,7 +55,7 @@ async function handle(
   try {
     await handleTus(options, { exchange, grant, method, body, onDeposited });
   } finally {
-    metrics.countFileBytes("in", body.receivedBytes);
+    options.httpMetrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
@@ -69,8 +66,6 @@ function overriddenMethod({ request }: Exchange): TusRequest["method"] {
   throw new DepositoError("invalid-header", "X-HTTP-Method-Override must be PATCH, DELETE or HEAD");
 }
 
-const headerSchema = (description: string, example?: string) =>
-  z.string().meta({ description, ...(example && { example }) });
 const version = headerSchema("The version of the tus protocol", "1.0.0").regex(/^1\.0\.0$/);
 const id = z.object({
   id: headerSchema("The upload id from the `Location` header", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a"),

@@ -14,7 +14,6 @@ import { readQuery } from "../../validation.ts";
 /** Each request scans many records at low priority, so more concurrent requests would only delay each other. */
 const queueLimits = { concurrency: 4, maxQueued: 1024 };
 
-/** `GET /v1/usage`. */
 export function usageRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {

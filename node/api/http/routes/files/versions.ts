@@ -47,8 +47,8 @@ import { type Exchange, fileNameOf } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { jsonHeaders, sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
-import { delayForRemote, respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { lockJson, recordJson } from "../../json/record-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
@@ -68,7 +68,6 @@ const removalQuery = z.strictObject({
   upTo: versionNumber.optional().meta({ type: "integer", description: "Keep the versions that are newer than this" }),
 });
 
-/** `GET /v1/versions`; `GET`, `POST` and `DELETE /v1/versions/{name}`; `GET /v1/past`; `POST /v1/reverts`; `POST /v1/purges`. */
 export function versionRoutes(options: ApiOptions): readonly Route[] {
   return [
     listRoute(options),
@@ -102,7 +101,7 @@ function listRoute({ service }: ApiOptions): Route {
         after: parseCursor(after),
         limit,
       };
-      sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
+      sendCompressedJson(exchange, await pageOf(service, exchange, request));
     },
   };
 }
@@ -122,7 +121,7 @@ function historyRoute({ service }: ApiOptions): Route {
       const name = fileNameOf(exchange, "/v1/versions/");
       const { origins, after, limit } = readQuery(exchange, historyQuery);
       const request = { grant, of: { name }, onlyRemoved: false, after: parseCursor(after), limit };
-      sendCompressedJson(exchange, await pageOf({ service }, exchange, request, origins));
+      sendCompressedJson(exchange, await pageOf(service, exchange, request, origins));
     },
   };
 }
@@ -270,12 +269,7 @@ function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
         onRemoteRead: delayForRemote(exchange.response),
       });
       const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
-      await respondWithKeepAlive(exchange, result, {
-        headers: jsonHeaders,
-        preamble: "",
-        serialize: (json) => JSON.stringify(json),
-        send: (json) => sendJson(exchange, 200, json),
-      });
+      await sendJsonWithKeepAlive(exchange, result);
     },
   };
 }
@@ -318,18 +312,13 @@ function purgeRoute({ service, config }: ApiOptions): Route {
         after: after === undefined ? undefined : parseFileName(after),
       });
       const result = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
-      await respondWithKeepAlive(exchange, result, {
-        headers: jsonHeaders,
-        preamble: "",
-        serialize: (json) => JSON.stringify(json),
-        send: (json) => sendJson(exchange, 200, json),
-      });
+      await sendJsonWithKeepAlive(exchange, result);
     },
   };
 }
 
 async function pageOf(
-  { service }: Pick<ApiOptions, "service">,
+  service: ApiOptions["service"],
   { response }: Exchange,
   request: VersionsRequest,
   withOrigins = false,

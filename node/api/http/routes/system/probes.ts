@@ -52,7 +52,6 @@ export function readyzRoute(options: Pick<ApiOptions, "readiness">): Route {
   };
 }
 
-/** `GET /stopz`: whether the cluster can do without this server and all its disks. */
 export function stopzRoute({ service }: Pick<ApiOptions, "service">): Route {
   return {
     method: "get",

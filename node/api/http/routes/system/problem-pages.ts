@@ -12,7 +12,6 @@ import type { Route } from "../../route.ts";
 const cacheControl = "public, max-age=3600";
 const html = { "text/html": { schema: z.string() } };
 
-/** `GET /problems/{code}` and `GET /problems`. */
 export const problemPageRoutes: readonly Route[] = [
   {
     method: "get",

@@ -39,7 +39,6 @@ export async function listBuckets(options: S3Options, exchange: S3Exchange): Pro
   });
 }
 
-/** HeadBucket */
 export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireStoredBucket(options, exchange);
   sendEmpty(exchange, 200, { "x-amz-bucket-region": options.settings.region ?? defaultRegion });

@@ -1,9 +1,10 @@
 /**
- * The S3 operations that get, put and delete a bucket's CORS configuration, and the functions that apply its rules to
+ * The S3 operations that get and put a bucket's CORS configuration, and the functions that apply its rules to
  * responses and preflight requests.
  */
 
 import { z } from "zod";
+import { parseJson } from "../../../../base/json.ts";
 import { matchesWildcard } from "../../../../base/wildcard.ts";
 import type { BucketSettings } from "../../../../catalog/folders/folder.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
@@ -13,7 +14,7 @@ import { requireChangeBucket } from "../../auth/rights.ts";
 import type { S3Exchange, S3Options } from "../../exchange.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { bucketSettingsOf, changeSettings, readSettings, removeSetting } from "./settings.ts";
+import { bucketSettingsOf, changeSettings, readSettings } from "./settings.ts";
 
 /** One CORS rule: the requests that pages from certain origins may send. The keys are S3's XML element names. */
 type CorsRule = Parsed<typeof ruleShape>;
@@ -35,7 +36,6 @@ const ruleShape = group({
 });
 const corsDocument = documentShape("CORSConfiguration", { CORSRule: list(ruleShape, maxRules) });
 
-/** GetBucketCors */
 export async function getBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
   const rules = corsRulesOf(await readSettings(options, exchange));
   if (rules !== undefined) return sendXml(exchange, "CORSConfiguration", { CORSRule: rules });
@@ -43,7 +43,6 @@ export async function getBucketCors(options: S3Options, exchange: S3Exchange): P
   throw new S3Error("NoSuchCORSConfiguration", "The CORS configuration does not exist", { BucketName });
 }
 
-/** PutBucketCors */
 export async function putBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { CORSRule = [] } = await readDocument(options, exchange, corsDocument, requireChangeBucket);
   const rules = CORSRule.map(validateRule);
@@ -53,12 +52,6 @@ export async function putBucketCors(options: S3Options, exchange: S3Exchange): P
     throw new S3Error("InvalidRequest", `the CORS rules must not exceed ${maxLength} characters in total`);
   await changeSettings(options, exchange, { cors: json });
   sendEmpty(exchange, 200);
-}
-
-/** DeleteBucketCors */
-export async function deleteBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await removeSetting(options, exchange, "cors");
-  sendEmpty(exchange, 204);
 }
 
 function validateRule(element: CorsRule): CorsRule {
@@ -80,19 +73,12 @@ function validateRule(element: CorsRule): CorsRule {
 }
 
 function corsRulesOf({ cors }: BucketSettings): readonly CorsRule[] | undefined {
+  const rules = cors === undefined ? undefined : rulesSchema.safeParse(parseJson(cors)).data;
   // Rules from a level 3 marker file may not have passed `validateRule`. Dropping an invalid value is safe, since the
   // rule then allows less.
-  return parseRules(cors)?.map((rule) =>
+  return rules?.map((rule) =>
     Object.fromEntries(Object.entries(rule).map(([name, texts]) => [name, texts.filter(isValidHeaderValue)])),
   );
-}
-
-function parseRules(json: string | undefined): z.infer<typeof rulesSchema> | undefined {
-  try {
-    return json === undefined ? undefined : rulesSchema.safeParse(JSON.parse(json)).data;
-  } catch {
-    return undefined;
-  }
 }
 
 function isValidHeaderValue(value: string): boolean {

@@ -18,7 +18,6 @@ function ruleOf({ service }: S3Options, { grant, bucket }: S3Exchange): ServerSe
   return bucket === allFilesBucket ? undefined : service.buckets.row(grant, prefixOf(bucket))?.rules?.encryption;
 }
 
-/** GetBucketEncryption */
 export async function getBucketEncryption(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const kind = ruleOf(options, exchange);

@@ -31,7 +31,6 @@ import { asBucketStateError } from "./versioning.ts";
  */
 const minSizeHeader = "x-amz-transition-default-minimum-object-size";
 
-/** GetBucketLifecycleConfiguration */
 export async function getLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
@@ -51,7 +50,6 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
   sendXml(exchange, "LifecycleConfiguration", { Rule }, minSizeHeaders(findConfiguration(allRules, prefixOf(bucket))));
 }
 
-/** PutBucketLifecycleConfiguration */
 export async function putLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireLifecycleBucket(options, exchange);
   const document = await readDocument(options, exchange, lifecycleDocument, requireChangeRules);
@@ -65,7 +63,6 @@ export async function putLifecycle(options: S3Options, exchange: S3Exchange): Pr
   sendEmpty(exchange, 200, minSizeHeaders(configuration));
 }
 
-/** DeleteBucketLifecycle */
 export async function deleteLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireLifecycleBucket(options, exchange);
   await changeLifecycle(options, exchange, undefined);

@@ -12,7 +12,6 @@ import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { changeVersioning } from "./versioning.ts";
 
-/** GetObjectLockConfiguration */
 export async function getBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { hasLocks, retention } = lockRules(options, exchange);

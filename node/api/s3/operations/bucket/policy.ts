@@ -14,7 +14,6 @@ import { changePublicationIdempotently, publicationOf, requireUnblocked } from "
 import { readText } from "../../request/read-document.ts";
 import { requestIdHeader, sendEmpty, sendXml } from "../../response/send.ts";
 
-/** GetBucketPolicy */
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket } = exchange;
@@ -31,7 +30,6 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
   send(exchange, { status: 200, headers, body });
 }
 
-/** PutBucketPolicy */
 export async function putBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const policy = await readText(options, exchange, maxPolicyBytes, requirePublish);
@@ -48,7 +46,6 @@ export async function putBucketPolicy(options: S3Options, exchange: S3Exchange):
   sendEmpty(exchange, 204);
 }
 
-/** DeleteBucketPolicy */
 export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { grant, bucket } = exchange;

@@ -6,8 +6,10 @@ import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
+import type { Operation } from "../../exchange.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { sendEmpty } from "../../response/send.ts";
 
 /** Returns the settings to enforce on a request, regardless of which key signed it. The bucket need not exist. */
 export function bucketSettingsOf(
@@ -41,15 +43,14 @@ export async function changeSettings(options: S3Options, exchange: S3Exchange, c
   );
 }
 
-/** Removes a setting. If the key can see that it is not set, nothing changes and no right is needed. @throws as `changeSettings` */
-export async function removeSetting(
-  options: S3Options,
-  exchange: S3Exchange,
-  name: keyof BucketSettings,
-): Promise<void> {
-  const isHidden = !exchange.grant.covers(prefixOf(exchange.bucket));
-  if ((await readSettings(options, exchange))[name] !== undefined || (isHidden && (name === "tags" || name === "cors")))
-    await changeSettings(options, exchange, { [name]: null });
+/** Builds a setting's DELETE operation. If the key can see that it is not set, nothing changes and no right is needed. */
+export function deleteSetting(name: keyof BucketSettings): Operation {
+  return async (options, exchange) => {
+    const isHidden = (name === "tags" || name === "cors") && !exchange.grant.covers(prefixOf(exchange.bucket));
+    if ((await readSettings(options, exchange))[name] !== undefined || isHidden)
+      await changeSettings(options, exchange, { [name]: null });
+    sendEmpty(exchange, 204);
+  };
 }
 
 /** @throws {S3Error} `NoSuchBucket`; `InvalidRequest` for the all-files bucket */

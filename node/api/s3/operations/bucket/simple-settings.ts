@@ -15,7 +15,7 @@ import { publicationOf } from "../../public/bucket-publication.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { unsupportedSubresource } from "../unsupported.ts";
-import { changeSettings, readSettings, removeSetting } from "./settings.ts";
+import { changeSettings, deleteSetting, readSettings } from "./settings.ts";
 
 const blocksDocument = documentShape(
   "PublicAccessBlockConfiguration",
@@ -38,10 +38,7 @@ export const publicAccessBlock: Readonly<Record<string, Operation>> = {
     await changeSettings(options, exchange, { blocks: publicBlocks.filter((block) => document[block] === true) });
     sendEmpty(exchange, 200);
   },
-  "DELETE publicAccessBlock": async (options, exchange) => {
-    await removeSetting(options, exchange, "blocks");
-    sendEmpty(exchange, 204);
-  },
+  "DELETE publicAccessBlock": deleteSetting("blocks"),
 };
 
 const ownershipDocument = documentShape("OwnershipControls", { Rule: group({ ObjectOwnership: text() }) });
@@ -72,10 +69,7 @@ export const ownershipControls: Readonly<Record<string, Operation>> = {
     await changeSettings(options, exchange, { ownership });
     sendEmpty(exchange, 200);
   },
-  "DELETE ownershipControls": async (options, exchange) => {
-    await removeSetting(options, exchange, "ownership");
-    sendEmpty(exchange, 204);
-  },
+  "DELETE ownershipControls": deleteSetting("ownership"),
 };
 
 /** Returns the ownership that a CreateBucket request specifies, if any. @throws {S3Error} `InvalidArgument` */

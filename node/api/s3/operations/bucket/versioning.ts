@@ -16,7 +16,6 @@ import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { changeSettings, readSettings, requireRealBucket } from "./settings.ts";
 
-/** GetBucketVersioning */
 export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { isSuspended } = await readSettings(options, exchange);
   const setting = versioningOf(options, exchange) ?? (isSuspended && "suspended");
@@ -29,7 +28,6 @@ function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange
   return bucket === allFilesBucket ? undefined : service.versions.s3.versioning(grant, prefixOf(bucket));
 }
 
-/** PutBucketVersioning */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
   const document = await readDocument(options, exchange, versioningDocument, requireChangeBucketOrRules);
   const s3Versions = parseVersioning(document);

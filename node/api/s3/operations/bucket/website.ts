@@ -20,7 +20,6 @@ const websiteDocument = documentShape("WebsiteConfiguration", {
   RoutingRules: redirect,
 });
 
-/** GetBucketWebsite */
 export async function getWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { indexPage, errorPage } = publicationOf(options, exchange) ?? {};
@@ -48,7 +47,6 @@ export async function putWebsite(options: S3Options, exchange: S3Exchange): Prom
   sendEmpty(exchange, 200);
 }
 
-/** DeleteBucketWebsite */
 export async function deleteWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   await changePublicationIdempotently(options, exchange, { indexPage: null, errorPage: null });

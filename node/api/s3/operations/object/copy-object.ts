@@ -39,7 +39,7 @@ import {
   setVersionIdHeader,
   versionIdHeaders,
 } from "../../object/versions.ts";
-import { checkReadConditions, editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
+import { editConditions, failedReadCondition, preconditionFailed, writeConditions } from "../../request/conditions.ts";
 import { idempotentContext } from "../../request/idempotency.ts";
 import { resolveKey } from "../../request/resolve-key.ts";
 import { sendXmlWithKeepAlive } from "../../response/send.ts";
@@ -147,7 +147,6 @@ function isReplaceDirective(headers: IncomingHttpHeaders, field: string): boolea
   return directive === "REPLACE";
 }
 
-/** The source of a copy. */
 interface Source extends Retrieval {
   /** As readers see them. */
   readonly attributes: FileAttributes;
@@ -173,14 +172,9 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
   const retrieval = await retrieveSource(options, exchange, name, versionId);
   const { record } = retrieval;
   const key = keyToRead(options, exchange.request, record, "source");
-  try {
-    checkReadConditions(options, sourceConditions(headers), record);
-  } catch (error) {
-    if (!(error instanceof S3Error)) throw error;
-    // A copy has no cached response to fall back on, so `NotModified` is also a failed precondition.
-    const unchanged = "x-amz-copy-source-if-none-match" in headers ? "If-None-Match" : "If-Modified-Since";
-    throw preconditionFailed(`x-amz-copy-source-${error.details["Condition"] ?? unchanged}`);
-  }
+  const failed = failedReadCondition(options, sourceConditions(headers), record);
+  // A copy has no cached response to fall back on, so an unchanged source is also a failed precondition.
+  if (failed !== undefined) throw preconditionFailed(`x-amz-copy-source-${failed.name}`);
   return { ...retrieval.withKey(key), attributes: attributesOf(options, record, key) };
 }
 
@@ -355,7 +349,6 @@ async function resolveCopySource(options: S3Options, exchange: S3Exchange): Prom
   );
 }
 
-/** Whether the copy source includes a version id. */
 function hasSourceVersionId(headers: IncomingHttpHeaders): boolean {
   return String(headers["x-amz-copy-source"]).includes(versionIdSeparator);
 }

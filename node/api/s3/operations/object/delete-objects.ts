@@ -69,7 +69,13 @@ export async function deleteObject(options: S3Options, exchange: S3Exchange): Pr
   };
   const versionId = requestedVersionId(options, exchange);
   if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
-  const removed = await remove(options, exchange, headers, expected);
+  // Undefined if the object does not exist and no earlier attempt of this request deleted it.
+  const removed = await ignoreNotFound(async () => {
+    const { name, preconditions, needsNoFile } = await prepareRemoval(options, exchange, headers, expected);
+    const fingerprint = [headers["if-match"], expected];
+    const context = idempotentContext(exchange, { name, operation: "remove", fingerprint });
+    return await options.service.remove(name, { ...preconditions, ...context, needsNoFile });
+  });
   // Check the bucket only afterwards: it can disappear with its last object, and a retry must still succeed.
   if (removed === undefined) await requireBucket(options, exchange);
   const marker = await resultingMarkerId(options, exchange, removed);
@@ -135,27 +141,6 @@ async function resolveVersion(
   }
   const seen = entry === undefined ? "none" : uniqueIdOf(entry);
   return { id: id.type === "null" ? { ...id, seen } : id, isMarker: (entry ?? id).type === "marker" };
-}
-
-/**
- * Deletes the current version. Returns undefined if the object does not exist and no earlier attempt of this request
- * deleted it.
- */
-async function remove(
-  options: S3Options,
-  exchange: S3Exchange,
-  conditions: IncomingHttpHeaders,
-  expected: DeleteConditions,
-): Promise<RemoveResult | undefined> {
-  return await ignoreNotFound(async () => {
-    const { name, preconditions, needsNoFile } = await prepareRemoval(options, exchange, conditions, expected);
-    const context = idempotentContext(exchange, {
-      name,
-      operation: "remove",
-      fingerprint: [conditions["if-match"], expected],
-    });
-    return await options.service.remove(name, { ...preconditions, ...context, needsNoFile });
-  });
 }
 
 /** @throws {DepositoError} `file-not-found`; {S3Error} `PreconditionFailed` */

@@ -24,7 +24,7 @@ import { addAttributeHeaders } from "../../object/attributes.ts";
 import { keyToRead, reportEncryption } from "../../object/encryption.ts";
 import { attributesOf, etagOf, storageClassOf } from "../../object/info.ts";
 import { deleteMarkerHeaders, findDeleteMarker, retrieveVersion, versionIdHeaders } from "../../object/versions.ts";
-import { checkReadConditions, etagsOf } from "../../request/conditions.ts";
+import { etagsOf, failedReadCondition, preconditionFailed } from "../../request/conditions.ts";
 import { requestIdHeader, sendEmpty } from "../../response/send.ts";
 import { expirationHeaders } from "../bucket/lifecycle.ts";
 
@@ -51,7 +51,7 @@ export async function getObject(options: S3Options, exchange: S3Exchange): Promi
   };
   if (partsCount !== undefined) headerMap["x-amz-mp-parts-count"] = partsCount;
   const headers = flattenHeaders({ ...headerMap, ...requestIdHeader(exchange) });
-  await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
+  await sendFile(options, exchange, { retrieval, bytes, headers, startMs });
 }
 
 /**
@@ -77,15 +77,12 @@ export function openObject(
  * @throws {S3Error} `PreconditionFailed`
  */
 export function sendIfNotModified(options: S3Options, exchange: Exchange, record: FileRecord): boolean {
-  try {
-    checkReadConditions(options, exchange.request.headers, record);
-    return false;
-  } catch (error) {
-    // A 304 must carry the headers that a cache needs to refresh its entry (RFC 9110 §15.4.5).
-    if (!(error instanceof S3Error && error.code === "NotModified")) throw error;
-    sendEmpty(exchange, 304, { ...validatorHeaders(options, record), ...cacheHeadersOf(record) });
-    return true;
-  }
+  const failed = failedReadCondition(options, exchange.request.headers, record);
+  if (failed === undefined) return false;
+  if (!failed.isNotModified) throw preconditionFailed(failed.name);
+  // A 304 must carry the headers that a cache needs to refresh its entry (RFC 9110 §15.4.5).
+  sendEmpty(exchange, 304, { ...validatorHeaders(options, record), ...cacheHeadersOf(record) });
+  return true;
 }
 
 /** Returns the cache validators, which distinguish this content from other versions of the object. */
@@ -150,7 +147,7 @@ function objectHeaders(
   return headers;
 }
 
-interface ObjectBytes extends SelectedRange {
+export interface ObjectBytes extends SelectedRange {
   /** The checksum of exactly the selected bytes, or undefined if none is stored. */
   readonly checksum: Checksum | undefined;
   /** The object's number of parts. Set only if the request selects a part of a multipart object. */

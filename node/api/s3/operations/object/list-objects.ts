@@ -33,7 +33,6 @@ export interface ListParams extends NameEncoding {
   readonly withMetadata: boolean;
 }
 
-/** ListObjectsV2 */
 export async function listObjectsV2(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query } = exchange;
   const params = parseListParams(query);

@@ -18,7 +18,6 @@ import { idempotentContext } from "../../request/idempotency.ts";
 import { sendEmpty } from "../../response/send.ts";
 import { expirationHeaders } from "../bucket/lifecycle.ts";
 
-/** PutObject */
 export async function putObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, payload, signing } = exchange;
   const { headers } = request;

@@ -24,7 +24,6 @@ const retentionDocument = documentShape("Retention", {
 });
 const legalHoldDocument = documentShape("LegalHold", { Status: text() });
 
-/** GetObjectRetention */
 export async function getRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { retention } = await lockOf(options, exchange);
   if (retention === undefined)
@@ -33,7 +32,6 @@ export async function getRetention(options: S3Options, exchange: S3Exchange): Pr
   sendXml(exchange, "Retention", { Mode: mode.toUpperCase(), RetainUntilDate: new Date(until).toISOString() });
 }
 
-/** GetObjectLegalHold */
 export async function getLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { isHeld = false } = await lockOf(options, exchange);
   sendXml(exchange, "LegalHold", { Status: isHeld ? "ON" : "OFF" });
@@ -65,7 +63,6 @@ function parseRetention({ Mode, RetainUntilDate }: Parsed<typeof retentionDocume
   return { mode, until };
 }
 
-/** PutObjectLegalHold */
 export async function putLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { Status: status } = await readDocument(options, exchange, legalHoldDocument, requireLockObject);
   if (status !== "ON" && status !== "OFF") throw new S3Error("MalformedXML", "Status must be ON or OFF");
