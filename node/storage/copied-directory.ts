@@ -6,10 +6,9 @@
  */
 
 import { z } from "zod";
-import type { Logger } from "../base/telemetry/logger.ts";
+import type { StateFileOptions } from "./disk/checked-json-file.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
-import type { StorageDisk } from "./disk/storage-disk.ts";
 
 const placeSchema = z.object({ inode: z.string(), bornAt: z.string() });
 
@@ -19,11 +18,7 @@ export interface CopiedDirectory {
 }
 
 /** Undefined unless the directory is a copy. Never rejects. */
-export async function findCopiedDirectory(options: {
-  readonly dataDir: string;
-  readonly disk: StorageDisk;
-  readonly logger: Logger;
-}): Promise<CopiedDirectory | undefined> {
+export async function findCopiedDirectory(options: StateFileOptions): Promise<CopiedDirectory | undefined> {
   const { dataDir, disk, logger } = options;
   const { lock, place: path } = layoutOf(dataDir);
   const warn = (error: unknown) => void logger.warn({ path, error: String(error) }, "a file is unusable");

@@ -19,7 +19,7 @@ import { defaultTuning, type StorageContext, type StorageTuning } from "./disk/s
 import type { DiskLock, StorageDisk } from "./disk/storage-disk.ts";
 import { newLogBase } from "./log/entry-codec.ts";
 import { createHardState, type HardStateFile, type HardStateWrites, loadHardState } from "./log/hard-state-file.ts";
-import type { Outdated } from "./log/hard-state-slot.ts";
+import type { Outdated, StoredHardState } from "./log/hard-state-slot.ts";
 import { createLog } from "./log/log-generations.ts";
 import { openStores, removeStrayGenerations } from "./open-stores.ts";
 import type { DataDirectory, NodeIdentity, OpenedStores } from "./types.ts";
@@ -173,20 +173,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     invariant(this.#hardState === undefined, () => `${this.path} is already claimed`);
     this.#hardState = await createHardState(
       this.#context.layout,
-      {
-        nodeId: this.#options.nodeId,
-        incarnation,
-        clusterId: undefined,
-        boots: 1,
-        term: term(0),
-        votedFor: undefined,
-        promised: ackedAtBase(emptyLogBase),
-        lost: "nothing",
-        logGeneration: 0,
-        catalogGeneration: 0,
-        catalogCondemned: false,
-        restored: undefined,
-      },
+      firstHardState(this.#options.nodeId, incarnation),
       this.#context,
     ).catch(async (error: unknown) => {
       // After a failed sync, no later one makes the name durable. No peer knows this incarnation, so start over.
@@ -300,4 +287,22 @@ const emptyLogBase: LogPosition = { index: logIndex(0), term: term(0) };
 function ackedAtBase(base: LogPosition) {
   const { index, chain } = newLogBase(base);
   return { index, chain };
+}
+
+/** The hard state of a directory that has just been claimed. */
+export function firstHardState(nodeId: NodeId, incarnation: Incarnation): StoredHardState {
+  return {
+    nodeId,
+    incarnation,
+    clusterId: undefined,
+    boots: 1,
+    term: term(0),
+    votedFor: undefined,
+    promised: ackedAtBase(emptyLogBase),
+    lost: "nothing",
+    logGeneration: 0,
+    catalogGeneration: 0,
+    catalogCondemned: false,
+    restored: undefined,
+  };
 }

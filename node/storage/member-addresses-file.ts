@@ -6,27 +6,24 @@
 import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
 import { type NodeId, parseNodeId } from "../base/ids.ts";
-import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
+import type { StateFileOptions } from "./disk/checked-json-file.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
-import type { StorageDisk } from "./disk/storage-disk.ts";
 
 export interface MemberAddress {
   readonly id: NodeId;
   readonly peer: Address;
 }
 
-interface FileOptions {
-  readonly dataDir: string;
-  readonly disk: StorageDisk;
-  readonly logger: Logger;
-}
-
 const schema = z.array(z.object({ id: idSchema(parseNodeId), peer: z.object({ host: z.string(), port: z.int() }) }));
 
 /** Returns the saved addresses. A missing or damaged file yields none: the catalog's member list replaces it. */
-export async function readMemberAddresses({ dataDir, disk, logger }: FileOptions): Promise<readonly MemberAddress[]> {
+export async function readMemberAddresses({
+  dataDir,
+  disk,
+  logger,
+}: StateFileOptions): Promise<readonly MemberAddress[]> {
   const path = layoutOf(dataDir).members;
   try {
     return (await readCheckedJson(disk, path, schema)) ?? [];
@@ -38,7 +35,7 @@ export async function readMemberAddresses({ dataDir, disk, logger }: FileOptions
 
 /** Replaces the file atomically and durably. @throws the disk's error */
 export function writeMemberAddresses(
-  { dataDir, disk }: FileOptions,
+  { dataDir, disk }: StateFileOptions,
   addresses: readonly MemberAddress[],
 ): Promise<void> {
   return writeCheckedJson(disk, layoutOf(dataDir).members, addresses);

@@ -4,21 +4,19 @@
  */
 
 import { DepositoError, hasCode } from "../base/errors.ts";
-import { type BackupId, type Incarnation, logIndex, term } from "../base/ids.ts";
+import { type BackupId, type Incarnation } from "../base/ids.ts";
 import type { Write } from "../catalog/model/types.ts";
 import { installGeneration } from "./catalog/catalog-installer.ts";
-import { createStorageContext, type DataDirectoryOptions, wrongNodeError } from "./data-directory.ts";
+import { createStorageContext, type DataDirectoryOptions, firstHardState, wrongNodeError } from "./data-directory.ts";
 import { listDirectory } from "./disk/directories.ts";
 import { classifyName } from "./disk/layout.ts";
 import { lockDirectory } from "./disk/lock-directory.ts";
 import type { StorageContext } from "./disk/storage-context.ts";
-import { newLogBase } from "./log/entry-codec.ts";
 import { createHardState, loadHardState } from "./log/hard-state-file.ts";
 import type { StoredHardState } from "./log/hard-state-slot.ts";
 import { removeStrayGenerations } from "./open-stores.ts";
 
 export interface RestoreOptions extends DataDirectoryOptions {
-  /** The directory's new incarnation. */
   readonly incarnation: Incarnation;
   readonly restored: BackupId;
   /** Allows overwriting the metadata of another cluster in the directory. */
@@ -43,9 +41,11 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
     const previous = await readHardState(context);
     refuseToReplace(previous, options, generation > 1);
     await fillCatalog(context, generation, options);
+    const { nodeId, incarnation, restored } = options;
+    const first = firstHardState(nodeId, incarnation);
     // Keep the boot count, because staging numbers grow with it. If they started over, garbage collection could not
     // reach the blobs that remain on disk.
-    const state = { ...restoredState(options, generation), boots: previous?.boots ?? 0 };
+    const state = { ...first, catalogGeneration: generation, restored, boots: previous?.boots ?? 0 };
     const hardState = await createHardState(context.layout, state, context);
     try {
       await removeStrayGenerations(context, hardState);
@@ -119,24 +119,4 @@ async function fillCatalog(
     await context.disk.removeTree(context.layout.catalog(generation));
     throw error;
   }
-}
-
-function restoredState(
-  { nodeId, incarnation, restored }: RestoreOptions,
-  catalogGeneration: number,
-): Omit<StoredHardState, "boots"> {
-  const { index, chain } = newLogBase({ index: logIndex(0), term: term(0) });
-  return {
-    nodeId,
-    incarnation,
-    clusterId: undefined,
-    term: term(0),
-    votedFor: undefined,
-    promised: { index, chain },
-    lost: "nothing",
-    logGeneration: 0,
-    catalogGeneration,
-    catalogCondemned: false,
-    restored,
-  };
 }

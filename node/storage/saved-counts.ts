@@ -8,11 +8,10 @@
 import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
 import { type Incarnation, parseNodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
-import type { Logger } from "../base/telemetry/logger.ts";
 import type { RemoteReplica } from "../catalog/model/remote-types.ts";
+import type { StateFileOptions } from "./disk/checked-json-file.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
-import type { StorageDisk } from "./disk/storage-disk.ts";
 
 const count = z.int().min(0);
 const replicaCount = z.custom<ReplicaCount>(
@@ -55,13 +54,10 @@ export interface SavedCounts {
   provide<Kind extends keyof Counts>(kind: Kind, read: () => Counts[Kind]): void;
 }
 
-export interface SavedCountsOptions {
-  readonly dataDir: string;
+export interface SavedCountsOptions extends StateFileOptions {
   readonly incarnation: Incarnation;
   /** The number of times the data directory has been opened. */
   readonly boots: number;
-  readonly disk: StorageDisk;
-  readonly logger: Logger;
 }
 
 /** Call `save` once nothing changes the blobs or the catalog any more. Neither function fails. */

@@ -6,17 +6,10 @@
 import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
 import { type BlobId, parseBlobId } from "../base/ids.ts";
-import type { Logger } from "../base/telemetry/logger.ts";
+import type { StateFileOptions } from "./disk/checked-json-file.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
-import type { StorageDisk } from "./disk/storage-disk.ts";
 import type { ScrubProgressStore } from "./types.ts";
-
-export interface ScrubFileOptions {
-  readonly dataDir: string;
-  readonly disk: StorageDisk;
-  readonly logger: Logger;
-}
 
 /** The cursors of both recurring scans over this node's blobs: the scrub and garbage collection. */
 export interface ScanProgressStore extends ScrubProgressStore {
@@ -25,7 +18,7 @@ export interface ScanProgressStore extends ScrubProgressStore {
 }
 
 /** Loads the saved progress. If the file is missing or damaged, the scrub starts over. A failed save is only logged. */
-export async function openScrubProgressFile(options: ScrubFileOptions): Promise<ScanProgressStore> {
+export async function openScrubProgressFile(options: StateFileOptions): Promise<ScanProgressStore> {
   const { dataDir, disk, logger } = options;
   const path = layoutOf(dataDir).scrub;
   const last = await readCheckedJson(disk, path, schema).catch((error: unknown) => {

@@ -12,11 +12,10 @@
 import { z } from "zod";
 import { DepositoError } from "../base/errors.ts";
 import { type BlobId, type Incarnation, type WriteSequence, writeSequence } from "../base/ids.ts";
-import type { Logger } from "../base/telemetry/logger.ts";
 import { inParallel } from "./blobs/in-parallel.ts";
+import type { StateFileOptions } from "./disk/checked-json-file.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
-import type { StorageDisk } from "./disk/storage-disk.ts";
 import { lossOf } from "./local-holder.ts";
 import type { BlobStore } from "./types.ts";
 
@@ -38,15 +37,12 @@ const parallelHeaderReads = 8;
 /** Long enough to review the rules. It ends, because nobody may be watching a store whose rules keep it from filling. */
 const rulesPauseMs = 7 * 86_400_000;
 
-export interface SetAsideOptions {
-  readonly dataDir: string;
+export interface SetAsideOptions extends StateFileOptions {
   readonly incarnation: Incarnation;
   /** Whether the catalog came from a backup. It must be true at the first opening after a restore. */
   readonly isRestored: boolean;
   readonly nowMs: number;
   readonly blobs: Pick<BlobStore, "headerOf" | "separateEarlierBlobs">;
-  readonly disk: StorageDisk;
-  readonly logger: Logger;
 }
 
 export class SetAside {

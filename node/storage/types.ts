@@ -4,17 +4,7 @@
  */
 
 import type { BufferAccount } from "../base/buffer-pool.ts";
-import type {
-  BackupId,
-  BlobId,
-  ClusterId,
-  Incarnation,
-  LogIndex,
-  NodeId,
-  Sha256,
-  Term,
-  WriteSequence,
-} from "../base/ids.ts";
+import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
 import type { StoredBlob } from "./blobs/blob-format.ts";
@@ -216,7 +206,6 @@ export interface SmallBlob {
   readonly checksum?: number | undefined;
 }
 
-/** The result for one blob of a batch. */
 export type StoreResult = StoredBlob | { readonly failed: "digest-mismatch" };
 
 /**
@@ -329,6 +318,8 @@ export interface ScrubProgressStore {
   save(progress: ScrubProgress): Promise<void>;
 }
 
+export type ExpectedContent = Pick<BlobInfo, "sizeBytes" | "sha256">;
+
 /** Writes one staged blob. The caller awaits each call before the next. */
 export interface BlobWriter {
   readonly blobId: BlobId;
@@ -339,7 +330,7 @@ export interface BlobWriter {
    * expected `BlockTable` checksum.
    * @throws {DepositoError} `digest-mismatch`, `size-mismatch` (nothing is kept), `storage-failed`.
    */
-  commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob>;
+  commit(expected: ExpectedContent, checksum?: number): Promise<StoredBlob>;
   /** Removes what was staged. Idempotent, and may be called at any time; does nothing after `commit`. */
   cancel(): Promise<void>;
 }

@@ -8,7 +8,6 @@ import type { BlobId } from "../../base/ids.ts";
 import { readFailure } from "../disk/disk-errors.ts";
 import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 
-/** The file of one blob. */
 export interface BlobFile {
   readonly blobId: BlobId;
   readonly path: string;

@@ -264,7 +264,8 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]> {
-    return this.#blobIds(after);
+    const { segments, shards } = this.#parts;
+    return mergeSortedIds(segments.blobIds(after), shards.blobIds(after));
   }
 
   missingIds(): AsyncIterable<readonly BlobId[]> {
@@ -280,7 +281,7 @@ export class BlobStoreOnDisk implements BlobStore {
       const { sequence } = this.#parts;
       let highest = 0;
       // Reading every header is slow, but only blobs that were copied without the rest of their directory need it.
-      for await (const blobIds of sequence.wasSaved ? [] : this.#blobIds(undefined))
+      for await (const blobIds of sequence.wasSaved ? [] : this.blobIds())
         for (const blob of await inParallel(blobIds, parallelHeaderReads, (blobId) => this.#readHeader(blobId)))
           highest = Math.max(highest, blob?.writeSequence ?? 0);
       await sequence.skipPast(highest);
@@ -388,14 +389,9 @@ export class BlobStoreOnDisk implements BlobStore {
     return reader;
   }
 
-  #blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
-    const { segments, shards } = this.#parts;
-    return mergeSortedIds(segments.blobIds(after), shards.blobIds(after));
-  }
-
   async #list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]> {
     const listed: StoredBlob[] = [];
-    for await (const blobIds of this.#blobIds(after)) {
+    for await (const blobIds of this.blobIds(after)) {
       for (let from = 0; from < blobIds.length && listed.length < limit; ) {
         const page = blobIds.slice(from, from + limit - listed.length);
         const blobs = await inParallel(page, parallelHeaderReads, (blobId) => this.#readHeader(blobId));

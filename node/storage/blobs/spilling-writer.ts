@@ -5,10 +5,10 @@
 
 import { type BufferAccount, borrow, type Loan } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, Sha256 } from "../../base/ids.ts";
+import type { BlobId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { FailStop } from "../disk/fail-stop.ts";
-import type { BlobWriter, SmallBlob } from "../types.ts";
+import type { BlobWriter, ExpectedContent, SmallBlob } from "../types.ts";
 import type { StoredBlob } from "./blob-format.ts";
 
 export interface SpillingWriterOptions {
@@ -65,10 +65,7 @@ export class SpillingWriter implements BlobWriter {
     await spilling;
   }
 
-  async commit(
-    expected: { readonly sizeBytes: number; readonly sha256: Sha256 },
-    checksum?: number,
-  ): Promise<StoredBlob> {
+  async commit(expected: ExpectedContent, checksum?: number): Promise<StoredBlob> {
     this.#check();
     if (this.#fileWriter !== undefined) return await this.#fileWriter.commit(expected, checksum);
     this.#state = "committing";
@@ -121,10 +118,7 @@ export class SpillingWriter implements BlobWriter {
     }
   }
 
-  async #store(
-    { sizeBytes, sha256 }: { readonly sizeBytes: number; readonly sha256: Sha256 },
-    checksum: number | undefined,
-  ): Promise<StoredBlob> {
+  async #store({ sizeBytes, sha256 }: ExpectedContent, checksum: number | undefined): Promise<StoredBlob> {
     try {
       const bytes = this.#bytes.subarray(0, this.#sizeBytes);
       if (bytes.length !== sizeBytes)

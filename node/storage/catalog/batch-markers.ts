@@ -23,7 +23,6 @@ const prefix = 0xff;
 export const markersStart: Uint8Array = Buffer.of(prefix);
 const markersEnd: Uint8Array = Buffer.of(prefix, 0xff);
 
-/** Whether the key is reserved for markers. */
 export const isMarkerKey = (key: Uint8Array): boolean => key[0] === prefix;
 
 /** Returns the writes that add this batch's marker and delete the expired one. */

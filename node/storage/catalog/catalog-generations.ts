@@ -25,7 +25,6 @@ export interface UsableCatalog {
   readonly applied: LogPosition;
 }
 
-/** Creates an empty catalog generation. */
 export async function createCatalog(context: StorageContext, generation: number): Promise<CatalogStoreOnDisk> {
   return CatalogStoreOnDisk.fromDatabase(await createLevelDb(catalogDbOptions(context, generation)));
 }

@@ -3,8 +3,16 @@
 import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { z } from "zod";
+import type { Logger } from "../../base/telemetry/logger.ts";
 import { syncDirectory } from "./directories.ts";
 import type { StorageDisk } from "./storage-disk.ts";
+
+/** What the owner of such a file needs. */
+export interface StateFileOptions {
+  readonly dataDir: string;
+  readonly disk: StorageDisk;
+  readonly logger: Logger;
+}
 
 const headBytes = 9;
 const maxBytes = 64 << 20;

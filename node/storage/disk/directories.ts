@@ -4,7 +4,7 @@
  */
 
 import { dirname, resolve } from "node:path";
-import { type StorageDisk, systemErrorCode } from "./storage-disk.ts";
+import { orMissing, type StorageDisk, systemErrorCode } from "./storage-disk.ts";
 
 /** Syncs the directory, so that creations, renames and deletions in it survive a power cut. */
 export async function syncDirectory(
@@ -40,10 +40,5 @@ const ignoredErrorCodes: ReadonlySet<string> = new Set(["EACCES", "EPERM", "EINV
 
 /** Returns the names in the directory, or an empty list if it does not exist. */
 export async function listDirectory(disk: Pick<StorageDisk, "names">, path: string): Promise<readonly string[]> {
-  try {
-    return await disk.names(path);
-  } catch (error) {
-    if (systemErrorCode(error) === "ENOENT") return [];
-    throw error;
-  }
+  return (await orMissing(disk.names(path))) ?? [];
 }

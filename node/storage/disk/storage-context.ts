@@ -13,20 +13,14 @@ import type { StorageDisk } from "./storage-disk.ts";
  * LevelDB's memory budgets. A write buffer also limits how much is replayed at startup, and two may be in memory at
  * once.
  */
-export interface StorageTuning {
-  readonly logWriteBufferBytes: number;
-  readonly logCacheBytes: number;
-  readonly catalogWriteBufferBytes: number;
-  readonly catalogCacheBytes: number;
-  /** Used while installing a whole catalog, where a larger buffer means less compaction. */
-  readonly installWriteBufferBytes: number;
-}
+export type StorageTuning = Readonly<typeof defaultTuning>;
 
-export const defaultTuning: StorageTuning = {
+export const defaultTuning = {
   logWriteBufferBytes: 16 << 20,
   logCacheBytes: 8 << 20,
   catalogWriteBufferBytes: 8 << 20,
   catalogCacheBytes: 64 << 20,
+  /** Used while installing a whole catalog, where a larger buffer means less compaction. */
   installWriteBufferBytes: 32 << 20,
 };
 

@@ -69,7 +69,6 @@ export interface StorageDisk {
    * resolves.
    */
   createLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
-  /** Returns the size of a LevelDB on disk. */
   levelDbBytes(path: string): Promise<number>;
   /**
    * Truncates the write-ahead log of a closed LevelDB at the first batch that a crash left damaged or incomplete. The

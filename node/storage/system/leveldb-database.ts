@@ -204,29 +204,16 @@ class DatabaseReader implements LevelDbReader {
   }
 }
 
-class LevelDbDatabase implements LevelDbHandle {
+class LevelDbDatabase extends DatabaseReader implements LevelDbHandle {
   readonly #path: string;
   readonly #database: Database;
-  readonly #reader: DatabaseReader;
   readonly #tables: TableChecker | undefined;
 
   constructor(path: string, database: Database, tables: TableChecker | undefined) {
+    super(database, undefined, tables);
     this.#path = path;
     this.#database = database;
-    this.#reader = new DatabaseReader(database, undefined, tables);
     this.#tables = tables;
-  }
-
-  get(key: Uint8Array): Uint8Array | undefined {
-    return this.#reader.get(key);
-  }
-
-  rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]> {
-    return this.#reader.rows(range, groupBytes);
-  }
-
-  first(range: KeyRange, limit: number, groups?: KeyGroups): Promise<readonly Row[]> {
-    return this.#reader.first(range, limit, groups);
   }
 
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {

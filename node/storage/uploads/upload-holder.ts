@@ -15,7 +15,6 @@ export interface UploadKey {
 }
 
 const nonNegativeInt = z.int().min(0);
-/** The state of an upload. */
 const uploadState = z.object({
   uploadId: z.string(),
   /** Omitted by nodes of release 0.5. */

@@ -19,7 +19,6 @@ import type { SegmentFooter } from "./segment-footer.ts";
 import { blobRecordBytes, recordLocation } from "./segment-format.ts";
 import { entryOrDamaged, type IndexEntry, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
 
-/** The segment that records are appended to. */
 export interface OpenSegment {
   readonly number: number;
   /** The descriptor for writes that extend the file. */

@@ -31,7 +31,6 @@ export interface SegmentAppenderOptions {
   readonly coalescer: Coalescer | undefined;
   /** Returns 16 unpredictable bytes. */
   readonly newSalt: () => Uint8Array;
-  /** The number of the next segment. */
   readonly nextSegment: number;
   /** Called with segments that were sealed or that gained dead records, and so may be worth compacting. */
   readonly onFreed: (segments: Iterable<number>) => void;
@@ -96,7 +95,6 @@ export class SegmentAppender {
     });
   }
 
-  /** The number of bytes written to the current segment. */
   get currentBytes(): number {
     return this.#segment?.end ?? 0;
   }

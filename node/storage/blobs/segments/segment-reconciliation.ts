@@ -26,7 +26,6 @@ interface UnindexedRecord {
   readonly previous: IndexEntry | "damaged" | undefined;
 }
 
-/** The result of reconciling one segment. */
 export interface ReconcileResult {
   /** The number of blobs that were re-indexed. */
   readonly reindexed: number;

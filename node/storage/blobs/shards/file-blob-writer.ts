@@ -7,12 +7,12 @@ import { createHash, type Hash } from "node:crypto";
 import type { BufferAccount, Loan } from "../../../base/buffer-pool.ts";
 import { totalLength } from "../../../base/chunks.ts";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, Sha256, WriteSequence } from "../../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
-import type { BlobWriter } from "../../types.ts";
+import type { BlobWriter, ExpectedContent } from "../../types.ts";
 import { BlockTable, type CallerChecksum, encodeHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
 import type { Shard } from "./shard.ts";
@@ -107,10 +107,7 @@ export class FileBlobWriter implements BlobWriter {
     });
   }
 
-  async commit(
-    expected: { readonly sizeBytes: number; readonly sha256: Sha256 },
-    checksum?: number,
-  ): Promise<StoredBlob> {
+  async commit(expected: ExpectedContent, checksum?: number): Promise<StoredBlob> {
     this.#checkWriting();
     this.#state = "committing";
     return await this.#exclusively(async () => {
@@ -130,10 +127,7 @@ export class FileBlobWriter implements BlobWriter {
    * and can still be cancelled.
    * @throws {DepositoError} as `commit`.
    */
-  async seal(
-    bytes: Uint8Array,
-    expected: { readonly sizeBytes: number; readonly sha256: Sha256 },
-  ): Promise<StoredBlob> {
+  async seal(bytes: Uint8Array, expected: ExpectedContent): Promise<StoredBlob> {
     this.#checkWriting();
     invariant(this.#sizeBytes === 0, () => `blob ${this.blobId} has ${this.#sizeBytes} bytes already`);
     return await this.#exclusively(async () => {
@@ -235,7 +229,7 @@ export class FileBlobWriter implements BlobWriter {
    * Checks the size and digest of the received bytes, and assigns the blob its staging sequence number. If only the
    * coordinator hashed the bytes, a CRC is compared instead, and a mismatch is reported as a SHA-256 mismatch.
    */
-  #verify(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, hasSameChecksum = false): StoredBlob {
+  #verify(expected: ExpectedContent, hasSameChecksum = false): StoredBlob {
     if (this.#sizeBytes !== expected.sizeBytes)
       throw new DepositoError("size-mismatch", `expected ${expected.sizeBytes} bytes, received ${this.#sizeBytes}`);
     const { sha256 } = expected;

@@ -6,13 +6,11 @@
 import { join } from "node:path";
 import type { BufferAccount } from "../../../base/buffer-pool.ts";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, Sha256, WriteSequence } from "../../../base/ids.ts";
+import type { BlobId } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
-import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
-import type { StorageDisk } from "../../disk/storage-disk.ts";
-import type { BlobReader, FileExtent, LinkingWriter } from "../../types.ts";
+import type { BlobReader, ExpectedContent, FileExtent, LinkingWriter } from "../../types.ts";
 import { type BlobFile, damagedError } from "../blob-file.ts";
 import {
   BlockTable,
@@ -22,26 +20,16 @@ import {
   type StoredBlob,
   type VerifiedBlock,
 } from "../blob-format.ts";
-import type { BlobMetrics } from "../blob-metrics.ts";
 import { isPlainFile, openBlobContent, VerifyingReader } from "../blob-reader.ts";
 import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";
-import type { Shard } from "./shard.ts";
+import type { FileBlobWriterOptions } from "./file-blob-writer.ts";
 
-export interface LinkedWriterOptions {
-  readonly blobId: BlobId;
-  readonly stagePath: string;
-  readonly shard: Shard;
-  readonly disk: StorageDisk;
-  readonly failStop: FailStop;
-  readonly metrics: BlobMetrics;
+export interface LinkedWriterOptions extends Omit<FileBlobWriterOptions, "hasChecksum" | "writeBuffers" | "onEnd"> {
   readonly buffers: BufferAccount;
   /** Returns the file that a part would have if it is stored outside the segments. */
   readonly fileOf: (part: BlobId) => BlobFile;
   /** Opens a part, whether it is in a segment or in a file of its own. */
   readonly openPart: (part: BlobId) => Promise<BlobReader>;
-  readonly nextWriteSequence: () => WriteSequence;
-  /** Called once the blob is durably published, before the commit resolves. */
-  readonly onPublished: (blobId: BlobId) => Promise<void>;
   /** Called once, when the blob has been committed or removed. */
   readonly onEnd: (writer: LinkedBlobWriter) => void;
 }
@@ -123,7 +111,7 @@ export class LinkedBlobWriter implements LinkingWriter {
     return this.#checksums.tableCrc;
   }
 
-  commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob> {
+  commit(expected: ExpectedContent, checksum?: number): Promise<StoredBlob> {
     return this.#run(async () => {
       const { blobId, shard, stagePath, nextWriteSequence, onPublished } = this.#options;
       const { sizeBytes, sha256 } = expected;
