@@ -13,19 +13,7 @@ import { createElectionMetrics, registerRaftGauges } from "./raft-metrics.ts";
 import type { SnapshotTransfer } from "./snapshot/pull-snapshot.ts";
 
 /** The events that replication records. */
-export interface ReplicationMetrics {
-  /** A log write was synced. */
-  logSynced(durationMs: number, entries: number): void;
-  /** A batch of entries was applied. */
-  applied(durationMs: number, entries: number): void;
-  leadershipChanged(change: Leadership): void;
-  snapshotChunkSent(chunk: SnapshotChunk): void;
-  /** A snapshot transfer to this node has completed or failed. */
-  snapshotReceived(transfer: SnapshotTransfer): void;
-  snapshotInstalled(): void;
-  /** A summary for peers and for the cluster's status. */
-  report(): ConsensusReport;
-}
+export type ReplicationMetrics = ReturnType<typeof createReplicationMetrics>;
 
 /** Sources of current values, read at each request for `/metrics`. */
 export interface ReplicationGauges {
@@ -48,7 +36,7 @@ const writeSeconds = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0
 const batchEntries = [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096];
 
 /** Registers the metrics of consensus. */
-export function createReplicationMetrics(metrics: Metrics | undefined, gauges: ReplicationGauges): ReplicationMetrics {
+export function createReplicationMetrics(metrics: Metrics | undefined, gauges: ReplicationGauges) {
   const meter = meterOf(metrics);
   const { histogram } = meter;
   registerRaftGauges(meter, gauges.raft, () => gauges.log().entries);
@@ -68,15 +56,16 @@ export function createReplicationMetrics(metrics: Metrics | undefined, gauges: R
   const electionCounters = createElectionMetrics(meter);
   const syncs = new RecentDurations();
   return {
-    leadershipChanged: (change) => electionCounters.leadershipChanged(change),
+    leadershipChanged: (change: Leadership) => electionCounters.leadershipChanged(change),
     ...createSnapshotMetrics(meter),
+    /** A summary for peers and for the cluster's status. */
     report: () => reportOf(gauges, syncs.summary, { ...electionCounters.elections }),
-    logSynced(durationMs, entries) {
+    logSynced(durationMs: number, entries: number): void {
       syncs.add(durationMs);
       syncSeconds.observe(durationMs / 1000);
       syncEntries.observe(entries);
     },
-    applied(durationMs, entries) {
+    applied(durationMs: number, entries: number): void {
       applySeconds.observe(durationMs / 1000);
       applyEntries.observe(entries);
     },

@@ -56,7 +56,6 @@ export class WriteQueue {
     return true;
   }
 
-  /** Queues a write of the commit index by itself. */
   pushCommitIndex(commitIndex: LogIndex): void {
     this.#queue.push({ hardState: undefined, append: [], commitIndex, messages: [] });
   }

@@ -24,7 +24,6 @@ export interface GossipTableOptions {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly isConnected: (node: NodeId) => boolean;
-  /** Builds this node's current status. */
   readonly buildLocalStatus: () => NodeStatus;
 }
 

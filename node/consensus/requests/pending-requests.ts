@@ -3,31 +3,20 @@
  * to the `Proposer` and the `ReadBarrier`.
  */
 
-import type { Clock } from "../../base/clock.ts";
-import type { LogIndex } from "../../base/ids.ts";
-import type { RandomSource } from "../../base/random-source.ts";
 import type { AppliedBatch } from "../log/applier.ts";
 import type { DriverEvents } from "../log/driver.ts";
 import type { QueueDepth } from "../queue-depth.ts";
 import type { ProposalRequest, ProposalResult } from "../types.ts";
+import type { ProposerOptions } from "./proposer.ts";
 import { Proposer } from "./proposer.ts";
+import type { ReadBarrierOptions } from "./read-barrier.ts";
 import { ReadBarrier } from "./read-barrier.ts";
 
-export interface PendingRequestsOptions {
-  readonly clock: Clock;
-  readonly random: RandomSource;
+export interface PendingRequestsOptions
+  extends Omit<ProposerOptions, "maxPendingBytes">,
+    Pick<ReadBarrierOptions, "requestReadIndex"> {
   /** How many times this node has started. Makes read positions unique across restarts. */
   readonly boots: number;
-  readonly timeoutMs: number;
-  /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
-  readonly stallCause: () => string;
-  readonly applied: () => LogIndex;
-  /** Sends proposals to the leader, if there is one. Delivery is not guaranteed. */
-  readonly submit: (proposals: readonly Uint8Array[]) => void;
-  /** The bytes that are still queued for sending to the leader. */
-  readonly queuedBytes: () => number;
-  /** Starts a read in the core. */
-  readonly requestReadIndex: (position: number) => void;
 }
 
 const maxPositionsPerBoot = 2 ** 30;

@@ -3,10 +3,10 @@
  * majority confirms that it still leads. The barrier resolves once this node has applied the log up to that index.
  */
 
-import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import type { Effects } from "../../raft/types.ts";
+import type { ProposerOptions } from "./proposer.ts";
 
 interface Reader {
   readonly deadlineMs: number;
@@ -14,18 +14,13 @@ interface Reader {
   readonly reject: (error: DepositoError) => void;
 }
 
-export interface ReadBarrierOptions {
-  readonly clock: Clock;
-  readonly timeoutMs: number;
-  /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
-  readonly stallCause: () => string;
+export interface ReadBarrierOptions extends Pick<ProposerOptions, "clock" | "timeoutMs" | "stallCause" | "applied"> {
   /** Readers beyond this number are refused at once. */
   readonly maxWaiting: number;
   /** The first read position of this process. It grows with every start of the node, so no position is reused. */
   readonly firstPosition: number;
   /** Starts a read in the core. */
   readonly requestReadIndex: (position: number) => void;
-  readonly applied: () => LogIndex;
 }
 
 /** A refused read is retried after this delay, or as soon as a leader is known. */
@@ -57,7 +52,6 @@ export class ReadBarrier {
     this.#nextPosition = options.firstPosition;
   }
 
-  /** The number of waiting readers. */
   get waiting(): number {
     return this.#readers.size;
   }

@@ -13,6 +13,7 @@ import {
   parseIncarnation,
   parseNodeId,
 } from "../../base/ids.ts";
+import { parseJson } from "../../base/json.ts";
 import { firstLevel } from "../../catalog/model/level.ts";
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
@@ -81,14 +82,10 @@ export function encodeHello({ roster: given, ...introduction }: Hello): string {
 
 /** Parses a `Hello`; returns undefined if the text is invalid. Fields added by newer releases are ignored. */
 export function parseHello(text: string): Hello | undefined {
-  try {
-    const json: unknown = JSON.parse(text);
-    const decoded = hello.safeParse(json).data;
-    if (decoded?.roster === undefined)
-      return decoded && newNodeHello.safeParse(json).success ? { ...decoded, roster: undefined } : undefined;
-    const members = decoded.roster.members.map(({ life, ...each }) => ({ ...each, membershipEpoch: life }));
-    return { ...decoded, roster: { ...decoded.roster, members } };
-  } catch {
-    return undefined; // not JSON
-  }
+  const json = parseJson(text);
+  const decoded = hello.safeParse(json).data;
+  if (decoded?.roster === undefined)
+    return decoded && newNodeHello.safeParse(json).success ? { ...decoded, roster: undefined } : undefined;
+  const members = decoded.roster.members.map(({ life, ...each }) => ({ ...each, membershipEpoch: life }));
+  return { ...decoded, roster: { ...decoded.roster, members } };
 }

@@ -14,11 +14,11 @@ import {
   decodeBlobId,
   decodeBlobInfo,
   decodeList,
-  decodeWriteSequence,
   encodeBlobInfo,
   isNonNegativeInteger,
   malformedResponse,
 } from "./arguments.ts";
+import { awaitCommit } from "./remote-sink.ts";
 
 const checksumBytes = 4;
 
@@ -39,23 +39,14 @@ export async function linkParts(
   const exchange = await pool.startCall("own", "link", [blobId, parts.map(encodeBlobInfo), hashes]);
   // The commit waits for all holders, and another holder may need hours longer to read its parts.
   const stopKeepAlive = exchange.startKeepAlive();
-  const abandon = (reason: string) => {
+  const abort = () => {
     stopKeepAlive();
-    exchange.abandon(unreachableError(`node ${peer}`, reason));
+    exchange.abandon(unreachableError(`node ${peer}`, "the blob write was aborted"));
   };
-  const abort = () => abandon("the blob write was aborted");
   const commit = async (info: BlobInfo, checksum?: number): Promise<WriteSequence> => {
     stopKeepAlive();
     exchange.end([encodeBlobInfo(info), checksum]);
-    const cancel = clock.after(deadlines.commitMs, () => abandon("timed out syncing the blob"));
-    try {
-      return decodeWriteSequence(
-        peer,
-        (await exchange.withTimeout(deadlines.progressMs, "stopped responding", exchange.finalMessage, true)).args,
-      );
-    } finally {
-      cancel();
-    }
+    return await awaitCommit(pool, exchange, clock);
   };
   signal.addEventListener("abort", abort);
   try {

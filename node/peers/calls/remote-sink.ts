@@ -9,7 +9,7 @@ import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { BlobSink } from "../../storage/local-holder.ts";
-import type { ConnectionPool, PeerDeadlines } from "../rpc/connection-pool.ts";
+import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import type { Exchange } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
 import { frameHeaderBytes } from "../transport/frames.ts";
@@ -32,7 +32,7 @@ import {
 export class RemoteSink implements BlobSink {
   readonly node: NodeId;
   readonly #exchange: Exchange;
-  readonly #deadlines: PeerDeadlines;
+  readonly #pool: ConnectionPool;
   readonly #clock: Clock;
   readonly #stopKeepAlive: () => void;
   #commitStarted = false;
@@ -53,10 +53,10 @@ export class RemoteSink implements BlobSink {
     return new RemoteSink(exchange, pool, clock);
   }
 
-  private constructor(exchange: Exchange, { peer, deadlines }: ConnectionPool, clock: Clock) {
-    this.node = peer;
+  private constructor(exchange: Exchange, pool: ConnectionPool, clock: Clock) {
+    this.node = pool.peer;
     this.#exchange = exchange;
-    this.#deadlines = deadlines;
+    this.#pool = pool;
     this.#clock = clock;
     // The next piece may be minutes away: the client may be slow, or its upload may be queued behind many others.
     this.#stopKeepAlive = exchange.startKeepAlive();
@@ -64,7 +64,7 @@ export class RemoteSink implements BlobSink {
 
   async write(chunks: readonly Uint8Array[]): Promise<void> {
     invariant(!this.#commitStarted, () => `write to a blob on ${this.node} after its commit`);
-    const { progressMs } = this.#deadlines;
+    const { progressMs } = this.#pool.deadlines;
     await this.#exchange.withTimeout(progressMs, "stopped accepting bytes", this.#exchange.send(...chunks));
   }
 
@@ -73,28 +73,33 @@ export class RemoteSink implements BlobSink {
     this.#commitStarted = true;
     this.#stopKeepAlive();
     this.#exchange.end(encodeBlobInfo(info), checksum === undefined ? [] : [encodeChecksum(checksum)]);
-    const { commitMs, progressMs } = this.#deadlines;
-    const cancel = this.#clock.after(commitMs, () => this.#abandon("timed out syncing the blob"));
-    try {
-      const { args } = await this.#exchange.withTimeout(
-        progressMs,
-        "stopped responding",
-        this.#exchange.finalMessage,
-        true,
-      );
-      return decodeWriteSequence(this.node, args);
-    } finally {
-      cancel();
-    }
+    return await awaitCommit(this.#pool, this.#exchange, this.#clock);
   }
 
   async abort(): Promise<void> {
-    this.#abandon("the blob write was aborted");
-  }
-
-  #abandon(reason: string): void {
     this.#stopKeepAlive();
-    this.#exchange.abandon(unreachableError(`node ${this.node}`, reason));
+    this.#exchange.abandon(unreachableError(`node ${this.node}`, "the blob write was aborted"));
+  }
+}
+
+/** Waits until the peer has made a blob durable, once the call's last message is sent. */
+export async function awaitCommit(
+  { peer, deadlines }: ConnectionPool,
+  exchange: Exchange,
+  clock: Clock,
+): Promise<WriteSequence> {
+  const abandon = () => exchange.abandon(unreachableError(`node ${peer}`, "timed out syncing the blob"));
+  const cancel = clock.after(deadlines.commitMs, abandon);
+  try {
+    const { args } = await exchange.withTimeout(
+      deadlines.progressMs,
+      "stopped responding",
+      exchange.finalMessage,
+      true,
+    );
+    return decodeWriteSequence(peer, args);
+  } finally {
+    cancel();
   }
 }
 

@@ -13,7 +13,6 @@ export type StagedBlobs = readonly (WriteSequence | undefined)[];
 export interface BatcherOptions {
   /** The maximum blob bytes per request. A batch that exceeds it is sent alone. */
   readonly maxBytes: number;
-  /** Sends one request. */
   readonly send: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
 }
 

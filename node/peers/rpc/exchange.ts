@@ -235,7 +235,6 @@ export class Exchange {
     }
   }
 
-  /** Refuses the call. */
   refuse(refusal: Refusal): void {
     this.#options.connection.send(encodeMessage("refusal", this.#options.number, refusal), "urgent");
   }
