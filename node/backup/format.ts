@@ -36,14 +36,10 @@ export const checksumBytes = 4;
 export const maxPayloadBytes = 64 << 20;
 
 export type FrameKind = "header" | "rows" | "end";
-const kinds: Readonly<Record<FrameKind, number>> = { header: 1, rows: 2, end: 3 };
-
-export function kindCode(kind: FrameKind): number {
-  return kinds[kind];
-}
+export const kindCodes: Readonly<Record<FrameKind, number>> = { header: 1, rows: 2, end: 3 };
 
 export function kindOf(code: number): FrameKind | undefined {
-  return (Object.keys(kinds) as FrameKind[]).find((kind) => kinds[kind] === code);
+  return (Object.keys(kindCodes) as FrameKind[]).find((kind) => kindCodes[kind] === code);
 }
 
 export interface BackupHeader {

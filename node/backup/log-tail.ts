@@ -10,13 +10,9 @@ import { CommandIndex } from "../catalog/journal/command-index.ts";
 import { commandRing } from "../catalog/journal/ring.ts";
 import type { CatalogReader, Write } from "../catalog/model/types.ts";
 import { commandJournalRange, keyAfter, keyText } from "../catalog/tables/keys.ts";
+import type { Row } from "../catalog/tables/read-rows.ts";
 import type { Entry } from "../raft/types.ts";
 import type { LogStore } from "../storage/types.ts";
-
-interface Row {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
 
 const readBytes = 1 << 20;
 

@@ -1,10 +1,12 @@
 /** Streams a backup file (see `format.ts`) and verifies its checksums, row order, row count and catalog digest. */
 
 import { crc32 } from "node:zlib";
+import { ByteReader } from "../base/byte-reader.ts";
 import { hasCode } from "../base/errors.ts";
 import { DigestAccumulator, digestHex } from "../catalog/tables/digest.ts";
 import { keyText, levelKey, membersKey, metaKey } from "../catalog/tables/keys.ts";
 import { readMeta } from "../catalog/tables/meta.ts";
+import type { Row } from "../catalog/tables/read-rows.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import {
   type BackupHeader,
@@ -19,11 +21,7 @@ import {
   parseTrailer,
 } from "./format.ts";
 
-/** One row of the catalog. */
-export interface BackupRow {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
+export type BackupRow = Row;
 
 /**
  * Reads and verifies a whole backup, and passes its rows to `onRows` in batches, in key order. The rows can be trusted
@@ -35,7 +33,7 @@ export async function readBackup(
   bytes: AsyncIterable<Uint8Array>,
   onRows: (rows: readonly BackupRow[]) => Promise<void>,
 ): Promise<BackupHeader> {
-  const frames = new FrameReader(new ByteSource(bytes));
+  const frames = new FrameReader(new ByteReader(bytes));
   const verifier = new ContentVerifier(await frames.header());
   for (;;) {
     const { kind, payload } = await frames.next();
@@ -52,16 +50,15 @@ export async function readBackup(
 
 /** Splits the file into frames and verifies their checksums. */
 class FrameReader {
-  readonly #source: ByteSource;
+  readonly #source: ByteReader;
   #checksum = crc32(magic);
 
-  constructor(source: ByteSource) {
+  constructor(source: ByteReader) {
     this.#source = source;
   }
 
   async header(): Promise<BackupHeader> {
-    const start = await this.#source.take(magic.length);
-    if (start === undefined || !start.equals(magic))
+    if (!magic.equals(await this.#source.take(magic.length)))
       throw damagedBackupError("it does not begin like a backup of deposito");
     const { kind, payload } = await this.next();
     const header = kind === "header" ? parseHeader(payload) : undefined;
@@ -89,8 +86,8 @@ class FrameReader {
 
   async #take(sizeBytes: number): Promise<Buffer> {
     const bytes = await this.#source.take(sizeBytes);
-    if (bytes === undefined) throw damagedBackupError("it is not complete");
-    return bytes;
+    if (bytes.length < sizeBytes) throw damagedBackupError("it is not complete");
+    return Buffer.from(bytes); // a copy, because the rows outlive the next `take`
   }
 }
 
@@ -157,39 +154,4 @@ function decodeRows(payload: Buffer): readonly BackupRow[] {
     offset = valueEnd;
   }
   return rows;
-}
-
-/** Reads exact numbers of bytes from a stream of chunks. */
-export class ByteSource {
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #buffered: Buffer[] = [];
-  #bufferedBytes = 0;
-
-  constructor(bytes: AsyncIterable<Uint8Array>) {
-    this.#chunks = bytes[Symbol.asyncIterator]();
-  }
-
-  /** Returns exactly `sizeBytes` bytes, or undefined if the stream ends first. */
-  async take(sizeBytes: number): Promise<Buffer | undefined> {
-    while (this.#bufferedBytes < sizeBytes) if (!(await this.#pull())) return undefined;
-    const joined =
-      this.#buffered.length === 1 ? (this.#buffered[0] as Buffer) : Buffer.concat(this.#buffered, this.#bufferedBytes);
-    this.#buffered = sizeBytes < joined.length ? [joined.subarray(sizeBytes)] : [];
-    this.#bufferedBytes -= sizeBytes;
-    return joined.subarray(0, sizeBytes);
-  }
-
-  async isAtEnd(): Promise<boolean> {
-    while (this.#bufferedBytes === 0) if (!(await this.#pull())) return true;
-    return false;
-  }
-
-  async #pull(): Promise<boolean> {
-    const next = await this.#chunks.next();
-    if (next.done === true) return false;
-    const { buffer, byteOffset, byteLength } = next.value;
-    this.#buffered.push(Buffer.from(buffer, byteOffset, byteLength));
-    this.#bufferedBytes += byteLength;
-    return true;
-  }
 }

@@ -7,14 +7,10 @@ import { digestHex } from "../catalog/tables/digest.ts";
 import { allRowsRange } from "../catalog/tables/keys.ts";
 import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
 import { rangePages } from "../catalog/tables/range-pages.ts";
+import type { Row } from "../catalog/tables/read-rows.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../catalog/tables/totals.ts";
-import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
-
-interface Row {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
+import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCodes, magic } from "./format.ts";
 
 const framePayloadBytes = 1 << 20;
 const pageRows = 256;
@@ -58,7 +54,7 @@ function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
   let checksum = crc32(magic);
   return (kind, payload) => {
     const head = Buffer.alloc(frameHeaderBytes);
-    head.writeUInt8(kindCode(kind), 0);
+    head.writeUInt8(kindCodes[kind], 0);
     head.writeUInt32BE(payload.length, 1);
     checksum = crc32(payload, crc32(head, checksum));
     const tail = Buffer.alloc(4);

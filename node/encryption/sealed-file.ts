@@ -4,6 +4,7 @@
  */
 
 import type { KeyObject } from "node:crypto";
+import { ByteReader, type Chunks } from "../base/byte-reader.ts";
 import { totalLength } from "../base/chunks.ts";
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
@@ -12,7 +13,6 @@ import { allocateTransient, freeBuffer } from "../base/transient-buffers.ts";
 import { type Content, saltBytes } from "../catalog/model/seal.ts";
 import type { Seal } from "../catalog/model/types.ts";
 import { blockBytes, openBlock, sealBlock, sealedBlockBytes, tagBytes } from "../remote/format/blocks.ts";
-import { ByteReader, type Chunks } from "../remote/format/byte-reader.ts";
 import { sealedSize } from "../remote/format/sealed-blob.ts";
 import type { FileKey } from "./file-key.ts";
 import type { FileEncryption } from "./types.ts";

@@ -1,10 +1,10 @@
 /** A remote with its secrets unsealed: its store, and the operations that need its keys. */
 
+import type { Chunks } from "../base/byte-reader.ts";
 import type { Clock } from "../base/clock.ts";
 import { asExpectedError, DepositoError, hasCode } from "../base/errors.ts";
 import type { ClusterId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
-import type { Chunks } from "./format/byte-reader.ts";
 import { type Keyring, newestKey } from "./format/keyring.ts";
 import {
   type BlobIdentity,

@@ -12,10 +12,10 @@
  */
 
 import { hash } from "node:crypto";
+import { ByteReader } from "../base/byte-reader.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { ClusterId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
-import { ByteReader } from "./format/byte-reader.ts";
 import { decodeKeyring, encodeKeyring, type Keyring, type MasterKey, newestKey } from "./format/keyring.ts";
 import { openStream, sealStream } from "./format/sealed-stream.ts";
 import { listObjects, marksPrefix, ownerKey } from "./layout.ts";

@@ -9,11 +9,11 @@
 
 import { z } from "zod";
 import { damagedBackupError } from "../../backup/format.ts";
+import { ByteReader } from "../../base/byte-reader.ts";
 import { type DepositoError, hasCode } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { parseClusterId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
-import { ByteReader } from "../../remote/format/byte-reader.ts";
 import type { Keyring } from "../../remote/format/keyring.ts";
 import { openStream, sealStream } from "../../remote/format/sealed-stream.ts";
 import { backupsPrefix, listObjects } from "../../remote/layout.ts";

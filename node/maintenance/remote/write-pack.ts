@@ -6,10 +6,10 @@
  * Each attempt has a new object id, so two different byte strings never get one name.
  */
 
+import type { Chunks } from "../../base/byte-reader.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
-import type { Chunks } from "../../remote/format/byte-reader.ts";
 import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.ts";
 import { dataKey } from "../../remote/layout.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";

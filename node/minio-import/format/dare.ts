@@ -7,7 +7,7 @@
  */
 
 import { type CipherGCMTypes, createDecipheriv } from "node:crypto";
-import { ByteReader, type Chunks } from "../../remote/format/byte-reader.ts";
+import { ByteReader, type Chunks } from "../../base/byte-reader.ts";
 import { UnreadableError } from "../problems.ts";
 
 const headerBytes = 16;

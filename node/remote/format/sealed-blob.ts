@@ -7,13 +7,13 @@
  */
 
 import type { KeyObject } from "node:crypto";
+import { ByteReader, type Chunks } from "../../base/byte-reader.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { dataKey } from "../layout.ts";
 import type { ByteSpan, RemoteStore } from "../types.ts";
 import { blockBytes, deriveKey, openBlock, sealBlock, sealedBlockBytes, tagBytes } from "./blocks.ts";
-import { ByteReader, type Chunks } from "./byte-reader.ts";
 
 export interface BlobIdentity {
   readonly blobId: BlobId;

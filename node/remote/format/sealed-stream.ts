@@ -7,10 +7,10 @@
  * name, and does not open under another. The last block is the first that is not full.
  */
 
+import { ByteReader, type Chunks } from "../../base/byte-reader.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { blockBytes, deriveKey, openBlock, sealBlock, sealedBlockBytes } from "./blocks.ts";
-import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { type Keyring, newestKey } from "./keyring.ts";
 
 const format = 1;

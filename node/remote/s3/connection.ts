@@ -27,20 +27,15 @@ export interface S3Request {
   readonly body?: Uint8Array | string;
 }
 
-export interface S3Tuning {
-  /** The longest wait without progress. A store may assemble an upload for minutes before it answers a POST. */
-  readonly stallMs: Readonly<Record<S3Request["method"], number>>;
-  readonly maxAttempts: number;
-  /** The longest pause before the first retry. It doubles with each further one. */
-  readonly backoffMs: number;
-  /** No retry starts later than this after the first attempt. */
-  readonly retryForMs: number;
-}
+export type S3Tuning = Readonly<typeof defaultS3Tuning>;
 
-export const defaultS3Tuning: S3Tuning = {
+export const defaultS3Tuning = {
+  /** The longest wait without progress. A store may assemble an upload for minutes before it answers a POST. */
   stallMs: { GET: 10_000, PUT: 60_000, POST: 120_000, DELETE: 30_000 },
   maxAttempts: 4,
+  /** The longest pause before the first retry. It doubles with each further one. */
   backoffMs: 200,
+  /** No retry starts later than this after the first attempt. */
   retryForMs: 15_000,
 };
 

@@ -7,13 +7,13 @@
  * The key follows from the upload's id and the salt, and the block's number is the frame's offset in the plain bytes.
  */
 
+import { ByteReader } from "../../base/byte-reader.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { UploadId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { saltBytes } from "../../catalog/model/seal.ts";
 import type { FileKey } from "../../encryption/file-key.ts";
 import { blockBytes, openBlock, sealBlock, tagBytes } from "../../remote/format/blocks.ts";
-import { ByteReader } from "../../remote/format/byte-reader.ts";
 import type { OpenUpload, UploadFile } from "../../storage/uploads/upload-file.ts";
 import {
   type UploadInfo,
