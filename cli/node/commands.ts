@@ -96,7 +96,7 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions): Pr
 }
 
 function describeAccess({ header, access }: Pick<node.Restored, "header" | "access">): readonly string[] {
-  const { clients, keys, users, publishedFolders, publicNames } = access;
+  const { clients, keys, users, publishedFolders, publicNames, webhookNames } = access;
   const more = publishedFolders > publicNames.length ? ", …" : "";
   const names = publishedFolders === 0 ? "" : ` (${publicNames.join(", ")}${more})`;
   return [
@@ -107,6 +107,9 @@ function describeAccess({ header, access }: Pick<node.Restored, "header" | "acce
     `  users: ${users}; deposito user ls`,
     `  published folders: ${publishedFolders}${names}; deposito publish`,
     "folder rules and locks are as they were too, so expiry pauses for 7 days after the start. Review deposito rule ls",
+    ...(webhookNames.length === 0
+      ? []
+      : [`webhooks send nothing until you run deposito webhook resume for each: ${webhookNames.join(", ")}`]),
   ];
 }
 

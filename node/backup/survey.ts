@@ -1,5 +1,6 @@
 /** Collects, while a backup is read, what a restore must know or tell: its members, its lineage, its keys, and who has access. */
 
+import { readWebhooks } from "../catalog/events/webhooks.ts";
 import { decodeFolder } from "../catalog/folders/folder.ts";
 import type { CatalogView, MemberRecord } from "../catalog/model/types.ts";
 import { decodeAccessKey } from "../catalog/tables/access-keys.ts";
@@ -11,7 +12,7 @@ import { decodePublications, type PublicationSettings } from "../catalog/tables/
 import { readMembers } from "../catalog/tables/read-rows.ts";
 import type { BackupRow } from "./read.ts";
 
-/** The credentials and publications that a restore makes valid. */
+/** The credentials, publications and webhooks that a restore brings back. */
 export interface Access {
   clients: number;
   /** Without the root key. Service accounts count as keys. */
@@ -20,12 +21,13 @@ export interface Access {
   publishedFolders: number;
   /** The first few of those. */
   readonly publicNames: string[];
+  readonly webhookNames: string[];
 }
 
 const maxPublicNames = 10;
 
 export class BackupSurvey {
-  readonly access: Access = { clients: 0, keys: 0, users: 0, publishedFolders: 0, publicNames: [] };
+  readonly access: Access = { clients: 0, keys: 0, users: 0, publishedFolders: 0, publicNames: [], webhookNames: [] };
   readonly #rows = new Map<string, Uint8Array>();
   readonly #view: CatalogView = { get: (key) => this.#rows.get(keyText(key)) };
 
@@ -35,6 +37,7 @@ export class BackupSurvey {
       const [kind] = key;
       if (kind === table.members || kind === table.ancestors || kind === table.meta || kind === table.clusterKeys)
         this.#rows.set(keyText(key), value);
+      else if (kind === table.webhooks) this.#addWebhooks(value);
       else if (kind === table.client) this.access.clients += 1;
       else if (kind === table.accessKey) this.#addKey({ key, value });
       else if (kind === table.folder) this.#addPublication(decodeFolder(textAfterClient(key), value).publication);
@@ -57,6 +60,10 @@ export class BackupSurvey {
   #addKey({ key, value }: BackupRow): void {
     const { isUser, isRoot } = decodeAccessKey(parseAccessKeyKey(key), value);
     if (isRoot !== true) this.access[isUser === true ? "users" : "keys"] += 1;
+  }
+
+  #addWebhooks(value: Uint8Array): void {
+    for (const { name } of readWebhooks({ get: () => value })) this.access.webhookNames.push(name);
   }
 
   #addPublication(publication: PublicationSettings | undefined): void {

@@ -15,7 +15,8 @@ useCheapScrypt();
 
 test("Server recovery: the commands back up a running server and restore it, by its directory alone", async (t) => {
   const server = await InProcessServer.create(t);
-  await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files,site:download" });
+  const webhook = { MINIO_NOTIFY_WEBHOOK_ENABLE_thumbs: "on", MINIO_NOTIFY_WEBHOOK_ENDPOINT_thumbs: server.apiUrl };
+  await server.start({ ...rootVariables(), ...webhook, DEPOSITO_BUCKETS: "files,site:download" });
   await server.s3("PUT", "/files/a", { body: "bytes" });
   await server.client().addKey({ can: "read" });
   const file = join(temporaryFolder(t), "backup");
@@ -35,6 +36,7 @@ test("Server recovery: the commands back up a running server and restore it, by 
     /^warning: .* holds newer metadata: the backup lacks 1 of its changes.*\nwarning: .* is saved/,
   );
   assert.match(restored.stdout, /public again.*clients: 1;.*keys: 1;.*users: 0;.*published folders: 1 \(site\)/s);
+  assert.match(restored.stdout, /^note: webhooks send nothing .*deposito webhook resume.*: thumbs$/m);
   assert.deepEqual(await server.buckets(), ["files", "site"]);
   assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
   await server.stop();
