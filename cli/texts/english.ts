@@ -43,8 +43,9 @@ export const english = {
   wouldCopy: (size: string, nodes: string) => `would copy ${size} to ${nodes}`,
   wouldFree: (size: string, nodes: string) => `would free ${size} on ${nodes}`,
   wouldChangeNothing: "would change nothing",
-  watching: (endpoint: string) => `watching through ${endpoint}; press Ctrl-C to stop`,
-  changesMissed: (endpoint: string) => `the connection to ${endpoint} ended: changes are missed until the next one`,
+  watching: (folder: string, endpoint: string) =>
+    `watching the folder ${folder} through ${endpoint}; press Ctrl-C to stop`,
+  changesMissed: (endpoint: string) => `the connection to ${endpoint} ended: changes are missed until it is back`,
   quotaUsed: (used: string, quota: string) => `${used} of the ${quota} quota used`,
   usedByS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
   overQuotaHint:

@@ -41,8 +41,8 @@ export const portuguese: Texts = {
   wouldCopy: (size, nodes) => `copiaria ${size} para ${nodes}`,
   wouldFree: (size, nodes) => `liberaria ${size} em ${nodes}`,
   wouldChangeNothing: "não mudaria nada",
-  watching: (endpoint) => `acompanhando por ${endpoint}; pressione Ctrl-C para parar`,
-  changesMissed: (endpoint) => `a conexão com ${endpoint} terminou: as alterações não aparecem até a próxima`,
+  watching: (folder, endpoint) => `acompanhando a pasta ${folder} por ${endpoint}; pressione Ctrl-C para parar`,
+  changesMissed: (endpoint) => `a conexão com ${endpoint} terminou: as alterações não aparecem até que ela volte`,
   quotaUsed: (used, quota) => `${used} da cota de ${quota} em uso`,
   usedByS3Versions: (size) => `${size} por versões não atuais do S3`,
   overQuotaHint:

@@ -19,7 +19,8 @@ const en = {
   states: { ok: "ok", paused: "paused", stopped: "paused", full: "full", failing: "failing", behind: "behind" },
   stopped: (name: string) =>
     `The webhook ${name} is paused, because this store was restored or copied. If no other store sends its events, run “deposito webhook resume ${name}”.`,
-  full: (name: string) => `The backlog of the webhook ${name} is full, so its new events are dropped.`,
+  full: (name: string) =>
+    `The backlog of the webhook ${name} is full, so its new events are dropped. Let it catch up, or repeat “deposito webhook add” with a higher --limit.`,
   failing: (name: string) => `The webhook ${name} is failing. Its events wait, and are sent again.`,
   behind: (name: string) => `Events for the webhook ${name} have waited for over a minute.`,
 };
@@ -39,7 +40,8 @@ const pt: WebhookLabels = {
   states: { ok: "ok", paused: "pausado", stopped: "pausado", full: "cheio", failing: "falhando", behind: "atrasado" },
   stopped: (name) =>
     `O webhook ${name} está pausado, porque este armazenamento foi restaurado ou copiado. Se nenhum outro envia os eventos dele, execute “deposito webhook resume ${name}”.`,
-  full: (name) => `A fila do webhook ${name} está cheia, então os novos eventos dele são descartados.`,
+  full: (name) =>
+    `A fila do webhook ${name} está cheia, então os novos eventos dele são descartados. Deixe a fila esvaziar, ou repita “deposito webhook add” com um --limit maior.`,
   failing: (name) => `O webhook ${name} está falhando. Os eventos dele aguardam e são reenviados.`,
   behind: (name) => `Há eventos esperando pelo webhook ${name} há mais de um minuto.`,
 };

@@ -20,8 +20,9 @@ export function addWatch(program: Command): void {
 
 async function watch(session: Session, folder: string): Promise<void> {
   const { output, signal } = session;
-  for await (const item of session.client().watch({ prefix: toFolderPrefix(folder), signal })) {
-    if (item.type === "connected") output.note(output.texts.watching(item.endpoint));
+  const prefix = toFolderPrefix(folder);
+  for await (const item of session.client().watch({ prefix, signal })) {
+    if (item.type === "connected") output.note(output.texts.watching(prefix || "/", item.endpoint));
     if (item.type === "disconnected")
       output.warning({ warning: "changes-missed", endpoint: item.endpoint }, output.texts.changesMissed(item.endpoint));
     if (item.type === "change") {

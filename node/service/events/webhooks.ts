@@ -83,7 +83,11 @@ export function webhookOperations(options: ServiceOptions): WebhookOperations {
         failure = "",
         tookMs,
       } = await postInTime(options, { ...target, body }, { deadlineMs: testDeadlineMs });
-      if (status === undefined) throw new DepositoError("webhook-unusable", failure);
+      if (status === undefined)
+        throw new DepositoError(
+          "webhook-unusable",
+          `${failure}; check that the target runs, and that this node can reach its URL`,
+        );
       return { status, tookMs: Math.round(tookMs) };
     },
   };

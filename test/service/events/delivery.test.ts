@@ -134,7 +134,7 @@ test("a test event reports the target's status, or why there is none", async (t)
   target.statusOf = () => 401;
   assert.equal((await webhooks.test("hook")).status, 401);
   target.statusOf = () => Promise.reject(new Error("connect ECONNREFUSED"));
-  await assert.rejects(webhooks.test("hook"), { code: "webhook-unusable", message: /ECONNREFUSED/ });
+  await assert.rejects(webhooks.test("hook"), { code: "webhook-unusable", message: /ECONNREFUSED; check that/ });
 });
 
 test("a resealed token does not replace a newer one", async (t) => {

@@ -15,6 +15,7 @@ test("Command line: watch prints a folder's changes, warns of a gap, and fails o
   api.server.closeAllConnections();
   const { code, stdout, stderr } = await ended;
   assert.match(stdout, /^\d{4}-\S+Z {2}ObjectCreated:Put {2}photos\/a\n$/);
+  assert.match(stderr, /^watching the folder photos\/ through/);
   assert.match(stderr, /^warning: .* changes are missed/m);
   assert.equal(code, 4);
 });
