@@ -19,14 +19,24 @@ const maxInFlight = 64;
 export const restMs = 1000;
 /** With the deadline of a request, this stays below a minute. */
 const retries = { firstMs: 1000, maxMs: 20_000 };
-const refusedForMs = 10 * 60_000;
+const dayMs = 24 * 3_600_000;
 /** One would do for a steady target. One that is going down or coming up accepts some events and fails others. */
 const minProofs = 3;
-/** An overloaded target also accepts some events and fails others. Against that, only a long run is evidence. */
-const minWeakProofs = 1000;
-const blamedForMs = 24 * 3_600_000;
 /** These tell of the address, the token or the target's state, as redirects do. Other statuses blame the record. */
 const targetStatuses: ReadonlySet<number> = new Set([401, 403, 404, 405, 408, 429, 502, 503, 504]);
+
+function blamesRecord(status: number | undefined): boolean {
+  return status !== undefined && status >= 400 && !targetStatuses.has(status);
+}
+
+/**
+ * How long an event may keep failing while the target accepts others. An overloaded target also does that, but it says
+ * so with 429, with a 5xx status or with silence, and not with a status that calls the request wrong.
+ */
+function patienceFor(status: number | undefined): number {
+  if (status === 429) return Number.POSITIVE_INFINITY;
+  return blamesRecord(status) && Number(status) < 500 ? 10 * 60_000 : dayMs;
+}
 
 interface Lane {
   readonly name: string;
@@ -38,11 +48,10 @@ interface Lane {
 interface Failing {
   count: number;
   lastMs: number;
-  /** How often the target has accepted another event between two failures of this one. */
-  weakProofs: number;
-  /** The latest run of those in which it blamed this event and accepted none that had failed, and when that began. */
+  /** How often the target has accepted another event between two failures of this one. A new patience restarts it. */
   proofs: number;
   firstProofMs: number;
+  patienceMs: number;
 }
 
 export interface Attempt {
@@ -66,8 +75,6 @@ export class SendQueue {
   #nextScanMs = Number.NEGATIVE_INFINITY;
   /** When the latest of the accepted requests began. */
   #acceptedMs = Number.NEGATIVE_INFINITY;
-  /** When an event that had failed was last accepted. */
-  #curedMs = Number.NEGATIVE_INFINITY;
   /** Since when every answer has blamed a record. */
   #blamedSinceMs: number | undefined;
 
@@ -118,7 +125,6 @@ export class SendQueue {
       // A target that serves one request at a time must not be given more than it can answer within the deadline.
       this.#setLimit(this.#limit + (tookMs < postDeadlineMs / 6 ? 1 : -1));
       this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
-      if (attempt.lane.failing !== undefined) this.#curedMs = nowMs;
       // A retry that always followed an accepted request would always meet a rate limit, and seem refused.
       if (attempt.lane.failing !== undefined || !this.#restsOnlyRetries) this.#restUntilMs = nowMs;
       this.#blamedSinceMs = undefined;
@@ -126,7 +132,7 @@ export class SendQueue {
       return "delivered";
     }
     const { lane, sequence } = attempt;
-    const isBlamed = status !== undefined && status >= 400 && !targetStatuses.has(status);
+    const isBlamed = blamesRecord(status);
     // A run of bad records says nothing about the target, and must not slow the good ones behind it.
     if (!isBlamed || lane.failing !== undefined) {
       if (this.#limit === minInFlight) this.#restUntilMs = nowMs + restMs;
@@ -135,15 +141,14 @@ export class SendQueue {
     }
     this.#blamedSinceMs = isBlamed ? (this.#blamedSinceMs ?? nowMs) : undefined;
     this.#blamed[isBlamed ? "add" : "delete"](lane);
-    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, weakProofs: 0, proofs: 0, firstProofMs: nowMs });
-    const isProof = this.#acceptedMs >= failing.lastMs && status !== 429;
-    if (isProof) failing.weakProofs += 1;
-    if (!isBlamed || this.#curedMs >= failing.lastMs) failing.proofs = 0;
-    else if (isProof && ++failing.proofs === 1) failing.firstProofMs = nowMs;
-    const isRefused =
-      failing.weakProofs >= minWeakProofs ||
-      (isProof && failing.proofs >= minProofs && nowMs - failing.firstProofMs >= refusedForMs);
-    if (isRefused || (nowMs - (this.#blamedSinceMs ?? nowMs) >= blamedForMs && sequence === this.oldestSequence())) {
+    const patienceMs = patienceFor(status);
+    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, proofs: 0, firstProofMs: nowMs, patienceMs });
+    if (patienceMs !== failing.patienceMs) failing.proofs = 0;
+    failing.patienceMs = patienceMs;
+    const isProof = this.#acceptedMs >= failing.lastMs;
+    if (isProof && ++failing.proofs === 1) failing.firstProofMs = nowMs;
+    const isRefused = isProof && failing.proofs >= minProofs && nowMs - failing.firstProofMs >= patienceMs;
+    if (isRefused || (nowMs - (this.#blamedSinceMs ?? nowMs) >= dayMs && sequence === this.oldestSequence())) {
       // So a target that refuses everything loses one event a day.
       this.#blamedSinceMs = undefined;
       this.drop(attempt);

@@ -103,15 +103,26 @@ for (const status of [429, 500, 503])
     assert.deepEqual([seen.delivered.length, seen.givenUp.length], [2000, 0]);
   });
 
-test("an event that always fails without being blamed is given up after a thousand others, unless with 429", () => {
+test("an event that hangs or crashes its target is given up after a day of others, and one that gets 429 never", () => {
   const { add, run, seen } = target();
-  add("hangs", "later");
-  for (const name of names(1010)) {
-    if (name === "990") assert.deepEqual(seen.givenUp, []);
+  const statuses: Record<string, number | undefined> = { hangs: undefined, crashes: 500, later: 429 };
+  add(...Object.keys(statuses));
+  for (const name of names(27)) {
+    if (name === "24") assert.deepEqual(seen.givenUp, []);
     add(name);
-    run(minute, (each) => (each === "hangs" ? undefined : each === "later" ? 429 : 200));
+    run(hour, (each) => (each in statuses ? statuses[each] : 200), 10_000);
   }
-  assert.deepEqual(seen.givenUp, [1]);
+  assert.deepEqual(seen.givenUp.toSorted(), [1, 2]);
+});
+
+test("one 400 after an hour of 500 does not give an event up", () => {
+  const { add, run, seen } = target();
+  add("bad");
+  for (const name of names(61)) {
+    add(name);
+    run(minute, (each) => (each !== "bad" ? 200 : name === "60" ? 400 : 500));
+  }
+  assert.deepEqual(seen.givenUp, []);
 });
 
 test("refused records neither fill the window nor slow the events behind them", () => {
