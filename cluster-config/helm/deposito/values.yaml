@@ -1,7 +1,7 @@
 # The chart's settings, with their defaults. docs/kubernetes.md explains how to use them. Unknown keys are refused.
 
-# The number of pods. One pod has no redundancy, and three survive the loss of one. Before you lower this number, run
-# `deposito node remove` for each pod that will go.
+# The number of pods. One pod has no redundancy, and three survive the loss of one. Avoid two: a write then needs both.
+# Before you lower this number, run `deposito node remove` for each pod that will go.
 replicas: 3
 
 image:
