@@ -1,0 +1,138 @@
+/** What the manual's shell examples need around them. A block is named by the text with which it starts. */
+
+/** A page that is not listed runs all its blocks against one fresh server. */
+export interface Page {
+  /** The page starts its server itself. */
+  readonly startsServer?: true;
+  /** Names that the reader has to replace. */
+  readonly placeholders?: Readonly<Record<string, string>>;
+  /** What the text around a block assumes, or asks the reader to do first. */
+  readonly before?: Readonly<Record<string, string>>;
+  /** Checks that a block did what the page says. */
+  readonly after?: Readonly<Record<string, string>>;
+  /** The test that reads a block from the page and runs it. */
+  readonly runBy?: Readonly<Record<string, string>>;
+  /** Why a block cannot run in a test. */
+  readonly cannotRun?: Readonly<Record<string, string>>;
+}
+
+const cat = "mkdir -p photos && echo miaow > photos/cat.jpg";
+const storedCat = `${cat}; deposito put photos/`;
+const alias = (name: string) =>
+  `mc alias set ${name} http://127.0.0.1:9000 "$DEPOSITO_ROOT_USER" "$DEPOSITO_ROOT_PASSWORD"`;
+const remote = "DEPOSITO_BUCKETS=bucket start 1 server /mnt/remote";
+const rclone = "test/cluster/rclone-backup.test.ts";
+const peers = [0, 1, 2].map((each) => `"http://127.0.0.1:$(port ${each} 0)$HOME/mnt/${each}"`).join(" ");
+
+export const pages: Readonly<Record<string, Page>> = {
+  "README.md": {
+    startsServer: true,
+    placeholders: {
+      ":4001": ":$(port 0 1)",
+      ":4002": ":$(port 1 1)",
+      // `npm run packed` builds and installs the package.
+      "npm run build && npm install --global .": "",
+    },
+    before: {
+      "C=$(node": "echo read me > README.md",
+      "npm run build": "stop 0; unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD; export DEPOSITO_SERVER_DIR=",
+      "deposito login": `${cat}
+        printed() { sed -En "s/^ *$1 +([^ ]+).*/\\1/p" server-0.log; }
+        export DEPOSITO_CLIENT_ID=$(printed "Root user") DEPOSITO_CLIENT_SECRET=$(printed "Root password")`,
+    },
+    after: { "deposito login": "holds photos/cat.jpg miaow" },
+  },
+  "docs/backup.md": {
+    before: { "export AWS": remote },
+    after: { "deposito backup": "[ -s metadata.backup ]" },
+    runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
+  },
+  "docs/command-line.md": {
+    after: { "deposito rule": "holds photos/cat.jpg miaow" },
+  },
+  "docs/configuration.md": {
+    startsServer: true,
+    placeholders: { "10.0.0.": "127.0.0." },
+    after: { "deposito init": "[ -s deposito-cluster/deposito@.service ]" },
+    cannotRun: { "#!/bin/sh": "certbot runs it, as root", useradd: "it needs root and systemd" },
+  },
+  "docs/disks.md": {
+    startsServer: true,
+    placeholders: { "b-3fa91c": '"$old"' },
+    before: {
+      "deposito server": "export DEPOSITO_SERVER_DIR=/mnt/a",
+      mkdir: `eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'
+        old=$(node_id /mnt/b); stop 0; rm -r /mnt/b; mkdir /mnt/b; deposito server /mnt/a /mnt/b /mnt/c`,
+      "deposito backup": `stop 0; rm -r /mnt/a /mnt/b; deposito server /mnt/a /mnt/b
+        eventually status_is '.nodes | length == 2'; ${storedCat} --replicas 2
+        stop 0; rm -r /mnt/a; export DEPOSITO_SERVER_DIR=/mnt/b`,
+    },
+    after: { "deposito backup": "holds photos/cat.jpg miaow" },
+  },
+  "docs/encryption.md": {
+    startsServer: true,
+    before: { "deposito rule": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}` },
+  },
+  "docs/events.md": {
+    before: { "deposito webhook": `echo a-token > token.txt; ${alias("store")}; mc mb store/photos` },
+  },
+  "docs/from-minio.md": {
+    startsServer: true,
+    placeholders: { "old:9000": "127.0.0.1:$(port 1 0)", "minio:9000": "127.0.0.1:9000" },
+    before: {
+      "mc alias": `export DEPOSITO_ROOT_USER=my-app DEPOSITO_ROOT_PASSWORD=my-password
+        start 1 server /mnt/old; DEPOSITO_SERVER_DIR=/mnt/old; ${storedCat}
+        DEPOSITO_SERVER_DIR=/data; deposito server /data`,
+    },
+    after: { "mc alias": "holds photos/cat.jpg miaow" },
+  },
+  "docs/http-api.md": {
+    after: { "tar -c": "holds backup/photos/cat.jpg miaow; [ -s photos.zip ]" },
+  },
+  "docs/kubernetes.md": { cannotRun: { helm: "it needs Kubernetes; test/helm/ installs the chart" } },
+  "docs/nodes.md": { placeholders: { n4: '"$(node_id /data)"' } },
+  "docs/programs.md": { runBy: { "send()": "test/cluster/manual-examples.test.ts" } },
+  "docs/public-files.md": {
+    before: { "deposito publish": storedCat },
+    after: { "deposito publish": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]' },
+  },
+  "docs/recovery.md": {
+    before: { "deposito backup": `${storedCat}; stop 0` },
+    after: { "deposito restore": "deposito server /data; holds photos/cat.jpg miaow" },
+  },
+  "docs/remotes.md": {
+    // The page asks for this if the backup is less than a day old.
+    placeholders: { "--recovery-key-file": "--take-over --recovery-key-file" },
+    before: {
+      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito remote": `${remote}; ${storedCat}`,
+      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito restore": `
+        deposito remote add offsite https://s3.example.com/bucket/prefix --json | jq -r .recoveryKey > key.txt
+        deposito remote backup offsite; stop 0; rm -r /data`,
+    },
+    after: { "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito restore": "deposito stat photos/cat.jpg" },
+  },
+  "docs/s3.md": {
+    before: { restic: "export RESTIC_PASSWORD=of-the-repository" },
+  },
+  "docs/secrets.md": {
+    before: { "aws sts": "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… AWS_DEFAULT_REGION=us-east-1" },
+  },
+  "docs/server.md": {
+    startsServer: true,
+    after: { export: "curl -s http://127.0.0.1:9000/site" },
+  },
+  "docs/three-machines.md": {
+    startsServer: true,
+    placeholders: { "'http://10.0.0.{1...3}:9000/data'": peers, "10.0.0.1": "127.0.0.1" },
+    before: {
+      export: `export DEPOSITO_SERVER_DIR=; for each in 1 2; do launch $each server ${peers}; done`,
+      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
+    },
+    after: { "deposito login": "eventually status_is '.nodes | length == 3'" },
+    cannotRun: { "tar -xzf": "it installs a release's archive, as root" },
+  },
+  "docs/upgrade.md": {
+    placeholders: { "deposito-$pod": '"$(node_id /data)"' },
+    cannotRun: { "docker compose exec": "it needs Docker", "docker compose up": "it needs Docker" },
+  },
+};

@@ -1,0 +1,77 @@
+# The shell in which a page's examples run. It expects NODE, MAIN, REPOSITORY, PROGRAMS, REAL_PATH and FIRST_PORT.
+set -eE -o pipefail
+trap 'echo "failed with code $?: $BASH_COMMAND" >&2' ERR
+
+# Only these programs can be found, so that a new example cannot run `docker` or `useradd` on the tester's machine.
+PATH=/nonexistent/bin
+for program in $PROGRAMS; do
+  eval "$program() { PATH=\$REAL_PATH command $program \"\$@\"; }"
+done
+
+# Each stand-in for a machine has eight ports: for S3, for the console, and for the peers of up to six disks.
+port() { echo $((FIRST_PORT + 8 * $1 + $2)); }
+
+declare -a servers
+
+# launch MACHINE ARGUMENT…: starts `deposito server` or `deposito lend`, and keeps its output in server-MACHINE.log.
+launch() {
+  local machine=$1
+  shift
+  "$NODE" "$MAIN" "$@" --address "127.0.0.1:$(port "$machine" 0)" --console-address "127.0.0.1:$(port "$machine" 1)" \
+    --peer-address "127.0.0.1:$(port "$machine" 2)" >"$HOME/server-$machine.log" 2>&1 &
+  servers[machine]=$!
+}
+
+# start MACHINE ARGUMENT…: launches a server, and returns when it serves.
+start() {
+  launch "$@"
+  until curl -so /dev/null "http://127.0.0.1:$(port "$1" 1)/readyz" &&
+    curl -so /dev/null "http://127.0.0.1:$(port "$1" 0)/minio/health/live"; do
+    kill -0 "${servers[$1]}"
+    sleep 0.2
+  done
+}
+
+stop() {
+  kill "${servers[$1]}"
+  wait "${servers[$1]}"
+}
+
+# A reader leaves a command that does not end in its terminal, and goes on in another.
+deposito() {
+  case "$*" in
+    server\ *) start 0 "$@" ;;
+    lend\ *) start 2 "$@" ;;
+    *--watch*) read -r _ < <("$NODE" "$MAIN" "$@") ;;
+    *) "$NODE" "$MAIN" "$@" ;;
+  esac
+}
+
+node() { "$NODE" "$@"; }
+
+# Only `npm start`, with the nodes of its configuration on the ports of machines 0 to 2, and without the install.
+npm() {
+  [ "$*" = start ]
+  mkdir data
+  : >npm.log
+  jq --argjson first "$FIRST_PORT" '.nodes |= [to_entries[] | ($first + 8 * .key) as $port | .value
+    | .s3.port = $port | .api.port = $port + 1 | .peer.port = $port + 2]' \
+    "$REPOSITORY/cluster-config/three-nodes.json" >data/cluster.json
+  "$NODE" "$REPOSITORY/scripts/start.ts" --data data >npm.log 2>&1 &
+  servers[0]=$!
+  until [[ $(<npm.log) == *Ctrl-C* ]]; do
+    kill -0 $!
+    sleep 0.2
+  done
+}
+
+node_id() { jq -r .nodeId "$1/.deposito/server.json"; }
+
+# Waits for the cluster's background work to make a command succeed.
+eventually() { until "$@" >/dev/null 2>&1; do sleep 0.5; done; }
+
+# status_is FILTER: whether jq's filter holds for the cluster's status.
+status_is() { deposito status --json | jq -e "$1"; }
+
+# holds NAME TEXT: whether the stored file has this content.
+holds() { [ "$(deposito cat "$1")" = "$2" ]; }
