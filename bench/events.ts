@@ -108,8 +108,10 @@ async function measureRates(): Promise<void> {
     const round: Round = { ...outcome, cpuMs: cpuMs / outcome.requests, peakBytes };
     return { ...round, written: outcome.requests, waiting, lagMs };
   };
-  // Warms the nodes up.
-  for (const bucket of Object.values(buckets)) await measure(bucket, 64);
+  // A node compiles its code during its first several thousand writes.
+  for (const bucket of Object.values(buckets))
+    await store.write(bucket, { clients: 64, seconds: 60, maxRequests: 5000 });
+  await store.drain();
   const results = [];
   const lags = ["| | events | waiting at the last write | the last one arrives after |", "| --- | --- | --- | --- |"];
   for (const clients of [1, 64]) {

@@ -54,7 +54,7 @@ export async function* followCluster(
   signal?: AbortSignal,
   changesUnder?: string,
 ): AsyncGenerator<WatchEvent> {
-  const query = changesUnder === undefined ? "" : `?${new URLSearchParams({ changes: changesUnder })}`;
+  const query = changesUnder === undefined ? "" : `?${new URLSearchParams({ changes: changesUnder }).toString()}`;
   const isAborted = () => signal?.aborted === true;
   let wasConnected = false;
   while (!isAborted()) {

@@ -21,7 +21,9 @@ export interface CopiedDirectory {
 export async function findCopiedDirectory(options: StateFileOptions): Promise<CopiedDirectory | undefined> {
   const { dataDir, disk, logger } = options;
   const { lock, place: path } = layoutOf(dataDir);
-  const warn = (error: unknown) => void logger.warn({ path, error: String(error) }, "a file is unusable");
+  const warn = (error: unknown): undefined => {
+    logger.warn({ path, error: String(error) }, "a file is unusable");
+  };
   const here = await disk.placeOf?.(lock).catch(warn);
   if (here === undefined) return undefined;
   const known = await readCheckedJson(disk, path, placeSchema).catch(warn);

@@ -46,8 +46,6 @@ export interface ServiceAccount {
 }
 
 /** A user manages its own, and a key with full access all. `Service.removeKey` removes a service account. */
-export type ServiceAccountOperations = ReturnType<typeof serviceAccountOperations>;
-
 export function serviceAccountOperations(options: ServiceOptions & KeySecretOptions & ListingOptions) {
   const { catalog } = options.replication;
   return {

@@ -30,7 +30,7 @@ export function createHttpPost(): PostEvent {
       let request: { abort(reason: Error): void } | undefined;
       let status = 0;
       let responseBytes = 0;
-      const end = (error?: Error) => (status >= 200 ? resolve({ status }) : reject(error));
+      const end = (error?: unknown) => (status >= 200 ? resolve({ status }) : reject(error));
       signal.addEventListener("abort", () => {
         request?.abort(signal.reason);
         end(signal.reason);

@@ -21,8 +21,6 @@ import { listS3Versions, type S3VersionsRequest } from "./s3-list.ts";
 import { type RemoveVersionsRequest, removeS3Versions } from "./s3-remove.ts";
 
 /** Rights on a file are also rights on its versions. A policy names the two apart. */
-export type S3VersionOperations = ReturnType<typeof s3VersionOperations>;
-
 export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
   const source = historySourceOf(options);
   const { catalog } = source;

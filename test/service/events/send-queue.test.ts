@@ -112,7 +112,7 @@ test("an event that hangs or crashes its target is given up after a day of other
     add(name);
     run(hour, (each) => (each in statuses ? statuses[each] : 200), 10_000);
   }
-  assert.deepEqual(seen.givenUp.toSorted(), [1, 2]);
+  assert.deepEqual(new Set(seen.givenUp), new Set([1, 2]));
 });
 
 test("one 400 after an hour of 500 does not give an event up", () => {

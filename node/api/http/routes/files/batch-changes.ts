@@ -3,7 +3,7 @@
  * and the response has one result per change.
  */
 
-import { z } from "zod";
+import type { z } from "zod";
 import {
   type ChangeResult,
   type ChangesResponse,

@@ -117,7 +117,7 @@ test("Listening: a stream follows the current files, as a mirror does, and has n
     body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
   });
   const pathAfter = async (line: string, body = "") =>
-    `/kept/a?versionId=${(await owner(line, { body })).headers["x-amz-version-id"]}`;
+    `/kept/a?versionId=${String((await owner(line, { body })).headers["x-amz-version-id"])}`;
   const [oldest, older] = [await pathAfter("PUT /kept/a", "1"), await pathAfter("PUT /kept/a", "22")];
   const [newest, marker] = [await pathAfter("PUT /kept/a", "333"), await pathAfter("DELETE /kept/a")];
   await setPolicy({ Effect: "Allow", Resource: "arn:aws:s3:::*", Action: ["s3:ListBucket", "s3:Listen*"] });
