@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, globSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { closeSync, globSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
@@ -138,7 +138,7 @@ async function runInNewHome(t: TestContext, script: string): Promise<{ code: unk
   closeSync(log);
   const group = {
     killAll: () => void spawnSync("/bin/bash", ["-c", `kill -KILL -- -${shell.pid}`]),
-    removeFolder() {},
+    removeFolder: () => rmSync(home, { recursive: true, force: true }),
   };
   cleanUpOnExit(group);
   const [code] = await once(shell, "exit");
