@@ -178,20 +178,26 @@ export class EncryptingClient {
       });
     };
     const response = await send();
-    return random.happens(0.3) ? await send() : response;
+    if (random.happens(0.3)) return await send();
+    // Files seldom stay plain until a random copy picks them.
+    if (expected !== undefined || response.type !== "done") return response;
+    return await client.call((service, grant) => this.#copy(service, grant, name, random.pick(names)));
   }
 
-  /** Copies the blob as it is stored. A plain one is encrypted on the way if a rule asks for that. */
+  /** Copies the blob as it is stored. A plain one is encrypted on the way if a rule or the request asks for that. */
   async #copy(service: Service, grant: Grant, from: FileName, name: FileName): Promise<void> {
     const { record: source, readBlob } = await service.retrieve(grant, from);
     const { seal, sizeBytes, sha256 } = source.blob;
     async function* body() {
       for await (const chunk of readBlob({ start: 0, end: sizeBytes }, never)) yield copyTransient(chunk);
     }
+    // The log refuses a plain file where a rule applies, but only the coordinator knows what a request asked for.
+    const asks = seal === undefined && name === `${freeFolder}b`;
     const { record } = await service.deposit({
       grant,
       name,
       seal,
+      encryption: asks ? { kind: "s3", key: service.clusterKeys.current() } : undefined,
       copySource: source,
       body: body(),
       declaredBytes: sizeBytes,
@@ -202,7 +208,7 @@ export class EncryptingClient {
       sendContinue: () => undefined,
     });
     this.#assertHas(service, record, this.#note(service, source));
-    assertKind(record, seal?.kind ?? (name.startsWith(ruledFolder) ? "s3" : undefined));
+    assertKind(record, seal?.kind ?? (asks || name.startsWith(ruledFolder) ? "s3" : undefined));
     if (record.blob.seal) this.#world.coverage.count("encrypted files copied");
   }
 
