@@ -14,7 +14,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../client/index.ts";
 import { integerOption, readOptions } from "../scripts/options.ts";
 import { freePorts } from "../test/support/free-ports.ts";
-import { cpuSecondsOf } from "../test/support/process-stats.ts";
+import { cpuSecondsOf, peakMemoryBytes } from "../test/support/process-stats.ts";
 import { fetchWhenReady } from "./systems/system.ts";
 
 const usage = `node bench/starts.ts [--files COUNT …] [--minutes M]
@@ -49,6 +49,12 @@ class Store {
 
   get cpuSeconds(): number {
     return cpuSecondsOf(this.#child?.pid ?? 0);
+  }
+
+  /** The node's peak resident memory, and the space that its directory takes. */
+  sizes(): readonly string[] {
+    const diskKib = Number.parseInt(execFileSync("du", ["-sk", this.#folder], { encoding: "utf8" }), 10);
+    return [peakMemoryBytes(this.#child?.pid ?? 0) / 1024, diskKib].map((kib) => `${Math.round(kib / 1024)} MiB`);
   }
 
   /** Returns the seconds until the node is ready. */
@@ -96,6 +102,7 @@ function* smallFiles(count: number): Generator<{ readonly name: string; readonly
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 execFileSync(process.execPath, [join(root, "scripts", "build.ts")]);
 const stores: Store[] = [];
+const sizes = new Map<Store, readonly string[]>();
 for (const files of values.files) {
   const store = new Store(integerOption(usage, "files", files, { from: writers }) ?? 0, await freePorts(3));
   stores.push(store);
@@ -103,6 +110,7 @@ for (const files of values.files) {
   await store.fill(store.files);
   while (!(await store.isCounted())) await delay(1000);
   process.stderr.write(`${files} files took ${store.cpuSeconds} s of processor time\n`);
+  sizes.set(store, store.sizes());
   await store.stop("SIGTERM");
 }
 
@@ -126,10 +134,13 @@ const head = [
   "processor time until then",
   `until ${minutes} minutes later`,
   "ready after `kill -9`",
+  "peak memory while it was filled",
+  "disk",
 ];
-const lines = [...rows].map(([{ files }, row]) => [
-  files.toLocaleString("en-US"),
+const lines = [...rows].map(([store, row]) => [
+  store.files.toLocaleString("en-US"),
   ...row.map((seconds) => `${seconds.toFixed(1)} s`),
+  ...(sizes.get(store) ?? []),
 ]);
 for (const cells of [head, head.map(() => "---"), ...lines]) process.stdout.write(`| ${cells.join(" | ")} |\n`);
 process.exit();
