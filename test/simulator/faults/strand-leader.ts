@@ -19,9 +19,11 @@ export const strandLeader: Fault = {
     if (leader === undefined) return undefined;
     const { id, disk } = leader;
     const { timeline, hosts } = world;
-    const directions = directionsBetween([id], nodeIds(world));
+    const isStalled = random.happens(0.5);
+    // A stalled node cannot answer a probe, so only the new leader's very first entries can reach it during the stall.
+    const directions = directionsBetween([id], nodeIds(world)).filter(([from]) => from === id || !isStalled);
     for (const [from, to] of directions) hosts.links.cut(from, to);
-    if (random.happens(0.5)) disk.slowDown(random.between(500, 2000));
+    if (isStalled) disk.slowDown(random.between(500, 2000));
     for (let afterMs = requestIntervalMs; afterMs <= requestWindowMs; afterMs += requestIntervalMs)
       timeline.after(afterMs, () => void callNode(world, id, (service) => service.registerClient("stranded")));
     const healAfterMs = random.between(500, 1500);
