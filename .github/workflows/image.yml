@@ -21,7 +21,10 @@ jobs:
       - run: docker build --tag deposito:trial .
       - name: Store a file, stop cleanly, and read it in a new container
         run: |
-          start() { docker run --detach --name "$1" --volume data:/data deposito:trial; }
+          export DEPOSITO_ROOT_USER=trial DEPOSITO_ROOT_PASSWORD="$RANDOM-$RANDOM-password"
+          start() {
+            docker run --detach --name "$1" --volume data:/data --env DEPOSITO_ROOT_USER --env DEPOSITO_ROOT_PASSWORD deposito:trial
+          }
           start first
           .ci/try-server write docker exec first
           docker stop first

@@ -59,7 +59,7 @@ export async function findLocalFiles(
   { copyLinks = false, signal, onSkipped = raise, appPaths, onAppPath }: SearchOptions = {},
 ): Promise<LocalFile[]> {
   if (paths.length > 1 && paths.includes("-"))
-    throw new CommandError("usage", "standard input (-) cannot be combined with other paths");
+    throw new CommandError("usage", "standard input (-) cannot be combined with other paths: name it with --name");
   // The shell reuses the descriptor number of `<(…)`, so as a name it would let the next stream overwrite this one.
   const nameless = name === undefined ? paths.find((path) => path === "-" || /^\/dev\/fd\/\d+$/.test(path)) : undefined;
   if (nameless !== undefined)
