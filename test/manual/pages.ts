@@ -50,6 +50,9 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/command-line.md": {
     after: { "deposito rule": "holds photos/cat.jpg miaow" },
   },
+  "docs/comparison.md": {
+    cannotRun: { "node test/": "it needs a checkout of ceph/s3-tests" },
+  },
   "docs/configuration.md": {
     startsServer: true,
     placeholders: { "10.0.0.": "127.0.0." },
