@@ -3,6 +3,7 @@
  * stdout.
  */
 
+import { faultNames } from "../faults/fault-names.ts";
 import type { Detection } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
@@ -17,6 +18,7 @@ const { runSeed } = await import("../run-seed.ts");
 if (!isApplied()) throw new Error(`the simulator does not load every file that "${name}" changes`);
 
 const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, fault, durationMs } = mutant;
+const otherFaults = mutant.isOnlyFault ? faultNames.filter((each) => each !== fault) : [];
 let found: Detection | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
@@ -28,7 +30,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     restores,
     remotes: mutant.remotes ?? false,
     fork: mutant.fork,
-    without: mutant.fork === undefined ? ["fork"] : [],
+    without: mutant.fork === undefined ? ["fork", ...otherFaults] : otherFaults,
     fault,
     durationMs,
   });

@@ -36,5 +36,7 @@ export interface Mutant {
   readonly fork?: ForkKind;
   /** The bug needs this fault, which few seeds draw. */
   readonly fault?: FaultName;
+  /** Set if the other faults keep the bug from showing. */
+  readonly isOnlyFault?: true;
   readonly edits: readonly Edit[];
 }

@@ -132,6 +132,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a sync report counts after the log was rewritten",
     fault: "strand the leader",
+    isOnlyFault: true,
     durationMs: 8000,
     foundBy: ["ApplyAfterSync", "AckAfterSync", ...lostCommitChecks],
     edits: [
@@ -140,7 +141,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a sync report is sent as an acknowledgement after the log was rewritten",
-    nodes: 5,
+    fault: "strand the leader",
+    isOnlyFault: true,
+    durationMs: 8000,
     foundBy: ["AckAfterSync", "PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
