@@ -172,7 +172,7 @@ export class BodyReader {
     };
     const sealedBytes = declaredBytes === undefined ? undefined : sealedSize(declaredBytes);
     const declared = { body, declaredBytes: sealedBytes, declaredSha256: undefined, metadata: { contentType: "" } };
-    this.#sealed = new BodyReader(declared, Number.POSITIVE_INFINITY);
+    this.#sealed = new BodyReader(declared, sealedSize(this.#maxFileBytes));
     return this.#sealed;
   }
 
