@@ -1,7 +1,10 @@
 /** Counts how often each fault, interesting state and disk event was reached, and reports those that never were. */
 
+import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
 import { faultNames, receiverFaultNames } from "./faults/fault-names.ts";
+
+const olderLevels = Array.from({ length: currentLevel - firstLevel }, (_, at) => firstLevel + at);
 
 /** The states that a run of many seeds should reach. */
 const states = [
@@ -39,7 +42,9 @@ const states = [
   "clusters restored",
   "copies newer than a restored backup",
   "newer backups restored",
+  ...olderLevels.map((level) => `upgrades from level ${level}` as const),
   "levels raised",
+  "levels raised under load",
   "catalogs of the first release",
   "upgrades without lost nodes",
   "retries deduplicated",

@@ -1,6 +1,7 @@
 /** Derives the plan of a run from its seed: cluster size, tuning, network, faults and clients. */
 
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
+import { currentLevel, firstLevel, hasFeature } from "../../node/catalog/model/level.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { RemoteTuning } from "../../node/maintenance/remote/tuning.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
@@ -49,8 +50,13 @@ export interface Plan {
    * upgrade.
    */
   readonly upgradesAfter: number | undefined;
-  /** The level of that older release. */
-  readonly upgradesFrom: number;
+  /** The level at which the cluster is founded: that of the older release, or else the current one. */
+  readonly startLevel: number;
+  /**
+   * Whether an operator raises the level after the upgrade, while clients and faults are active. The leader would wait
+   * until they have ended.
+   */
+  readonly raisesLevel: boolean;
   /** The optional clients in this run. */
   readonly others: readonly OptionalClientName[];
   /** The lowest replica count of any file: enough to survive the disk damage in this run. */
@@ -83,10 +89,7 @@ export interface PlanOverrides {
   readonly hurtsCopies?: boolean | undefined;
   /** Whether to run a rolling upgrade. By default, one in four seeds does. Never combined with membership changes. */
   readonly upgrades?: boolean | undefined;
-  /**
-   * Forces an upgrade from this level. By default, half of the upgrades that seeds draw start at level 3, and the rest
-   * at 1.
-   */
+  /** Forces an upgrade from this level. By default, `drawOlderLevel` chooses. */
   readonly upgradesFrom?: number | undefined;
   /**
    * Whether to restore from a backup; requires `hurtsCopies`. By default, two in five such seeds do, unless the
@@ -178,8 +181,8 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   const unlessOmitted = (name: string, value: number) => (without.has(name) ? 0 : value);
   const upgrades = overrides.upgradesFrom !== undefined || (overrides.upgrades ?? upgrade.happens(0.25));
   const upgradesAfter = !changesMembers && upgrades ? upgrade.between(0, 0.6) : undefined;
-  const upgradesFrom = overrides.upgradesFrom ?? (overrides.upgrades === undefined && upgrade.happens(0.5) ? 3 : 1);
-  const migratesVersions = upgradesAfter !== undefined && upgradesFrom === 3;
+  const startLevel = upgradesAfter === undefined ? currentLevel : (overrides.upgradesFrom ?? drawOlderLevel(upgrade));
+  const migratesVersions = upgradesAfter !== undefined && hasFeature(startLevel, "versions");
   const isEnabled = (name: OptionalClientName) =>
     overrides.others?.includes(name) ??
     (new SeededRandom(seed, name).happens(0.25) || (name === "versioner" && migratesVersions));
@@ -246,7 +249,8 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       !without.has("restore") &&
       (overrides.restores ?? new SeededRandom(seed, "restores").happens(0.4)),
     upgradesAfter,
-    upgradesFrom,
+    startLevel,
+    raisesLevel: new SeededRandom(seed, "raise").happens(0.5),
     others: optionalClientNames.filter((name) => !without.has(name) && isEnabled(name)),
     minReplicas: losesDisks ? 2 * Math.floor((count - 1) / 2) : 1,
     thinkMs: random.pick([40, 200, 600]),
@@ -260,6 +264,12 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     remoteTuning: drawRemoteTuning(seed),
     fork: remotes === 0 || without.has("fork") ? undefined : (overrides.fork ?? (count === 3 ? drawnFork : undefined)),
   };
+}
+
+/** Half of the upgrades start at the level before the current one, as most users' do. The other levels share the rest. */
+function drawOlderLevel(random: SeededRandom): number {
+  const previousLevel = currentLevel - 1;
+  return random.happens(0.5) ? previousLevel : firstLevel + random.int(previousLevel - firstLevel);
 }
 
 function drawRemotes(

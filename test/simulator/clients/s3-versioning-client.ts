@@ -6,6 +6,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../../node/base/ids.ts";
+import { hasFolderAndVersionRows } from "../../../node/catalog/model/level.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { modifiedAtOf } from "../../../node/catalog/model/record-updates.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
@@ -109,7 +110,7 @@ export class S3VersioningClient {
     if (listing === undefined) return undefined;
     // Level 3 gives the restored version a new time.
     const comparable = (items: readonly ListedVersion[]) =>
-      this.#world.plan.upgradesAfter === undefined ? items : items.map((item) => item.id);
+      hasFolderAndVersionRows(this.#world.plan.startLevel) ? items : items.map((item) => item.id);
     this.#assertSame(name, comparable(listing), comparable(versions));
     const record = await this.#call(
       async (service, grant) => (await service.list({ grant, ...listRequest(name) })).records,

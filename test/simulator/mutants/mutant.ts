@@ -22,8 +22,8 @@ export interface Mutant {
   readonly hurtsCopies?: boolean;
   /** Set if many short runs expose the bug sooner than a few long ones. By default the seed decides. */
   readonly durationMs?: number;
-  /** Whether the runs include a rolling upgrade. */
-  readonly upgrades?: boolean;
+  /** Set if an older level hides the bug. By default the seed decides whether there is a rolling upgrade. */
+  readonly upgrades?: false;
   /** The bug needs an upgrade from this level. */
   readonly upgradesFrom?: number;
   /** The optional clients needed to expose the bug. Defaults to none. */

@@ -193,7 +193,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an unreachable node does not block raising the level",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["KnownLevel"],
     edits: [
       {
@@ -212,7 +212,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a coordinator proposes a command above the cluster's level",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["KnownLevel"],
     edits: [
       {
@@ -224,7 +224,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a catalog is converted again at every start",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["EqualCatalogs"],
     edits: [
       {
@@ -236,7 +236,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a row gets a new field before the cluster's level allows it",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["KnownLevel"],
     edits: [
       {
@@ -248,7 +248,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the last row of each page is converted twice",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["EqualCatalogs"],
     edits: [
       { file: "storage/catalog/format-migration.ts", from: "const rowsPerPage = 2000;", to: "const rowsPerPage = 8;" },
@@ -261,7 +261,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a removed node still blocks raising the level",
-    upgrades: true,
+    upgradesFrom: 1,
     foundBy: ["Liveness"],
     edits: [
       {

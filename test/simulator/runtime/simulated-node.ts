@@ -5,7 +5,7 @@ import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, logIndex, type NodeId } from "../../../node/base/ids.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
-import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
+import { firstLevel } from "../../../node/catalog/model/level.ts";
 import type { Config } from "../../../node/config/config.ts";
 import { runUntilStopped } from "../../../node/node.ts";
 import { decodeRow } from "../../../node/storage/blobs/segments/segment-index.ts";
@@ -95,7 +95,7 @@ export class SimulatedNode {
     this.config = config;
     this.#random = new SeededRandom(world.plan.seed, `chance of ${world.label}${id}`);
     this.skewMs = this.#random.between(-2000, 2000);
-    this.installedLevel = world.plan.upgradesAfter === undefined ? currentLevel : world.plan.upgradesFrom;
+    this.installedLevel = world.plan.startLevel;
     this.#diskRandom = new SeededRandom(world.plan.seed, `disk of ${world.label}${id}`);
     this.#disk = this.#newDisk();
   }

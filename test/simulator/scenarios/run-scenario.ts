@@ -5,6 +5,7 @@
 
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
+import { hasFeature } from "../../../node/catalog/model/level.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { isStaying } from "../../../node/catalog/placement/members.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
@@ -54,7 +55,7 @@ export async function runScenario(world: World): Promise<void> {
   const credentials = await register(world, random);
   const workload = new Workload(world, credentials);
   // Under faults, subscribing would take most of a short run.
-  if (world.plan.upgradesAfter === undefined) await workload.subscribingClient?.subscribe(() => false);
+  if (hasFeature(world.plan.startLevel, "events")) await workload.subscribingClient?.subscribe(() => false);
   const working = workload.run();
   const deadlineMs = world.timeline.nowMs + world.plan.durationMs;
   const isDone = () => world.timeline.nowMs >= deadlineMs;
@@ -62,7 +63,7 @@ export async function runScenario(world: World): Promise<void> {
     world.plan.restores && world.plan.remotes === 0
       ? world.timeline.sleep(random.between(0.2, 0.7) * world.plan.durationMs).then(() => backUpAndMove(world, isDone))
       : undefined;
-  await Promise.all([injectFaultsUntil(world, deadlineMs), upgradeNodes(world)]);
+  await Promise.all([injectFaultsUntil(world, deadlineMs), upgradeNodes(world, isDone)]);
   workload.end();
   await working;
   const completedBackup = await backup;
