@@ -4,20 +4,18 @@ import { Coverage } from "./coverage.ts";
 import { faultNames } from "./faults/fault-names.ts";
 import { optionalClientNames, type PlanOverrides } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
-import { runSeedsInChildren, type SeedResult } from "./seed-children.ts";
+import { type PoolOptions, runSeedsInChildren, type SeedResult } from "./seed-children.ts";
 
-export interface CampaignOptions {
+export interface CampaignOptions extends PoolOptions {
   readonly seeds: Iterable<number>;
-  readonly overrides: PlanOverrides;
-  /** The number of parallel processes. */
-  readonly jobs: number;
-  /** Once aborted, no further seed starts. Running seeds finish. */
-  readonly signal?: AbortSignal;
   readonly onSeed?: (result: SeedResult) => void;
 }
 
 export interface CampaignReport {
-  readonly seeds: number;
+  /** The seeds that passed or failed, sorted. */
+  readonly finished: readonly number[];
+  /** The seeds that were still running when the signal ended the campaign, sorted. */
+  readonly unfinished: readonly number[];
   /** The results with a violation, sorted by seed. */
   readonly failed: readonly SeedResult[];
   readonly steps: number;
@@ -32,9 +30,10 @@ export interface CampaignReport {
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const coverage = new Coverage();
   const failed: SeedResult[] = [];
-  let [seeds, steps, simulatedMs, cpuMs, memoryBytes] = [0, 0, 0, 0, 0];
+  const finished: number[] = [];
+  let [steps, simulatedMs, cpuMs, memoryBytes] = [0, 0, 0, 0];
   const onResult = (result: SeedResult): void => {
-    seeds += 1;
+    finished.push(result.seed);
     steps += result.steps;
     simulatedMs += result.simulatedMs;
     cpuMs += result.cpuMs;
@@ -43,23 +42,20 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
     if (result.violation !== undefined) failed.push(result);
     options.onSeed?.(result);
   };
-  await runSeedsInChildren(untilAborted(options.seeds, options.signal), { ...options, onResult });
+  const unfinished = await runSeedsInChildren(options.seeds[Symbol.iterator](), options, onResult);
+  finished.sort((one, other) => one - other);
   failed.sort((one, other) => one.seed - other.seed);
-  return { seeds, failed, steps, simulatedMs, cpuMs, memoryBytes, coverage };
-}
-
-function* untilAborted(seeds: Iterable<number>, signal: AbortSignal | undefined): Generator<number> {
-  for (const seed of seeds) {
-    if (signal?.aborted === true) return;
-    yield seed;
-  }
+  return { finished, unfinished, failed, steps, simulatedMs, cpuMs, memoryBytes, coverage };
 }
 
 /**
  * Finds the fewest faults and the shortest duration with which the seed still fails the same check, by omitting one
  * fault at a time.
  */
-export async function shrink({ seed, violation }: SeedResult, overrides: PlanOverrides): Promise<PlanOverrides> {
+export async function shrink(
+  { seed, violation }: Pick<SeedResult, "seed" | "violation">,
+  overrides: PlanOverrides,
+): Promise<PlanOverrides> {
   const fails = async (candidate: PlanOverrides) =>
     (await runSeed(seed, candidate)).violation?.check === violation?.check;
   let best = overrides;

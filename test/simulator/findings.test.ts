@@ -7,7 +7,7 @@ import { Violation } from "./checkers/violation.ts";
 import { replayCommand, saveFinding } from "./findings.ts";
 import type { SeedReport } from "./run-seed.ts";
 
-const overrides = { nodes: 5, durationMs: 10_000, without: ["slow disk"] };
+const overrides = { nodes: 5, durationMs: 10_000, upgradesFrom: 4, without: ["slow disk"] };
 const finding = { seed: 77, overrides, message: "ElectionSafety: n1 and n2 lead term 3" };
 
 function replayed(violation: Violation | undefined): SeedReport {
@@ -40,6 +40,6 @@ test("Findings: the file notes when the replay has a different result", async (t
 test("Findings: the replay command includes all overrides", () => {
   assert.equal(
     replayCommand(77, overrides),
-    'npm run simulate -- --seed 77 --nodes 5 --duration 10000 --without "slow disk"',
+    'npm run simulate -- --seed 77 --nodes 5 --duration 10000 --upgrade-from 4 --without "slow disk"',
   );
 });

@@ -17,25 +17,26 @@ export interface Finding {
 
 /** The shell command that reproduces the seed's run. */
 export function replayCommand(seed: number, overrides: PlanOverrides): string {
-  const { nodes, durationMs, without = [], hurtsCopies, remotes } = overrides;
+  const { nodes, durationMs, without = [], hurtsCopies, remotes, upgradesFrom } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
     durationMs === undefined ? "" : ` --duration ${durationMs}`,
     hurtsCopies === undefined ? "" : hurtsCopies ? " --copies" : " --no-copies",
     remotes === undefined ? "" : remotes ? " --remotes" : " --no-remotes",
+    upgradesFrom === undefined ? "" : ` --upgrade-from ${upgradesFrom}`,
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;
 }
 
 /**
- * Saves a finding in `folder`, replays the seed, and adds the end of its trace. Returns the file's path. The file is
- * first written before the replay, so that it survives an interruption.
+ * Saves a finding in `folder`, and returns the file's path. With `run`, it also replays the seed and adds the end of its
+ * trace. The file is first written before the replay, so that it survives an interruption.
  */
 export async function saveFinding(
   folder: string,
   { seed, overrides, message }: Finding,
-  run: (seed: number, overrides: PlanOverrides, options: { readonly keepsTrace: true }) => Promise<SeedReport>,
+  run?: (seed: number, overrides: PlanOverrides, options: { readonly keepsTrace: true }) => Promise<SeedReport>,
 ): Promise<string> {
   const path = join(folder, `seed-${seed}.txt`);
   const head = [
@@ -46,6 +47,7 @@ export async function saveFinding(
   ];
   await mkdir(folder, { recursive: true });
   await writeFile(path, `${head.join("\n")}\n`);
+  if (run === undefined) return path;
   const { violation, trace } = await run(seed, overrides, { keepsTrace: true });
   const isSame = violation?.message === message;
   if (!isSame) head.push(`the replay ended differently: ${violation?.message ?? "without a violation"}`);

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { PlanOverrides } from "./plan.ts";
 
@@ -36,48 +37,77 @@ const execArgv = [
 /** Each finished run leaks about 100 KiB of calls that never complete, so processes are recycled. */
 const seedsPerProcess = 1000;
 
+/** The check that a hung seed fails. Such a seed cannot be replayed or shrunk, because that would hang too. */
+export const hungCheck = "Hung";
+/** Wall time, because a hung child cannot report its CPU time. The slowest seeds take about a tenth of this. */
+const defaultHungAfterMs = 300_000;
+
+export interface PoolOptions {
+  readonly overrides: PlanOverrides;
+  /** The number of parallel processes. */
+  readonly jobs: number;
+  /** Once aborted, no further seed starts, and running seeds are ended without a result. */
+  readonly signal?: AbortSignal | undefined;
+  /** A seed that runs for this long is ended, and fails. */
+  readonly hungAfterMs?: number;
+}
+
 /**
- * Runs seeds in `jobs` processes, each of which takes the next seed when it is free, and reports each result.
+ * Runs seeds in `jobs` processes, each of which takes the next seed when it is free, and reports each result. Returns
+ * the seeds that `signal` ended.
  * @throws {Error} if a process exits unexpectedly; the message names the seed.
  */
 export async function runSeedsInChildren(
   seeds: Iterator<number>,
-  options: {
-    readonly overrides: PlanOverrides;
-    readonly jobs: number;
-    readonly onResult: (result: SeedResult) => void;
-  },
-): Promise<void> {
-  const runAll = async (): Promise<void> => {
-    for (let next = seeds.next(); next.done !== true; next = seeds.next()) {
-      const worker = fork(child, [JSON.stringify(options.overrides)], { execArgv });
-      try {
-        options.onResult(await runInChild(worker, next.value));
-        for (let count = 1; count < seedsPerProcess; count++) {
-          next = seeds.next();
-          if (next.done === true) return;
-          options.onResult(await runInChild(worker, next.value));
-        }
-      } finally {
-        worker.kill();
+  options: PoolOptions,
+  onResult: (result: SeedResult) => void,
+): Promise<readonly number[]> {
+  const unfinished: number[] = [];
+  const takeSeed = (): number | undefined => (options.signal?.aborted === true ? undefined : seeds.next().value);
+  const runBatch = async (first: number): Promise<void> => {
+    const worker = fork(child, [JSON.stringify(options.overrides)], { execArgv });
+    try {
+      for (let seed: number | undefined = first, count = 1; seed !== undefined; seed = takeSeed(), count++) {
+        const result = await runInChild(worker, seed, options);
+        if (result === undefined) unfinished.push(seed);
+        else onResult(result);
+        if (count === seedsPerProcess || result?.violation?.check === hungCheck) return;
       }
+    } finally {
+      worker.kill();
     }
   };
+  const runAll = async (): Promise<void> => {
+    for (let seed = takeSeed(); seed !== undefined; seed = takeSeed()) await runBatch(seed);
+  };
   await Promise.all(Array.from({ length: options.jobs }, runAll));
+  return unfinished.sort((one, other) => one - other);
 }
 
-async function runInChild(worker: ChildProcess, seed: number): Promise<SeedResult> {
+/** Returns undefined if `signal` is aborted first. */
+async function runInChild(
+  worker: ChildProcess,
+  seed: number,
+  { signal: stop, hungAfterMs = defaultHungAfterMs }: PoolOptions,
+): Promise<SeedResult | undefined> {
   const ended = new AbortController();
   const { signal } = ended;
-  const exit = once(worker, "exit", { signal }).then(([code, exitSignal]) => {
-    throw new Error(`the process that ran seed ${seed} exited with ${code ?? exitSignal}`);
-  });
   worker.send(seed);
   try {
-    const [result] = await Promise.race([once(worker, "message", { signal }), exit]);
-    return result as SeedResult;
+    return await Promise.race([
+      once(worker, "message", { signal }).then(([result]) => result as SeedResult),
+      once(worker, "exit", { signal }).then(([code, exitSignal]) => {
+        throw new Error(`the process that ran seed ${seed} exited with ${code ?? exitSignal}`);
+      }),
+      setTimeout(hungAfterMs, hungResult(seed, hungAfterMs), { signal }),
+      ...(stop === undefined ? [] : [once(stop, "abort", { signal }).then(() => undefined)]),
+    ]);
   } finally {
-    exit.catch(() => undefined);
     ended.abort();
   }
+}
+
+function hungResult(seed: number, afterMs: number): SeedResult {
+  const violation = { check: hungCheck, message: `${hungCheck}: the run has not ended after ${afterMs / 1000} s` };
+  return { seed, violation, steps: 0, simulatedMs: 0, coverage: [], cpuMs: 0, memoryBytes: 0 };
 }

@@ -13,7 +13,7 @@ for (let first = 7; first < 23; first += 2)
       report.failed.map(({ seed, violation }) => `${seed}: ${violation?.message}`),
       [],
     );
-    assert.equal(report.seeds, seeds.length);
+    assert.deepEqual(report.finished, seeds);
   });
 
 for (const [at, fork] of forkKinds.entries())
