@@ -3,23 +3,32 @@
  * the level's release applied, as Brotli-compressed JSON. Each log has its entries (`+` precedes the bytes of a
  * command, `=` those of a configuration), the catalog's digest, and the hash of the meta row. Both were computed from
  * the rows as that release wrote them.
+ *
+ * Some logs of level 6 begin at an earlier level (`foundedAt`), and are raised on the way.
  */
 import assert from "node:assert/strict";
 import { createHash, hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
+import fc from "fast-check";
 import { logIndex, term } from "../../node/base/ids.ts";
+import { commandTypes, levelOfCommand } from "../../node/catalog/commands/command-layouts.ts";
+import { decodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
+import { featureLevels } from "../../node/catalog/model/level.ts";
 import { digestHex } from "../../node/catalog/tables/digest.ts";
 import { metaKey } from "../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../node/catalog/tables/meta.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { firstReleaseFounding } from "../support/first-release-founding.ts";
+import { anyCommand } from "./support/arbitraries.ts";
+import { unsetFields } from "./support/command-fields.ts";
 import { founding, TestCatalog } from "./support/fixture.ts";
 import { walkMembers } from "./support/random-commands.ts";
 
 interface ReleasedLog {
+  readonly foundedAt?: number;
   readonly entries: readonly string[];
   readonly digest: string;
   readonly meta: string;
@@ -65,18 +74,44 @@ test("Level: a log of the second release, with attributes, hidden files, quotas 
   }
 });
 
-for (const [level, contents] of [
-  [3, "rules, versions, locks, public files and batches"],
-  [4, "periods, buckets, ACLs, reverts and quotas"],
-  [5, "kept periods, lifecycle configurations, users, members and remotes"],
+for (const [level, count, contents] of [
+  [3, 100, "rules, versions, locks, public files and batches"],
+  [4, 100, "periods, buckets, ACLs, reverts and quotas"],
+  [5, 100, "kept periods, lifecycle configurations, users, members and remotes"],
+  [6, 25, "encryption, events, groups, lifecycle filters and people"],
 ] as const)
   test(`Level: a log of level ${level}, with ${contents}, produces an identical catalog`, () => {
     const logs = logsOf(level);
-    assert.equal(logs.length, 100);
-    for (const { entries, digest, meta } of logs) {
-      const catalog = new TestCatalog({ ...founding(walkMembers), level }, []);
+    assert.equal(logs.length, count);
+    for (const { foundedAt = level, entries, digest, meta } of logs) {
+      const catalog = new TestCatalog({ ...founding(walkMembers), level: foundedAt }, []);
       catalog.applyEntries(entries.map(entryOf));
       assert.equal(digestHex(catalog.meta.digest), digest);
       assert.equal(hash("sha256", catalog.get(metaKey) ?? ""), meta);
     }
   });
+
+const lastReleasedLevel = 6;
+const needsNewLevel = "a released level never changes: raise `currentLevel`, and add this at the new level";
+
+test("Level: the logs of the last release have every command and every optional field of its level", () => {
+  const commands = logsOf(lastReleasedLevel)
+    .flatMap(({ entries }) => entries.map(entryOf))
+    .flatMap(({ kind, data }) => (kind === "command" ? decodeProposal(data).command : []));
+  const recorded = new Set(commands.map(({ type }) => type));
+  const others = commandTypes.filter((type) => !recorded.has(type));
+  const examples = others.length === 0 ? [] : fc.sample(anyCommand, 2000);
+  for (const type of others) {
+    const levels = examples.filter((command) => command.type === type).map(levelOfCommand);
+    assert.ok(levels.length > 0, `\`anyCommand\` makes no ${type}`);
+    assert.ok(Math.min(...levels) > lastReleasedLevel, `${type}: ${needsNewLevel}`);
+  }
+  const fields = unsetFields(commands, lastReleasedLevel);
+  assert.deepEqual(fields, [], `${fields.join(", ")}: ${needsNewLevel}`);
+});
+
+test("Level: no feature joins or leaves a released level", () => {
+  const levels: readonly number[] = Object.values(featureLevels);
+  const counts = Array.from({ length: lastReleasedLevel }, (_, at) => levels.filter((each) => each === at + 1).length);
+  assert.deepEqual(counts, [0, 8, 22, 11, 15, 15], needsNewLevel);
+});

@@ -4,8 +4,7 @@
  *
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
- *   2 to 5  later releases                        plus those that `featureLevels` lists for the level
- *   6       this build, not released              plus those that `featureLevels` lists for the level
+ *   2 to 6  releases 0.2.0 to 0.6.0               plus those that `featureLevels` lists for the level
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
