@@ -240,6 +240,18 @@ onEachDisk((newLocation) => {
     );
   });
 
+  test("catalog failure: a failed sync of an installed catalog's folder is the disk's error, not a bug", async () => {
+    const { path, disk } = await filled();
+    const { installCatalog, directory } = await openStores({ path, disk });
+    const installer = await installCatalog();
+    await installer.write([appliedRow(position(50, 2))]);
+    disk.before = (call) => {
+      if (call.operation === "sync-directory" && call.path === layout(path).catalog(2)) throw systemError("EIO");
+    };
+    await assert.rejects(installer.complete(), { ...failed, message: /syncing .*EIO/ });
+    await directory.close();
+  });
+
   test("catalog failure: running out of file descriptors while opening the catalog fails the start", async () => {
     const { path, disk } = await filled();
     disk.before = (call) => {

@@ -42,6 +42,8 @@ test("Reconcile: a node deletes nothing while a report from its previous process
   startNodes();
   await cluster.node(0).service.remove(parseFileName("early"), { ...noPreconditions, grant: cluster.grant });
   await cluster.until(() => asked >= 6, "every node has proposed twice");
+  // A deletion first waits two seconds for readers.
+  await cluster.pass(5000, 500);
   assert.equal(await cluster.blobCount(), 3);
   isHeld = false;
   await cluster.until(async () => (await cluster.blobCount()) === 0, "the bytes are deleted");

@@ -211,6 +211,23 @@ test("Segments: blobs recovered from a previously unreadable segment survive an 
   await remove();
 });
 
+test("Segments: a segment that is read late is synced before its blobs count, as a killed process may not have", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blob = blobOf(10_000);
+  await harness.store.store([blob]);
+  const store = await reopenWithUnreadableSegments(harness, disk);
+  await store.counted;
+  const filesAtSync: number[] = [];
+  disk.before = ({ operation, path }) => {
+    if (operation === "sync-file" && path.endsWith("/segments/00000001")) filesAtSync.push(store.usage().files);
+  };
+  while (!(await listed(store)).has(blob.info.blobId)) await settled(harness);
+
+  assert.equal(filesAtSync[0], 0);
+  await harness.close();
+});
+
 test("Segments: a segment that was missing during an index rebuild is read once it is back, without a restart", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
