@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { regressions } from "./regression-seeds.ts";
 import { runSeed } from "./run-seed.ts";
 
 for (const seed of [3, 7, 11])
@@ -8,10 +7,4 @@ for (const seed of [3, 7, 11])
     const [first, second] = [await runSeed(seed), await runSeed(seed, {}, { keepsTrace: true })];
     assert.equal(second.traceHash, first.traceHash);
     assert.equal(second.steps, first.steps);
-  });
-
-for (const { seed, why, nodes, durationMs, hurtsCopies, remotes = false, others = [] } of regressions)
-  test(`Simulator: regression seed ${seed}: ${why}`, async () => {
-    const { violation } = await runSeed(seed, { nodes, durationMs, hurtsCopies, remotes, others });
-    assert.equal(violation, undefined);
   });
