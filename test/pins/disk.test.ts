@@ -1,0 +1,220 @@
+/** Pins the JSON files of a node's data directory and of a server's directory. */
+import assert from "node:assert/strict";
+import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { type BackupId, logIndex, term, type UploadId, writeSequence } from "../../node/base/ids.ts";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import type { ObjectId, RemoteId, RemoteReplica } from "../../node/catalog/model/remote-types.ts";
+import { Digest } from "../../node/minio-import/digest.ts";
+import type { StoredObject } from "../../node/minio-import/format/types.ts";
+import { problemKinds } from "../../node/minio-import/problems.ts";
+import {
+  findLastStart,
+  findServerDirectory,
+  type LastStart,
+  type ServerManifest,
+  serverLayout,
+} from "../../node/server/directory/server-directory.ts";
+import { writeLastStart, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
+import { SealedUpload, sealRecord } from "../../node/service/uploads/sealed-upload.ts";
+import { findCopiedDirectory } from "../../node/storage/copied-directory.ts";
+import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
+import * as hardState from "../../node/storage/log/hard-state-slot.ts";
+import { readMemberAddresses, writeMemberAddresses } from "../../node/storage/member-addresses-file.ts";
+import { type Counts, openSavedCounts } from "../../node/storage/saved-counts.ts";
+import { openScrubProgressFile } from "../../node/storage/scrub-progress-file.ts";
+import { SetAside } from "../../node/storage/set-aside.ts";
+import { systemDisk } from "../../node/storage/system/system-disk.ts";
+import type { UploadFile } from "../../node/storage/uploads/upload-file.ts";
+import type { UploadRecord } from "../../node/storage/uploads/upload-record.ts";
+import * as uploadSlot from "../../node/storage/uploads/upload-slot.ts";
+import { count, id, n1, n2 } from "../catalog/support/fixture.ts";
+import { testKey } from "../support/test-keys.ts";
+import { fixedRandom } from "./support/fixed-crypto.ts";
+import { Pins } from "./support/pins.ts";
+import { address, blobId, clusterId, incarnation, uploadInfo, uploadResults } from "./support/values.ts";
+
+const pins = new Pins("disk");
+
+async function newDirectory(t: TestContext) {
+  const dataDir = await mkdtemp(join(tmpdir(), "deposito-pins-"));
+  t.after(() => rm(dataDir, { recursive: true }));
+  await mkdir(join(dataDir, "lock"));
+  const pinFile = async (path: string) =>
+    pins.text(path, (await readFile(join(dataDir, path), "utf8")).replaceAll(/\n */g, ""));
+  return { options: { dataDir, disk: systemDisk, logger: silentLogger }, pinFile };
+}
+
+test("Pins: the hard state, with each value of `lost` and `outdated`", () => {
+  const common: hardState.StoredHardState = {
+    nodeId: n1,
+    incarnation,
+    clusterId,
+    boots: 2,
+    term: term(3),
+    votedFor: n2,
+    promised: { index: logIndex(9), chain: "ab".repeat(16), term: term(3) },
+    commitIndex: logIndex(8),
+    lost: "nothing",
+    logGeneration: 1,
+    catalogGeneration: 2,
+    catalogCondemned: false,
+    restored: "cd".repeat(16) as BackupId,
+  };
+  const reasons: readonly hardState.Outdated[] = ["clone", "older", "needed", "forked", "beside", "former"];
+  const states: readonly hardState.StoredHardState[] = [
+    { ...common, lost: "entries", refused: [1, 2] },
+    { ...common, lost: "claim" },
+    ...reasons.map((outdated) => ({ ...common, outdated })),
+  ];
+  for (const [at, state] of states.entries())
+    assert.deepEqual(
+      hardState.decodeSlot(pins.bytes(`hard state ${at}`, hardState.encodeSlot(5, state)))?.state,
+      state,
+    );
+});
+
+test("Pins: the record of a resumable upload, plain and sealed, with each result", () => {
+  const open: UploadRecord = {
+    facts: uploadInfo,
+    keptBytes: 2,
+    overheadBytes: 36,
+    crc: 4,
+    touchedAt: 1000,
+    idleMs: 5,
+    blobIds: [blobId],
+  };
+  const reread = (name: string, record: UploadRecord) => {
+    const slot = Buffer.alloc(uploadSlot.slotBytes);
+    pins.bytes(name, uploadSlot.encodeSlot(1, record)).copy(slot);
+    return uploadSlot.decodeSlot(slot)?.record;
+  };
+  for (const [at, end] of uploadResults.entries())
+    assert.deepEqual(reread(`upload ${at}`, { ...open, end }), { ...open, end });
+
+  const record = reread("sealed upload", sealRecord(open, { kind: "s3", key: testKey }, fixedRandom));
+  const sealed = { file: { record } as UploadFile, sealedFacts: record?.seal?.facts ?? "" };
+  const upload = new SealedUpload({ uploadId: "u" as UploadId, key: testKey, random: fixedRandom, ...sealed });
+  assert.deepEqual(upload.record.facts, uploadInfo);
+});
+
+test("Pins: the saved counts", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const [remoteId, location] = [9 as RemoteId, { objectId: id<ObjectId>(3), offset: 4 }];
+  const remotes: readonly RemoteReplica[] = [
+    { id: remoteId, state: "missing", damaged: false },
+    { id: remoteId, state: "present", location },
+    { id: remoteId, state: "leaving", location, damaged: true },
+  ];
+  const group = { replicas: count(2), cappedFrom: count(3), nodes: [n1], files: 1, bytes: 2 };
+  const counts: Counts = {
+    segments: { checkpoint: 1, live: [{ segment: 1, count: 2, bytes: 3, recordBytes: 4 }] },
+    shards: { dd: { files: 1, bytes: 2, smallFiles: 3 } },
+    placements: {
+      digest: "ab",
+      groups: remotes.map((remote) => ({ ...group, remote })),
+      uploads: { uploads: 1, parts: 2, bytes: 3 },
+    },
+  };
+  const saved = await openSavedCounts({ ...options, incarnation, boots: 1 });
+  for (const kind of Object.keys(counts) as (keyof Counts)[]) saved.provide(kind, () => counts[kind]);
+  await saved.save();
+
+  await pinFile("lock/counts");
+  assert.deepEqual((await openSavedCounts({ ...options, incarnation, boots: 2 })).previous, counts);
+});
+
+test("Pins: the scrub's progress", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const progress = { roundStartedAt: 2, cursor: blobId, previousRoundStartedAt: 1 };
+  const store = await openScrubProgressFile(options);
+  store.comparedUpTo = blobId;
+  store.catalogCheckedInRound = 2;
+  await store.save(progress);
+
+  await pinFile("scrub");
+  const { saved, comparedUpTo, catalogCheckedInRound } = await openScrubProgressFile(options);
+  assert.deepEqual([saved, comparedUpTo, catalogCheckedInRound], [progress, blobId, 2]);
+});
+
+test("Pins: the members' addresses", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  await writeMemberAddresses(options, [{ id: n1, peer: address }]);
+
+  await pinFile("members");
+  assert.deepEqual(await readMemberAddresses(options), [{ id: n1, peer: address }]);
+});
+
+test("Pins: the place of a data directory", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const at = (text: string): StorageDisk =>
+    Object.assign(Object.create(systemDisk), { placeOf: async () => ({ inode: text, bornAt: text }) });
+  await findCopiedDirectory({ ...options, disk: at("1") });
+
+  await pinFile("lock/place");
+  assert.ok(await findCopiedDirectory({ ...options, disk: at("2") }));
+});
+
+test("Pins: the blobs that a restore has set aside", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const blobs = { separateEarlierBlobs: async () => writeSequence(6), headerOf: () => assert.fail() };
+  const open = (isRestored: boolean) => SetAside.open({ ...options, incarnation, isRestored, nowMs: 1000, blobs });
+  await (await open(true)).setTally({ blobs: 1, bytes: 2 });
+
+  await pinFile("set-aside");
+  const { upTo, tally } = await open(false);
+  assert.deepEqual([upTo, tally], [6, { blobs: 1, bytes: 2 }]);
+});
+
+test("Pins: a server's manifest and its last start", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const layout = serverLayout(options.dataDir);
+  const manifest: ServerManifest = {
+    cluster: "test",
+    nodeId: "n1",
+    machine: "m1",
+    zone: "a",
+    restoredAs: { machine: "m2", zone: "b" },
+    mayFound: false,
+    isSeparate: true,
+    foundedAtMs: 1000,
+    formerMember: { cluster: "other", node: "n2", hasMajority: true },
+    refusedInvitation: "ab",
+    removedNodeId: "n3",
+    advertise: "node.test",
+    peerPort: 4101,
+    needsRootKey: true,
+    joined: [{ id: "n2", peer: address }],
+    joinedClusterId: clusterId,
+    inherited: {},
+    lent: { quotaBytes: 9, url: "http://node.test/b" },
+    minioImport: { digest: "ab", copiedWithout: ["tiered"], isFinished: true, stamp: "1 2" },
+    disks: [{ nodeId: "n4", path: "/disk", peerPort: 4102 }],
+  };
+  const lastStart: LastStart = {
+    api: address,
+    s3: address,
+    peer: address,
+    ownHost: "node.test",
+    formerPeer: address,
+    certificate: "/new.pem",
+    lostTls: { certificate: "/old.pem", atMs: 1000 },
+  };
+  await mkdir(layout.state);
+  await writeServerDirectory({ layout, manifest, secrets: {} });
+  await writeLastStart(layout, lastStart);
+
+  await pinFile(".deposito/server.json");
+  await pinFile(".deposito/last-start.json");
+  assert.deepEqual([findServerDirectory(layout.root)?.manifest, findLastStart(layout)], [manifest, lastStart]);
+});
+
+test("Pins: the digest and the kinds of problems that a manifest keeps of an import", () => {
+  const digest = new Digest();
+  const version = { id: "v", isMarker: false, modifiedAtMs: 1, sizeBytes: 2, headers: { etag: "t" }, internal: {} };
+  digest.add({ bucket: "b", key: "c", versions: [version] } as unknown as StoredObject);
+  pins.text("import digest", digest.toString());
+  pins.words("import problems", Object.keys(problemKinds));
+});

@@ -1,0 +1,216 @@
+/** Pins the streams and calls between members, which run different releases during an upgrade. */
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import type { ErrorCode } from "../../node/base/errors.ts";
+import type { JobStatus } from "../../node/base/flow/job.ts";
+import { type BackupId, logIndex, term, type UploadId } from "../../node/base/ids.ts";
+import { secretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
+import { encodeHello, type Hello, parseHello } from "../../node/peers/calls/hello.ts";
+import { decodeStatus, encodeStatus, type NodeStatus } from "../../node/peers/streams/node-status.ts";
+import { encodeStreamFrame, type StreamFrame } from "../../node/peers/streams/stream-frames.ts";
+import { FrameQueue } from "../../node/peers/transport/frame-queue.ts";
+import { type EncodedFrame, frameTypes } from "../../node/peers/transport/frames.ts";
+import { isUnknownRefusal } from "../../node/peers/transport/refusal.ts";
+import type { RaftMessage } from "../../node/raft/types.ts";
+import type { UploadHolder, UploadState } from "../../node/storage/uploads/upload-holder.ts";
+import { ann, id, n1, n2, sha } from "../catalog/support/fixture.ts";
+import { blobInfoOf } from "../peers/support/nodes.ts";
+import { neverAborted, pair, readAll } from "../peers/support/pair.ts";
+import { Pins } from "./support/pins.ts";
+import { address, blobId, clusterId, incarnation, member, uploadInfo, uploadResults } from "./support/values.ts";
+
+const pins = new Pins("peers");
+const [index, third] = [logIndex(9), term(3)];
+
+test("Pins: a hello, with each state of a member", () => {
+  const states = ["member", "draining", "leaving", "lost"] as const;
+  const members = states.map((state) => ({ ...member, state, membershipEpoch: index }));
+  const hello: Hello = {
+    self: { ...member, role: "storage" },
+    roster: { clusterId, clusterName: "test", applied: index, members, lastInvited: 2 },
+    restored: "ab".repeat(16) as BackupId,
+    level: 6,
+    clusterName: "test",
+  };
+  assert.deepEqual(parseHello(pins.text("hello", encodeHello(hello))), hello);
+});
+
+test("Pins: a node's status, with each role", () => {
+  const states = ["probe", "replicate", "snapshot"] as const;
+  for (const role of ["follower", "pre-candidate", "candidate", "leader"] as const) {
+    const status: Required<NodeStatus> = {
+      node: n1,
+      build: { version: "0.6.0", level: 6 },
+      api: address,
+      s3: address,
+      certificateEndsMs: 1,
+      wallMs: 2,
+      term: third,
+      match: index,
+      applied: index,
+      appliedTerm: third,
+      changes: 3,
+      startedAtMs: 4,
+      refutedTerm: third,
+      lostPromises: false,
+      files: 5,
+      bytes: 6,
+      isCounted: true,
+      isCompared: true,
+      setAside: { blobs: 1, bytes: 2 },
+      rulesResumeAtMs: 7,
+      freeBytes: 8,
+      totalBytes: 9,
+      takesBytes: true,
+      checkpoint: { index, digest: "ab" },
+      scrub: { roundStartedAt: 2, cursor: blobId, previousRoundStartedAt: 1 },
+      door: { atMs: 1, deposits: [1], retrievals: [2] },
+      heardReport: { life: index, position: 1, applied: index },
+      promises: { incarnation, writes: 1 },
+      heardPromises: { incarnation, writes: 2 },
+      remotes: [{ id: 9, failure: "why", backupCurrentAt: 1, lastError: { at: 1, code: "code", message: "why" } }],
+      trustedPrograms: ["program"],
+      trouble: "why",
+      encryptionKeys: [{ name: "a-key", fingerprint: "ab" }],
+      listedHosts: ["node.test"],
+      consensus: {
+        role,
+        commitIndex: index,
+        log: { entries: 1, sizeBytes: 2 },
+        syncs: { meanMs: 1, longestMs: 2 },
+        elections: { started: 2, won: 1 },
+        snapshots: { serving: 1, installing: false },
+        queues: { proposals: 1, reads: 2, unwritten: 3, unapplied: 4 },
+        followers: states.map((state) => ({ node: n2, matchIndex: index, state, isActive: true })),
+      },
+    };
+    assert.deepEqual(decodeStatus(pins.bytes(`status as ${role}`, encodeStatus(status))), status);
+  }
+});
+
+test("Pins: the frames of a stream, whose types and fields are numbered by the order of a table", () => {
+  const last = { index, term: term(2) };
+  const commit = { commitIndex: logIndex(8), commitTerm: term(1) };
+  const entries = (["noop", "command", "configuration"] as const).map((kind, at) => ({
+    index: logIndex(index + at + 1),
+    term: third,
+    kind,
+    data: Buffer.from("x"),
+  }));
+  const messages: readonly RaftMessage[] = [
+    { type: "pre-vote-request", term: third, last },
+    { type: "pre-vote-response", term: third, granted: true },
+    { type: "vote-request", term: third, last, transfer: true },
+    { type: "vote-response", term: third, granted: true },
+    { type: "append-request", term: third, previous: last, commitIndex: logIndex(8), entries },
+    { type: "append-response", term: third, result: { type: "matched", matchIndex: index } },
+    { type: "append-response", term: third, result: { type: "rejected", previousIndex: logIndex(7), hint: last } },
+    { type: "heartbeat-request", term: third, ...commit, round: 5 },
+    { type: "heartbeat-response", term: third, round: 5 },
+    { type: "install-snapshot-request", term: third, snapshot: last },
+    { type: "read-index-request", term: third, position: 5 },
+    { type: "read-index-response", term: third, position: 5, readIndex: logIndex(8), lastIndex: index },
+    { type: "timeout-now", term: third },
+    { type: "transfer-request", term: third, to: n2 },
+    { type: "commit-notice", term: third, ...commit },
+  ];
+  const frames: readonly StreamFrame[] = [
+    ...messages.map((message) => ({ type: "raft" as const, message })),
+    { type: "proposals", proposals: [Buffer.from("x")] },
+    { type: "status-update", update: { wallMs: 1, trafficAtMs: 2, freeBytes: 3 } },
+    { type: "ping" },
+    { type: "pong" },
+  ];
+  for (const [at, frame] of frames.entries()) pins.bytes(`frame ${at}`, Buffer.concat(encodeStreamFrame(frame)));
+});
+
+test("Pins: the codes of the refusals that a caller tells apart", () => {
+  const codes: readonly ErrorCode[] = [
+    "blob-not-found",
+    "blob-damaged",
+    "digest-mismatch",
+    "size-mismatch",
+    "too-many-requests",
+    "not-enough-space",
+    "not-a-member",
+    "no-catalog",
+    "upload-not-found",
+    "upload-conflict",
+    "checksum-mismatch",
+    "invalid-header",
+    "no-quorum",
+    "upload-aborted",
+    "unauthenticated",
+  ];
+  pins.words(
+    "refusal codes",
+    codes.filter((code) => !isUnknownRefusal({ code, detail: "" })),
+  );
+});
+
+test("Pins: each call and its response", async (t) => {
+  const state: UploadState = {
+    uploadId: "u",
+    name: "b/c",
+    sizeBytes: 3,
+    offset: 3,
+    metadata: "",
+    expiresAt: 1000,
+    end: uploadResults[0],
+  };
+  const respond = async () => state;
+  const uploads: UploadHolder = { create: respond, status: respond, append: respond, remove: async () => undefined };
+  const lastError = { at: 1, code: "code", message: "why" };
+  const job = { name: "job", remote: "far", task: "task", progress: 1, remaining: 2, lastDoneAt: 3, failures: 4 };
+  const jobs = (["idle", "running", "retrying", "standby"] as const).map(
+    (each): JobStatus => ({ ...job, state: each, lastError }),
+  );
+  const { coordinator, holder } = await pair({
+    uploads,
+    jobs: () => jobs,
+    prune: async () => ({ blobs: 1, bytes: 2 }),
+  });
+  const client = coordinator.client();
+
+  let sent: Buffer[] = [];
+  const add: FrameQueue["add"] = Reflect.get(FrameQueue.prototype, "add");
+  t.mock.method(FrameQueue.prototype, "add", function (this: FrameQueue, frame: EncodedFrame, lane: never) {
+    const bytes = Buffer.concat(frame);
+    // Keep-alives depend on timing, and a call's number on which connection it gets.
+    const isOfCall = [frameTypes.call, frameTypes.answer, frameTypes.refusal].some((type) => type === bytes[4]);
+    if (isOfCall) sent.push(bytes.fill(0, 5, 9));
+    return add.call(this, frame, lane);
+  });
+  const pinCall = async <T>(name: string, call: () => Promise<T>): Promise<T> => {
+    sent = [];
+    const result = await call();
+    pins.bytes(`call ${name}`, Buffer.concat(sent));
+    return result;
+  };
+
+  const [to, bytes] = [holder.id, Buffer.from("abc")];
+  const info = blobInfoOf(bytes, blobId);
+  const upload = { clientId: ann, uploadId: `n2.${id(5)}` as UploadId };
+  const provenBy = secretFingerprint(sha("secret"));
+  const checksum = { algorithm: "sha256", digest: "c3Vt" } as const;
+  const part = { offset: 0, checksum, provenBy, bytes: Readable.from([]) };
+  const cursor = { session: "ab".repeat(16), after: bytes, held: [{ through: bytes, digest: "cd" }] };
+  assert.deepEqual(await pinCall("jobs", () => client.jobs(to)), jobs);
+  assert.deepEqual(await pinCall("prune", () => client.prune(to, true)), { blobs: 1, bytes: 2 });
+  assert.deepEqual(await pinCall("create", () => client.uploads(to).create(uploadInfo, undefined, provenBy)), state);
+  await pinCall("status", () => client.uploads(to).status(upload));
+  await pinCall("append", () => client.uploads(to).append(upload, part));
+  await pinCall("remove", () => client.uploads(to).remove(upload));
+  await pinCall("snapshot", () => client.snapshotChunk(to, cursor));
+  await pinCall("store", () => client.storeSmall(to, [{ info, bytes }]));
+  await pinCall("verify", () => client.verify(to, [info], neverAborted));
+  await pinCall("read", async () => readAll(await client.readBlob(to, blobId, { start: 1, end: 2 }, neverAborted)));
+  await pinCall("read many", () => Array.fromAsync(client.readBlobs(to, [info], neverAborted)));
+  await pinCall("discard", () => client.discard(to, [blobId]));
+  await pinCall("sink", async () => {
+    const sink = await client.openSink(to, blobId, bytes.length);
+    await sink.write([bytes]);
+    await sink.commit(info);
+  });
+});

@@ -1,0 +1,156 @@
+/**
+ * Pins the command ids of requests that may be retried. An id hashes the JSON of the request's change, with its
+ * property names in their order. If an upgrade changed the id, a retry would be refused or would take effect twice.
+ */
+import { test } from "node:test";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { BatchContext } from "../../node/service/batch/types.ts";
+import { contextForFile } from "../../node/service/batch/unbatched.ts";
+import { BatchIdempotency } from "../../node/service/request/batch-idempotency.ts";
+import { ann } from "../catalog/support/fixture.ts";
+import { lifecycleXml } from "./support/lifecycle-xml.ts";
+import { Pins } from "./support/pins.ts";
+import { grant, idOfContext, startIdServer } from "./support/request-ids.ts";
+import { preconditions } from "./support/values.ts";
+
+const pins = new Pins("retries");
+const send = await startIdServer();
+
+/** The method and the URL, then a remark if another request has the same, the body, and further headers. */
+type Request = readonly [line: string, body?: string, headers?: Readonly<Record<string, string>>];
+
+async function pinAll(requests: readonly Request[]): Promise<void> {
+  for (const request of requests) pins.text(request[0], await send(...request));
+}
+
+const rights = '"rights":[{"prefix":"b/","actions":["get"]}]';
+
+test("Pins: the ids of a client's changes through the HTTP API", () =>
+  pinAll([
+    [
+      "PATCH /v1/rules",
+      `{"folder":"bucket/","replicas":2,"later":{"afterDays":1,"replicas":1},"deleteAfterDays":9,"keepVersionsDays":7,
+        "endUploadsAfterDays":2,"encryption":"sse-kms","remote":"far","lock":{"retention":{"mode":"compliance","days":3}}}`,
+    ],
+    ["PATCH /v1/buckets/bucket", '{"minioKeys":true,"idleUploadsDays":2,"quotaBytes":9}'],
+    ["DELETE /v1/buckets/bucket"],
+    ["PUT /v1/public-folders/bucket/", '{"name":"site","list":true,"indexPage":"i.html","errorPage":"e.html"}'],
+    ["DELETE /v1/public-folders/bucket/"],
+    ["POST /v1/users", `{"name":"ana","password":"a long password",${rights},"policies":["p"]}`],
+    ["PATCH /v1/users/ana", `{${rights},"policies":["p"],"disabled":true,"signOut":true}`],
+    ["DELETE /v1/users/ana"],
+    ["POST /v1/groups", '{"name":"staff","members":["ana"],"policies":["p"]}'],
+    [
+      "PATCH /v1/groups/staff",
+      '{"addMembers":["ana"],"removeMembers":["bruno"],"attach":["q"],"detach":["r"],"disabled":true}',
+    ],
+    ["DELETE /v1/groups/staff"],
+    ["POST /v1/copies/d", '{"from":"c","fromIfMatch":"*","replicas":2,"contentType":"text/plain","description":"d"}'],
+    ["PATCH /v1/records/c", '{"name":"d","overwrite":false}', { "if-match": '"t"' }],
+    ["DELETE /v1/files/c", "", { "if-match": `"${"ab".repeat(32)}"` }],
+    ["POST /v1/versions/c", '{"version":5,"from":"d"}'],
+    ["DELETE /v1/versions/c?version=5"],
+    ["DELETE /v1/versions/c?upTo=5"],
+    ["POST /v1/reverts", '{"prefix":"b/","to":"2026-01-01T00:00:00Z","after":"b/c"}'],
+    ["POST /v1/purges", '{"prefix":"b/","after":"b/c","upTo":5}'],
+  ]));
+
+const remote = `"address":"https://store.test/bucket/prefix","region":"r","addressing":"path",
+  "credentials":{"accessKeyId":"id","secretAccessKey":"secret"},"maxBytesPerSecond":1000000,"scrubRequestsPerDay":2,
+  "scrubBytesPerDay":3,"backupEverySeconds":3600,"keepBackups":5`;
+
+test("Pins: the ids of an operator's changes", () =>
+  pinAll([
+    [`PATCH /v1/clients/${ann}`, '{"label":"Ana","quotaBytes":9,"disabled":true}'],
+    ["PATCH /v1/cluster/settings", '{"idleUploadsDays":2,"encryption":"sse-s3"}'],
+    ["POST /v1/cluster/remotes", `{"name":"far",${remote}}`],
+    ["PATCH /v1/cluster/remotes/far", `{${remote},"rotateKey":true,"takeOver":true,"acceptDataLoss":true}`],
+    ["DELETE /v1/cluster/remotes/far"],
+    ["DELETE /v1/cluster/remotes/far/drain"],
+    ["POST /v1/cluster/nodes", '{"id":"n2","peer":{"host":"node.test","port":4102}}'],
+    ["PATCH /v1/cluster/nodes/n2", '{"role":"auto","zone":"a","machine":"m1"}'],
+    ["POST /v1/cluster/nodes/n2/drain"],
+    ["DELETE /v1/cluster/nodes/n2"],
+    ["DELETE /v1/cluster/machines/m1"],
+  ]));
+
+/** `xml("A/B", "c")` is `<A><B>c</B></A>`. */
+function xml(path: string, ...content: readonly string[]): string {
+  return path.split("/").reduceRight((inner, name) => `<${name}>${inner}</${name}>`, content.join(""));
+}
+
+const tagging = xml("Tagging/TagSet/Tag", xml("Key", "k"), xml("Value", "v"));
+const policy = (action: string) =>
+  `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"${action}","Resource":"arn:aws:s3:::bucket/*"}]}`;
+const filterRule = (name: string) => xml("FilterRule", xml("Name", name), xml("Value", "x"));
+const modifiedAt = "Thu, 01 Jan 1970 00:00:01 GMT";
+
+test("Pins: the ids of S3's changes to buckets", () =>
+  pinAll([
+    [
+      "PUT /bucket?lifecycle",
+      lifecycleXml,
+      { "x-amz-transition-default-minimum-object-size": "varies_by_storage_class" },
+    ],
+    ["PUT /bucket?versioning", xml("VersioningConfiguration/Status", "Enabled")],
+    ["PUT /bucket?versioning suspended", xml("VersioningConfiguration/Status", "Suspended")],
+    [
+      "PUT /bucket?object-lock",
+      xml(
+        "ObjectLockConfiguration",
+        xml("ObjectLockEnabled", "Enabled"),
+        xml("Rule/DefaultRetention", xml("Mode", "GOVERNANCE"), xml("Days", "3")),
+      ),
+    ],
+    [
+      "PUT /bucket?encryption",
+      xml("ServerSideEncryptionConfiguration/Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm", "AES256"),
+    ],
+    ["PUT /bucket?tagging", tagging],
+    ["PUT /bucket?cors", xml("CORSConfiguration/CORSRule", xml("AllowedMethod", "GET"), xml("AllowedOrigin", "*"))],
+    ["PUT /bucket?publicAccessBlock", xml("PublicAccessBlockConfiguration/BlockPublicAcls", "true")],
+    ["PUT /bucket?ownershipControls", xml("OwnershipControls/Rule/ObjectOwnership", "ObjectWriter")],
+    [
+      "PUT /bucket?notification",
+      xml(
+        "NotificationConfiguration/QueueConfiguration",
+        xml("Id", "one"),
+        xml("Queue", "arn:minio:sqs::hook:webhook"),
+        xml("Event", "s3:ObjectCreated:*"),
+        xml("Filter/S3Key", filterRule("prefix"), filterRule("suffix")),
+      ),
+    ],
+    [
+      "PUT /bucket?website",
+      xml("WebsiteConfiguration", xml("IndexDocument/Suffix", "i.html"), xml("ErrorDocument/Key", "e.html")),
+    ],
+    ["DELETE /bucket?website"],
+    ["PUT /bucket?acl", "", { "x-amz-acl": "private" }],
+    ["PUT /bucket?policy reads", policy("s3:GetObject")],
+    ["PUT /bucket?policy writes", policy("s3:PutObject")],
+    ["DELETE /bucket?policy"],
+    ["DELETE /bucket"],
+  ]));
+
+test("Pins: the ids of S3's changes to objects", () =>
+  pinAll([
+    ["PUT /bucket/c?tagging", tagging],
+    ["PUT /bucket/c?acl", "", { "x-amz-acl": "private" }],
+    ["PUT /bucket/c?legal-hold", xml("LegalHold/Status", "ON")],
+    [
+      "PUT /bucket/c?retention",
+      xml("Retention", xml("Mode", "COMPLIANCE"), xml("RetainUntilDate", "2100-01-01T00:00:00Z")),
+    ],
+    ["DELETE /bucket/c", "", { "x-amz-if-match-size": "3", "x-amz-if-match-last-modified-time": modifiedAt }],
+    [
+      "POST /bucket?delete",
+      xml("Delete/Object", xml("Key", "c"), xml("Size", "3"), xml("LastModifiedTime", modifiedAt)),
+    ],
+  ]));
+
+test("Pins: the ids of the files of a batch that are proposed one by one", async () => {
+  const batch = { grant, idempotency: new BatchIdempotency({ grant, key: "key" }) } as BatchContext;
+  const file = { name: parseFileName("c"), preconditions, newName: parseFileName("d") };
+  for (const [at, operation] of (["deposit", "edit", "remove", "remove"] as const).entries())
+    pins.text(`file ${at} of a batch`, await idOfContext(contextForFile(batch, operation, file)));
+});

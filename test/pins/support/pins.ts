@@ -1,0 +1,47 @@
+/**
+ * A pin holds bytes that release 0.6.0 wrote, and that later releases must still read, write or derive. Many of them
+ * contain property names, so renaming or reordering a property changes a format without any type error.
+ *
+ * The bytes are in `level-6/`, one `name = value` to a line, where no refactoring tool reaches them. The tests hold the
+ * typed values, which such a tool does change. Never edit a pin: keep the stored name in the format's codec instead.
+ */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+
+const separator = " = ";
+
+export class Pins {
+  readonly #values: ReadonlyMap<string, string>;
+
+  constructor(area: string) {
+    const lines = readFileSync(new URL(`../level-6/${area}.txt`, import.meta.url), "utf8").split(/\r?\n/);
+    const pairs = lines.map((line) => line.split(separator));
+    this.#values = new Map(pairs.map(([name = "", ...rest]) => [name, rest.join(separator)]));
+  }
+
+  /** Asserts that this build has `written` what the release did, and returns the release's text for the test to read. */
+  text(name: string, written: string): string {
+    const released = this.#values.get(name);
+    assert.equal(
+      written,
+      released,
+      `"${name}" differs from release 0.6.0\nwritten:  ${written}\nreleased: ${released}`,
+    );
+    return written;
+  }
+
+  /** Like `text`. The file has the bytes in Base64. */
+  bytes(name: string, written: Uint8Array): Buffer {
+    return Buffer.from(this.text(name, Buffer.from(written).toString("base64")), "base64");
+  }
+
+  /** Like `text`, for a set of stored words. Later releases may add words. */
+  words(name: string, known: readonly string[]): void {
+    const released = this.#values.get(name)?.split(" ");
+    assert.ok(released, `no pin is named "${name}"`);
+    assert.deepEqual(
+      released.filter((word) => !known.includes(word)),
+      [],
+    );
+  }
+}
