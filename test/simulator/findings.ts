@@ -30,8 +30,8 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
 }
 
 /**
- * Saves a finding in `folder`, and returns the file's path. With `run`, it also replays the seed and adds the end of its
- * trace. The file is first written before the replay, so that it survives an interruption.
+ * Saves a finding in `folder`, and returns the file's path. With `run`, it also replays the seed and adds the end of
+ * its trace. The file is first written before the replay, so that it survives an interruption.
  */
 export async function saveFinding(
   folder: string,

@@ -266,7 +266,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   };
 }
 
-/** Half of the upgrades start at the level before the current one, as most users' do. The other levels share the rest. */
+/** Most users upgrade from the previous level, so half of the upgrades start there. Older levels share the rest. */
 function drawOlderLevel(random: SeededRandom): number {
   const previousLevel = currentLevel - 1;
   return random.happens(0.5) ? previousLevel : firstLevel + random.int(previousLevel - firstLevel);

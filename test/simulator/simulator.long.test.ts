@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { runCampaign } from "./campaign.ts";
 import { forkKinds } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 
+// The seeds before these are in smoke.long.test.ts.
 // Two seeds per test: CI gives the simulator only spare processor time, and stops a test that takes ten minutes.
-for (let first = 7; first < 23; first += 2)
+for (let first = 11; first < 23; first += 2)
   test(`Simulator: a campaign runs the seeds ${first} and ${first + 1}, and they pass all checks`, async () => {
     const seeds = [first, first + 1];
     const report = await runCampaign({ seeds, overrides: { durationMs: 4000 }, jobs: 1, onSeed: () => undefined });
@@ -14,6 +16,13 @@ for (let first = 7; first < 23; first += 2)
       [],
     );
     assert.deepEqual(report.finished, seeds);
+  });
+
+for (let level = firstLevel; level < currentLevel - 1; level++)
+  test(`Simulator: an upgrade from level ${level} passes all checks`, async () => {
+    const { violation, coverage } = await runSeed(6, { upgradesFrom: level, durationMs: 10_000, remotes: false });
+    assert.equal(violation, undefined);
+    assert.ok(new Map(coverage).has(`state upgrades from level ${level}`));
   });
 
 for (const [at, fork] of forkKinds.entries())

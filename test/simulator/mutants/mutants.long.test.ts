@@ -9,9 +9,16 @@ test("Mutants: a failure of a check that is not in foundBy does not count as det
   assert.equal(await detectMutant({ ...early, foundBy: ["Network"] }, 2), undefined);
 });
 
-test("Mutants: the simulator detects a planted bug", async () => {
-  const early = mutants.find(({ name }) => name === "an acknowledgement is sent before the sync");
-  assert.ok(early !== undefined);
-  const caught = await detectMutant(early);
-  assert.ok(caught !== undefined && early.foundBy.includes(caught.check));
-});
+// Bugs of different layers that the first seeds find. `npm run simulate -- --mutants` plants all of them.
+for (const name of [
+  "an acknowledgement is sent before the sync",
+  "a coordinator proposes a command above the cluster's level",
+  "history: the migration drops delete markers",
+  "a small blob is acknowledged without a sync",
+])
+  test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
+    const mutant = mutants.find((each) => each.name === name);
+    assert.ok(mutant !== undefined);
+    const caught = await detectMutant(mutant);
+    assert.ok(caught !== undefined && mutant.foundBy.includes(caught.check));
+  });

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { currentLevel } from "../../node/catalog/model/level.ts";
+import { runCampaign } from "./campaign.ts";
+import { runSeed } from "./run-seed.ts";
+
+// The few runs that every merge must pass. Further runs belong in simulator.long.test.ts.
+
+test("Simulator: a campaign runs the seeds 7 to 10, and they pass all checks", async () => {
+  const seeds = [7, 8, 9, 10];
+  const report = await runCampaign({ seeds, overrides: { durationMs: 4000 }, jobs: 1 });
+
+  assert.deepEqual(
+    report.failed.map(({ seed, violation }) => `${seed}: ${violation?.message}`),
+    [],
+  );
+  assert.deepEqual(report.finished, seeds);
+});
+
+test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
+  const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
+  const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];
+
+  assert.equal(first.violation, undefined);
+  assert.deepEqual([replay.traceHash, replay.steps], [first.traceHash, first.steps]);
+  const reached = new Map(first.coverage);
+  for (const state of ["levels raised under load", "deposits acknowledged", "S3 version listings compared"])
+    assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
+});
