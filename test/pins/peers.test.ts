@@ -1,7 +1,7 @@
 /** Pins the streams and calls between members, which run different releases during an upgrade. */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { ErrorCode } from "../../node/base/errors.ts";
 import type { JobStatus } from "../../node/base/flow/job.ts";
 import { type BackupId, logIndex, term, type UploadId } from "../../node/base/ids.ts";
@@ -149,6 +149,25 @@ test("Pins: the codes of the refusals that a caller tells apart", () => {
   );
 });
 
+/** Returns a function that makes a call, and pins its frames in both directions. */
+function watchCalls(t: TestContext) {
+  let sent: Buffer[] = [];
+  const add: FrameQueue["add"] = Reflect.get(FrameQueue.prototype, "add");
+  t.mock.method(FrameQueue.prototype, "add", function (this: FrameQueue, frame: EncodedFrame, lane: never) {
+    const bytes = Buffer.concat(frame);
+    // Keep-alives depend on timing, and a call's number on which connection it gets.
+    const isOfCall = [frameTypes.call, frameTypes.answer, frameTypes.refusal].some((type) => type === bytes[4]);
+    if (isOfCall) sent.push(bytes.fill(0, 5, 9));
+    return add.call(this, frame, lane);
+  });
+  return async <T>(name: string, call: () => Promise<T>): Promise<T> => {
+    sent = [];
+    const result = await call();
+    pins.bytes(`call ${name}`, Buffer.concat(sent));
+    return result;
+  };
+}
+
 test("Pins: each call and its response", async (t) => {
   const state: UploadState = {
     uploadId: "u",
@@ -172,22 +191,7 @@ test("Pins: each call and its response", async (t) => {
     prune: async () => ({ blobs: 1, bytes: 2 }),
   });
   const client = coordinator.client();
-
-  let sent: Buffer[] = [];
-  const add: FrameQueue["add"] = Reflect.get(FrameQueue.prototype, "add");
-  t.mock.method(FrameQueue.prototype, "add", function (this: FrameQueue, frame: EncodedFrame, lane: never) {
-    const bytes = Buffer.concat(frame);
-    // Keep-alives depend on timing, and a call's number on which connection it gets.
-    const isOfCall = [frameTypes.call, frameTypes.answer, frameTypes.refusal].some((type) => type === bytes[4]);
-    if (isOfCall) sent.push(bytes.fill(0, 5, 9));
-    return add.call(this, frame, lane);
-  });
-  const pinCall = async <T>(name: string, call: () => Promise<T>): Promise<T> => {
-    sent = [];
-    const result = await call();
-    pins.bytes(`call ${name}`, Buffer.concat(sent));
-    return result;
-  };
+  const pinCall = watchCalls(t);
 
   const [to, bytes] = [holder.id, Buffer.from("abc")];
   const info = blobInfoOf(bytes, blobId);
@@ -213,4 +217,15 @@ test("Pins: each call and its response", async (t) => {
     await sink.write([bytes]);
     await sink.commit(info);
   });
+});
+
+test("Pins: a blank node's request to join", async (t) => {
+  const added: unknown[] = [];
+  const joining = { addCaller: async (...caller: readonly unknown[]) => void added.push(...caller) };
+  const { cluster, coordinator, holder } = await pair({ services: () => ({ joining }) as never });
+  const to = cluster.record(holder.id).peer;
+
+  await watchCalls(t)("ask to join", () => coordinator.client().askToJoin(to, address));
+
+  assert.deepEqual(added, [coordinator.id, address]);
 });

@@ -3,15 +3,24 @@
  * property names in their order. If an upgrade changed the id, a retry would be refused or would take effect twice.
  */
 import { test } from "node:test";
+import type { TarEntry } from "../../client/tar/read.ts";
+import { parsePreconditions } from "../../node/api/headers/entity-tags.ts";
+import { parseArchiveEntry } from "../../node/api/http/batch/parse-archive-entry.ts";
+import { systemClock } from "../../node/base/clock.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { BatchContext } from "../../node/service/batch/types.ts";
 import { contextForFile } from "../../node/service/batch/unbatched.ts";
+import { createMarkedBucket } from "../../node/service/folders/legacy-buckets.ts";
 import { BatchIdempotency } from "../../node/service/request/batch-idempotency.ts";
-import { ann } from "../catalog/support/fixture.ts";
+import type { RequestIdempotency } from "../../node/service/request/idempotency.ts";
+import { type DepositUploadOptions, depositUpload } from "../../node/service/uploads/deposit-upload.ts";
+import { uploadInfo as uploadInfoSchema } from "../../node/storage/uploads/upload-record.ts";
+import { ann, bob, founding, nodes, TestCatalog } from "../catalog/support/fixture.ts";
+import { fixedRandom } from "./support/fixed-crypto.ts";
 import { lifecycleXml } from "./support/lifecycle-xml.ts";
 import { Pins } from "./support/pins.ts";
-import { grant, idOfContext, startIdServer } from "./support/request-ids.ts";
-import { preconditions } from "./support/values.ts";
+import { change, grant, idLookedUpBy, idOfContext, startIdServer } from "./support/request-ids.ts";
+import { preconditions, uploadInfo } from "./support/values.ts";
 
 const pins = new Pins("retries");
 const send = await startIdServer();
@@ -39,6 +48,7 @@ test("Pins: the ids of a client's changes through the HTTP API", () =>
     ["POST /v1/users", `{"name":"ana","password":"a long password",${rights},"policies":["p"]}`],
     ["PATCH /v1/users/ana", `{${rights},"policies":["p"],"disabled":true,"signOut":true}`],
     ["DELETE /v1/users/ana"],
+    [`DELETE /v1/keys/${bob}`],
     ["POST /v1/groups", '{"name":"staff","members":["ana"],"policies":["p"]}'],
     [
       "PATCH /v1/groups/staff",
@@ -108,6 +118,18 @@ test("Pins: the ids of S3's changes to buckets", () =>
     ],
     ["PUT /bucket?tagging", tagging],
     ["PUT /bucket?cors", xml("CORSConfiguration/CORSRule", xml("AllowedMethod", "GET"), xml("AllowedOrigin", "*"))],
+    [
+      "PUT /bucket?cors with every element",
+      xml(
+        "CORSConfiguration/CORSRule",
+        xml("ID", "one"),
+        xml("AllowedMethod", "GET"),
+        xml("AllowedOrigin", "*"),
+        xml("AllowedHeader", "a"),
+        xml("ExposeHeader", "b"),
+        xml("MaxAgeSeconds", "1"),
+      ),
+    ],
     ["PUT /bucket?publicAccessBlock", xml("PublicAccessBlockConfiguration/BlockPublicAcls", "true")],
     ["PUT /bucket?ownershipControls", xml("OwnershipControls/Rule/ObjectOwnership", "ObjectWriter")],
     [
@@ -153,4 +175,45 @@ test("Pins: the ids of the files of a batch that are proposed one by one", async
   const file = { name: parseFileName("c"), preconditions, newName: parseFileName("d") };
   for (const [at, operation] of (["deposit", "edit", "remove", "remove"] as const).entries())
     pins.text(`file ${at} of a batch`, await idOfContext(contextForFile(batch, operation, file)));
+});
+
+const parsedConditions = parsePreconditions({ "if-match": '"t"', "if-none-match": "*" });
+
+test("Pins: preconditions as the parsers build them, since ids hash them in that order", () => {
+  pins.text("conditions of a request", JSON.stringify(parsedConditions));
+  const entry = { name: "c", isUtf8: true, mode: 0, records: new Map() } as unknown as TarEntry;
+  const file = parseArchiveEntry(entry, { prefix: "", metadata: {}, preconditions: parsedConditions });
+  pins.text("conditions of an archive's entry", JSON.stringify(file.preconditions));
+});
+
+test("Pins: the id of a resumable upload's deposit, on the node that created it and on one that read its facts", async () => {
+  const options = {
+    clock: systemClock,
+    random: fixedRandom,
+    existingFile: () => undefined,
+    fileOf: () => undefined,
+    grantOf: async () => grant,
+    deposit: change,
+  } as unknown as DepositUploadOptions;
+  const created = { ...uploadInfo, preconditions: parsedConditions };
+  for (const facts of [created, uploadInfoSchema.parse(created)]) {
+    const file = { record: { facts, blobIds: [] }, commit: async () => undefined };
+    const lease = { hasNoClient: () => false, signal: new AbortController().signal };
+    pins.text("resumable upload", await idLookedUpBy(depositUpload(options, file as never, Buffer.alloc(0), lease)));
+  }
+});
+
+test("Pins: the steps of creating a bucket at level 3, whose ids hash the types of their commands", async () => {
+  const steps: string[] = [];
+  const step = (name: string) => {
+    steps.push(name);
+    return { idempotency: { storedResponse: () => ({ type: "done" }) } as unknown as RequestIdempotency };
+  };
+  // The last step runs only if the level was raised meanwhile.
+  const catalog = new TestCatalog({ ...founding(nodes(1)), level: 6 });
+  const options = { replication: { catalog }, clock: systemClock, files: { deposit: async () => undefined } };
+
+  await createMarkedBucket(options as never, grant, "b/", { hasLocks: true, listedAs: "b" as never }, { step });
+
+  pins.text("steps of a bucket", steps.join(" "));
 });

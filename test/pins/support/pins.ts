@@ -19,6 +19,11 @@ export class Pins {
     this.#values = new Map(pairs.map(([name = "", ...rest]) => [name, rest.join(separator)]));
   }
 
+  /** The release's text, for a test that only reads it. */
+  released(name: string): string {
+    return this.#values.get(name) ?? assert.fail(`no pin is named "${name}"`);
+  }
+
   /** Asserts that this build has `written` what the release did, and returns the release's text for the test to read. */
   text(name: string, written: string): string {
     const released = this.#values.get(name);
@@ -37,8 +42,7 @@ export class Pins {
 
   /** Like `text`, for a set of stored words. Later releases may add words. */
   words(name: string, known: readonly string[]): void {
-    const released = this.#values.get(name)?.split(" ");
-    assert.ok(released, `no pin is named "${name}"`);
+    const released = this.released(name).split(" ");
     assert.deepEqual(
       released.filter((word) => !known.includes(word)),
       [],

@@ -48,7 +48,7 @@ interface Context {
 }
 
 /** Stands for every operation that takes a request's context, at whichever position. */
-async function change(...parameters: readonly (Context | undefined)[]): Promise<void> {
+export async function change(...parameters: readonly (Context | undefined)[]): Promise<void> {
   const idempotency = parameters.find((each) => each?.idempotency)?.idempotency;
   if (idempotency instanceof BatchIdempotency) await idempotency.proposeNext(lookUp);
   else idempotency?.storedResponse(catalog);
@@ -69,6 +69,7 @@ const service = {
   changeBatch: change,
   storedDeposit: change,
   editClient: change,
+  removeKey: change,
   users: { add: change, set: change, remove: change },
   groups: { set: change, remove: change },
   rules: { set: change, replace: change, of: () => ({ hasLocks: true }) },
