@@ -5,11 +5,18 @@ import type { CatalogReader, KeyGroups, Write } from "../../node/catalog/model/t
 import { keyText } from "../../node/catalog/tables/keys.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
 
+type Bounds = Parameters<CatalogReader["range"]>[0];
+
+interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
 export class MapCatalog implements CatalogReader {
   readonly commands = new CommandIndex();
-  readonly #rows = new Map<string, { readonly key: Uint8Array; readonly value: Uint8Array }>();
-  /** The keys of `#rows` in order. Their texts have one character per byte, so they sort like the bytes. */
-  #sorted: readonly string[] | undefined;
+  #rows = new Rows();
+  /** Whether a snapshot reads `#rows`, so that the next write must copy them first. */
+  #isShared = false;
   /** How many rows `range` has returned, to measure the cost of a read. */
   rowsRead = 0;
   /** How many times `get` was called. */
@@ -17,36 +24,68 @@ export class MapCatalog implements CatalogReader {
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.gets += 1;
-    return this.#rows.get(keyText(key))?.value;
+    return this.#rows.get(key);
   }
 
-  async range({ from, before, limit, groups }: Parameters<CatalogReader["range"]>[0]) {
-    const sorted = (this.#sorted ??= [...this.#rows.keys()].sort());
-    const end = countBelow(sorted, keyText(before));
-    const texts: string[] = [];
-    for (let at = countBelow(sorted, keyText(from)); at < end && texts.length < limit; ) {
-      const text = sorted[at] as string;
-      texts.push(text);
-      const group = groups && groupOf(text, groups);
-      at = group === undefined ? at + 1 : countBelow(sorted, `${group}\uffff`);
-    }
-    this.rowsRead += texts.length;
-    return texts.flatMap((text) => this.#rows.get(text) ?? []);
+  async range(bounds: Bounds): Promise<Row[]> {
+    const rows = this.#rows.range(bounds);
+    this.rowsRead += rows.length;
+    return rows;
   }
 
   snapshot(): CatalogSnapshot {
-    const frozen = new MapCatalog();
-    frozen.write([...this.#rows.values()]);
-    return { get: (key) => frozen.get(key), range: (bounds) => frozen.range(bounds), close: async () => undefined };
+    const rows = this.#rows;
+    this.#isShared = true;
+    return { get: (key) => rows.get(key), range: async (bounds) => rows.range(bounds), close: async () => undefined };
   }
 
   write(writes: readonly Write[]): void {
-    for (const { key, value } of writes) {
-      this.commands.onWrite(key, value);
-      if (value === undefined) this.#rows.delete(keyText(key));
-      else this.#rows.set(keyText(key), { key, value });
+    if (this.#isShared) this.#rows = this.#rows.copy();
+    this.#isShared = false;
+    for (const write of writes) {
+      this.commands.onWrite(write.key, write.value);
+      this.#rows.write(write);
     }
-    this.#sorted = undefined;
+  }
+}
+
+class Rows {
+  #byKey = new Map<string, Row>();
+  /** The keys of `#byKey` in order. Their texts have one character per byte, so they sort like the bytes. */
+  #sorted: string[] | undefined;
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#byKey.get(keyText(key))?.value;
+  }
+
+  range({ from, before, limit, groups }: Bounds): Row[] {
+    const sorted = (this.#sorted ??= [...this.#byKey.keys()].sort());
+    const end = countBelow(sorted, keyText(before));
+    const rows: Row[] = [];
+    for (let at = countBelow(sorted, keyText(from)); at < end && rows.length < limit; ) {
+      const text = sorted[at] as string;
+      rows.push(this.#byKey.get(text) as Row);
+      const group = groups && groupOf(text, groups);
+      at = group === undefined ? at + 1 : countBelow(sorted, `${group}\uffff`);
+    }
+    return rows;
+  }
+
+  write({ key, value }: Write): void {
+    const text = keyText(key);
+    if (value === undefined) {
+      if (this.#byKey.delete(text)) this.#sorted?.splice(countBelow(this.#sorted, text), 1);
+      return;
+    }
+    if (!this.#byKey.has(text)) this.#sorted?.splice(countBelow(this.#sorted, text), 0, text);
+    this.#byKey.set(text, { key, value });
+  }
+
+  copy(): Rows {
+    const copy = new Rows();
+    copy.#byKey = new Map(this.#byKey);
+    copy.#sorted = this.#sorted?.slice();
+    return copy;
   }
 }
 
