@@ -33,9 +33,12 @@ import { resetDirectory, updateManifest, writeServerDirectory } from "../../node
 import type { ServerFlags } from "../../node/server/flags.ts";
 import { restoreServer, type ServerRestoreOptions } from "../../node/server/recovery/server-recovery.ts";
 import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { bucket } from "./settings/system-volume.ts";
 import { annaFiles, annaPath, keyVariables, kmsVersion, plaintext, s3Version } from "./support/encrypted-files.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
+
+useCheapKeyDerivation();
 
 const encrypted = { internal: { "X-Minio-Internal-Server-Side-Encryption-Sealed-Key": "sealed" } };
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand } from "../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Server output: each start prints a command that turns on the trash everywhere, until it has been run", async (t) => {
   const server = await InProcessServer.create(t);

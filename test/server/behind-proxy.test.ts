@@ -4,8 +4,11 @@ import { request } from "undici";
 import { basic } from "../../client/base/headers.ts";
 import { isS3Guessed } from "../../client/connection/s3-address.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { lacksNginx, type Site, startNginx } from "../support/nginx.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
+
+useCheapKeyDerivation();
 
 const authorization = basic(root.id, root.secret);
 const without = (pattern: RegExp) => (block: string) => block.replaceAll(pattern, "");

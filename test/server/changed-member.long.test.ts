@@ -5,10 +5,10 @@ import { test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const newKey = { id: "admin", secret: "second password" };
 

@@ -3,11 +3,11 @@ import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runServer } from "../../node/server/run-server.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { fullDisk } from "../support/full-disk.ts";
 import { InProcessServer, rootVariables } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 async function stoppedServer(t: TestContext, body: string): Promise<InProcessServer> {
   const server = await InProcessServer.create(t);

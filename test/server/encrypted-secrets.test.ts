@@ -19,10 +19,10 @@ import { saveBackup, withStoredCatalog } from "../../node/server/recovery/backup
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const newKey = (name: string) => `${name}:${randomBytes(32).toString("base64")}`;
 const [key, otherKey] = [newKey("first"), newKey("second")];

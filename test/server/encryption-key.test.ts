@@ -8,8 +8,11 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand, runDeposito } from "../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
+
+useCheapKeyDerivation();
 
 const keyOf = (name: string) => `${name}:${Buffer.from(name.padEnd(32, " key's bytes")).toString("base64")}`;
 const [oldKey, newKey] = [keyOf("old"), keyOf("new")];

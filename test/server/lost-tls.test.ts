@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { readServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
 import { lostTlsWarnings, previousStart, withLostTls } from "../../node/server/open-server.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const certificate = "/etc/certs/public.crt";
 

@@ -3,11 +3,11 @@ import { closeSync, openSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { serverLogger } from "../../node/server/run-process.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Server output: --anonymous logs messages without their details", (t) => {
   const path = join(temporaryFolder(t), "log");

@@ -12,11 +12,11 @@ import {
   type ServerRestoreOptions,
 } from "../../node/server/recovery/server-recovery.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 async function backUp(t: TestContext, { directory }: InProcessServer, offline = false): Promise<string> {
   const out = join(temporaryFolder(t), "backup");

@@ -6,12 +6,12 @@ import { systemClock } from "../../node/base/clock.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { saveBackup } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Server recovery: the commands back up a running server and restore it, by its directory alone", async (t) => {
   const server = await InProcessServer.create(t);

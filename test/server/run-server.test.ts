@@ -5,10 +5,10 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const second = { id: "admin", secret: "second password" };
 

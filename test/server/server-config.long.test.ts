@@ -9,13 +9,13 @@ import { type ServerDirectory, serverLayout } from "../../node/server/directory/
 import type { ServerFlags } from "../../node/server/flags.ts";
 import { lastStartOf, serverConfig } from "../../node/server/server-config.ts";
 import { readServerSettings } from "../../node/server/settings/server-settings.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer, mapApiPort, root, rootVariables } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const container = { ownHost: "172.17.0.2", wildcard: "::" };
 const stored: ServerDirectory = {

@@ -14,10 +14,10 @@ import { RemoteSecrets, remoteSecretsPurpose } from "../../node/remote/secrets.t
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup, withStoredCatalog } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const variables = {
   ...rootVariables(),

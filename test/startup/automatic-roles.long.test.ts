@@ -3,9 +3,9 @@ import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import type { Config } from "../../node/config/config.ts";
 import { InProcessServer, secrets } from "../server/in-process-server.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 /** Starts an automatic node on its own machine. It joins through `first`, or founds the cluster. */
 async function startNode(t: TestContext, id: string, first?: InProcessServer): Promise<InProcessServer> {

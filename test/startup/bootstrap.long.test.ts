@@ -6,9 +6,9 @@ import { DepositoClient } from "../../client/index.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type Network, systemNetwork } from "../../node/startup/network.ts";
 import { InProcessServer } from "../server/in-process-server.ts";
-import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Join: blank nodes wait for a member instead of founding a cluster, and are added one after the other", async (t) => {
   const first = await InProcessServer.configured(t, "n1");

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SessionTokens, type SessionTokensOptions } from "../../../node/api/admission/session-tokens.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
+
+useCheapKeyDerivation();
 
 const owner = { type: "client", id: "ann" } as const;
 const session = { fingerprint: "0123456789abcdef", expiresAtMs: 1000 };

@@ -3,7 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { InProcessServer, rootVariables } from "../../server/in-process-server.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { startOidcProvider } from "../../support/oidc-provider.ts";
+
+useCheapKeyDerivation();
 
 const provider = await startOidcProvider();
 const field = (xml: string, name: string) => new RegExp(`<${name}>([^<]*)`).exec(xml)?.[1] ?? "";

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InProcessServer, root } from "../../server/in-process-server.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { runCommand } from "../../support/run-deposito.ts";
+
+useCheapKeyDerivation();
 
 test("mc: a group is managed, and user info shows a user's groups and own rights", async (t) => {
   const server = await InProcessServer.create(t);

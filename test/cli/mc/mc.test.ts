@@ -6,9 +6,12 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { InProcessServer, root } from "../../server/in-process-server.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+
+useCheapKeyDerivation();
 
 // real-mc.long.test.ts compares with MinIO's client. These tests are for what it cannot compare.
 

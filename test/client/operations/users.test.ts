@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
+
+useCheapKeyDerivation();
 
 const password = "the first password";
 const change = { current: password, password: "the second password" };

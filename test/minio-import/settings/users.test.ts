@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allRights } from "../../../node/catalog/model/rights.ts";
 import { factsOf, s3Actions } from "../../../node/service/policy/actions.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { root } from "../support/s3-port.ts";
 import {
   account,
@@ -15,6 +16,8 @@ import {
   user,
   volumeOf,
 } from "./system-volume.ts";
+
+useCheapKeyDerivation();
 
 const gets = (...prefixes: readonly string[]) => prefixes.map((prefix) => ({ prefix, actions: ["get"] }));
 const unknownCondition = { Condition: { StringEquals: { "ldap:user": "someone" } } };

@@ -1,6 +1,9 @@
 import { test } from "node:test";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { examples } from "../../support/long-form.ts";
 import { assertPasses, stepsOfSeed } from "./run.ts";
+
+useCheapKeyDerivation();
 
 const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(8, 60)}`)
   .split("-")

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { actions } from "./accounts.ts";
 import { routesForKeys } from "./routes.ts";
 import { assertPasses, Coverage, stepsOfSeed } from "./run.ts";
 import { type Step, tour } from "./steps.ts";
+
+useCheapKeyDerivation();
 
 test("Access: a user with every action in one bucket gets nothing from another, through any route", async () => {
   const coverage = new Coverage();

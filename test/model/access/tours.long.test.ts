@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { isLongForm } from "../../support/long-form.ts";
 import { type Action, actions, type Rights } from "./accounts.ts";
 import { expressible } from "./admin-operations.ts";
 import { operations } from "./operations.ts";
 import { assertPasses, Coverage } from "./run.ts";
 import { type Step, type Tour, tour } from "./steps.ts";
+
+useCheapKeyDerivation();
 
 /** `put` includes `add`. */
 const allBut = (missing: Action) =>

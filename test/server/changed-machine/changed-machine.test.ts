@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { until } from "../in-process-server.ts";
 import { replaceDirectory, siteOf } from "./site.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Changed machine: a rolled-back voter that has made more changes than it lost stays, although it had restarted", async (t) => {
   const { site, servers } = await siteOf(t, 2);

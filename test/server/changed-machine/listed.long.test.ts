@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { type InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
 import { nodeOf, refusalOf, replaceDirectory, Site } from "./site.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const newKey = { id: root.id, secret: "second password" };
 type Three = readonly [InProcessServer, InProcessServer, InProcessServer];

@@ -8,11 +8,11 @@ import { OperatorClient } from "../../../client/index.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { formatToken, type InvitationToken, parseToken } from "../../../node/peers/invitations/token.ts";
 import type { Environment } from "../../../node/startup/environment.ts";
-import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { InProcessServer, secrets } from "../in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 /** A running cluster of one node with a configuration file, as `deposito init` makes them. */
 async function startCluster(t: TestContext, settings: object = {}, environment: Partial<Environment> = {}) {

@@ -10,10 +10,10 @@ import { openLoan, readLendSettings } from "../../../node/server/lend/open-loan.
 import type { OpenServer } from "../../../node/server/open-server.ts";
 import type { RootKey } from "../../../node/server/settings/root-key.ts";
 import { readServerSettings } from "../../../node/server/settings/server-settings.ts";
-import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessServer, root, rootVariables } from "../in-process-server.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 function open(server: InProcessServer, typed: LendFlags): Promise<OpenServer> {
   const [address, consoleAddress, peerAddress] = Object.values(server.ports).map((port) => `127.0.0.1:${port}`);

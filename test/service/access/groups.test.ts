@@ -3,7 +3,10 @@ import { test } from "node:test";
 import type { Right } from "../../../node/catalog/model/rights.ts";
 import { groupRange, policyRange } from "../../../node/catalog/tables/keys.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+useCheapKeyDerivation();
 
 const cluster = await InProcessCluster.start({ nodes: 1 });
 const { service, replication } = cluster.node(0);

@@ -6,7 +6,10 @@ import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
 import { maxKeys, type NewKey } from "../../../node/service/access/access-keys.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+useCheapKeyDerivation();
 
 const cluster = await InProcessCluster.start({ nodes: 1 });
 const { service, replication } = cluster.node(0);

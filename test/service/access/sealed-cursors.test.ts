@@ -5,6 +5,9 @@ import { newClientId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { SealedCursors, type SealedCursorsOptions } from "../../../node/service/access/sealed-cursors.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
+
+useCheapKeyDerivation();
 
 const adminToken = "the token of operators";
 const cursor = { clientId: newClientId(), name: parseFileName("taxes/2026 #1.pdf") };

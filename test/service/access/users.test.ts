@@ -7,8 +7,11 @@ import { allRights, type Right } from "../../../node/catalog/model/rights.ts";
 import { policyRange } from "../../../node/catalog/tables/keys.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { storeTranslatedPolicy } from "../../support/translated-policy.ts";
+
+useCheapKeyDerivation();
 
 const cluster = await InProcessCluster.start({ nodes: 3, clusterSecret: "the secret of the cluster" });
 const { service, replication } = cluster.node(0);

@@ -4,7 +4,10 @@ import { admin } from "../../model/access/admin-operations.ts";
 import { text } from "../../model/listings.ts";
 import { http, s3, xml } from "../../model/requests.ts";
 import { type Request, startNodes } from "../../model/server.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { allow, deny, documentOf } from "./statements.ts";
+
+useCheapKeyDerivation();
 
 /** In a path, VERSION and UPLOAD stand for the last ids that the program has received. */
 type Exchange = readonly [Request, status: number];

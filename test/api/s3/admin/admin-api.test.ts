@@ -3,7 +3,10 @@ import crypto from "node:crypto";
 import { test } from "node:test";
 import { systemRandom } from "../../../../node/base/random-source.ts";
 import { Envelopes } from "../../../../node/s3-format/admin/envelope.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { startS3Server } from "../support/start-server.ts";
+
+useCheapKeyDerivation();
 
 const { cluster, s3 } = await startS3Server(2);
 const envelopes = new Envelopes({ clock: cluster.clock, random: systemRandom });

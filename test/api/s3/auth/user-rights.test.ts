@@ -5,9 +5,12 @@ import { hash } from "node:crypto";
 import { test } from "node:test";
 import { suggestPublicName } from "../../../../client/base/bucket-names.ts";
 import { presetActions } from "../../../../node/catalog/model/rights.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { documents, publicRead, versioning } from "../support/buckets.ts";
 import { elements, uploadIdOf } from "../support/responses.ts";
 import { openWithUser, type Send, type SendOptions } from "../support/users.ts";
+
+useCheapKeyDerivation();
 
 const secretBytes = "the secret bytes";
 const sha256 = hash("sha256", secretBytes);

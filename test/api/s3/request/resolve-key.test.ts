@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { documents, publicRead } from "../support/buckets.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { openWithUser } from "../support/users.ts";
+
+useCheapKeyDerivation();
 
 /** The bucket `app` has MinIO's keys, and `std` has not. */
 async function setUp() {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { useCheapScrypt } from "../../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Giving a folder warns of what moved and deleted files left in it, and the suggested command deletes only that", async () => {
   const owner = await startCliUser();

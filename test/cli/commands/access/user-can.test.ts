@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { useCheapScrypt } from "../../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 test("Command line: user can prints the answer with its reason, and exits with 0 only if it is allowed", async () => {
   const { client, run } = await startCliUser();

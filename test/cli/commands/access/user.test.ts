@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
-import { useCheapScrypt } from "../../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const password = "a first password";
 

@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { maxWebhooks } from "../../../../node/catalog/events/webhooks.ts";
 import { InProcessServer, root, rootVariables } from "../../../server/in-process-server.ts";
-import { useCheapScrypt } from "../../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../../support/cheap-key-derivation.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { jsonLines } from "../../support/cli-user.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const subscription = `<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::thumbs:webhook</Queue><Event>s3:ObjectCreated:*</Event></QueueConfiguration></NotificationConfiguration>`;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AccessAnswer } from "../../../../../client/index.ts";
-import { useCheapScrypt } from "../../../../support/cheap-scrypt.ts";
+import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { openWithUser, type SendOptions } from "../../../s3/support/users.ts";
 
-useCheapScrypt();
+useCheapKeyDerivation();
 
 const { cluster, service, s3, api, as: alice, owner, allow } = await openWithUser();
 const { users, groups, policies } = service;

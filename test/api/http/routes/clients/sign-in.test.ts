@@ -4,8 +4,11 @@ import type { SignInFinishJson, SignInStartJson } from "../../../../../client/si
 import { signInSeconds } from "../../../../../node/api/http/sign-in-cookie.ts";
 import { systemClock } from "../../../../../node/base/clock.ts";
 import { InProcessServer, root, rootVariables } from "../../../../server/in-process-server.ts";
+import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { freePorts } from "../../../../support/free-ports.ts";
 import { openidVariables, startOidcProvider } from "../../../../support/oidc-provider.ts";
+
+useCheapKeyDerivation();
 
 test("Sign-in through the provider", async (t) => {
   const [server, other] = [await InProcessServer.create(t), await InProcessServer.create(t)];

@@ -4,10 +4,13 @@ import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient, presetActions } from "../../../../../client/index.ts";
 import { user as userSchema } from "../../../../../client/user-wire.ts";
 import { guessesPerMinute } from "../../../../../node/service/access/guess-limit.ts";
+import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 import { adminToken, basicOf, newClient, startApi } from "../../../support/running-api.ts";
+
+useCheapKeyDerivation();
 
 const password = "the first password";
 const nextPassword = "the second password";

@@ -6,7 +6,10 @@ import { DepositoClient } from "../../../../../client/index.ts";
 import { linkExpiryMs, shareLink } from "../../../../../client/operations/share-link.ts";
 import { localSessionTokens } from "../../../../../node/api/admission/session-tokens.ts";
 import { InProcessServer, mapApiPort, root, rootVariables, secrets } from "../../../../server/in-process-server.ts";
+import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { startApi } from "../../../support/running-api.ts";
+
+useCheapKeyDerivation();
 
 const weekSeconds = 7 * 86_400;
 
