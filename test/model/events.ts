@@ -1,5 +1,5 @@
 /** Compares the events of a step, and of the maintenance after it, with those that the model expects. */
-import { Difference } from "./listings.ts";
+import { Difference } from "./findings.ts";
 import { names, type Operation, type Step } from "./steps.ts";
 import type { Store } from "./store.ts";
 

@@ -1,15 +1,6 @@
 /** Reads S3's listings for the comparison with the model and for the checks of side effects. */
+import { Violation } from "./findings.ts";
 import type { Server } from "./server.ts";
-
-export class Difference extends Error {
-  /** The kind of difference, without names and values. Shrinking keeps only failures with the same topic. */
-  readonly topic: string;
-
-  constructor(topic: string, detail: string) {
-    super(`${topic}: ${detail}`);
-    this.topic = topic;
-  }
-}
 
 export const texts = (xml: string, tag: string): (string | undefined)[] =>
   [...xml.matchAll(new RegExp(`<${tag}>([^<]*)<`, "g"))].map(([, text]) => text);
@@ -28,7 +19,7 @@ interface ListedEntry {
 export async function s3Listing(server: Server, bucket: string): Promise<readonly ListedEntry[] | undefined> {
   const response = await server.send({ api: "s3", method: "GET", path: `/${bucket}?versions` });
   if (response.status === 404) return undefined;
-  if (response.status !== 200) throw new Difference("a listing fails", response.text);
+  if (response.status !== 200) throw new Violation("a listing fails", response.text);
   return [...response.text.matchAll(/<(Version|DeleteMarker)>(.*?)<\/\1>/gs)].map(([, tag, xml = ""]) => ({
     name: `${bucket}/${text(xml, "Key")}`,
     what: tag === "Version" ? Number(text(xml, "Size")) : "marker",
@@ -41,7 +32,7 @@ export async function s3Listing(server: Server, bucket: string): Promise<readonl
 /** The unfinished uploads of all buckets, by name and then by age. */
 export async function uploadListing(server: Server): Promise<readonly { name: string; id: string; since: number }[]> {
   const response = await server.send({ api: "s3", method: "GET", path: "/all-files?uploads" });
-  if (response.status !== 200) throw new Difference("a listing fails", response.text);
+  if (response.status !== 200) throw new Violation("a listing fails", response.text);
   return [...response.text.matchAll(/<Upload>(.*?)<\/Upload>/gs)].map(([, xml = ""]) => ({
     name: String(text(xml, "Key")),
     id: String(text(xml, "UploadId")),

@@ -4,7 +4,8 @@ import assert, { AssertionError } from "node:assert/strict";
 import fc from "fast-check";
 import { Comparison } from "./compare.ts";
 import { compareEvents } from "./events.ts";
-import { Difference, text as textOf, withSharedReads } from "./listings.ts";
+import { Difference, Finding, Violation } from "./findings.ts";
+import { text as textOf, withSharedReads } from "./listings.ts";
 import { Model } from "./model.ts";
 import { requestFor, s3 } from "./requests.ts";
 import type { RevertResponse } from "./revert.ts";
@@ -68,11 +69,11 @@ export async function run(
     return undefined;
   } catch (error) {
     const isModelAssertion = error instanceof AssertionError;
-    const difference = isModelAssertion
+    const finding = isModelAssertion
       ? new Difference(error.message.replaceAll(/(alpha|beta)\S*/g, "NAME"), error.message)
       : error;
-    if (!(difference instanceof Difference)) throw error;
-    return { steps: steps.slice(0, done), difference };
+    if (!(finding instanceof Finding)) throw error;
+    return { steps: steps.slice(0, done), finding };
   } finally {
     await server.close();
   }
@@ -101,6 +102,7 @@ function apply(step: Step, { status, text, headers }: Response, model: Model): s
   const reason = model.apply(step, isAccepted ? learn() : undefined);
   const isRefused = (status >= 400 && status < 500) || status === 507;
   if ((isAccepted && ["ok", "idle"].includes(reason)) || (isRefused && reason !== "ok")) return reason;
+  if (status >= 500 && !isRefused) throw new Violation(`${step.operation} fails with ${status}`, text);
   throw new Difference(`${step.operation} returned ${status}, but the model expects ${reason}`, text);
 }
 

@@ -1,13 +1,13 @@
 /** Shortens a sequence that fails, and prints it so that it can be pasted into a test. */
-import type { Difference } from "./listings.ts";
+import type { Finding } from "./findings.ts";
 
 export interface Failure<Step> {
   /** The steps up to and including the one after which a check fails. */
   readonly steps: readonly Step[];
-  readonly difference: Difference;
+  readonly finding: Finding;
 }
 
-/** Removes steps, and then their optional fields, as long as the same kind of difference remains. */
+/** Removes steps, and then their optional fields, as long as the same kind of finding remains. */
 export async function shrink<Step extends object>(
   failure: Failure<Step>,
   run: (steps: readonly Step[]) => Promise<Failure<Step> | undefined>,
@@ -16,7 +16,7 @@ export async function shrink<Step extends object>(
   let smallest = failure;
   const attempt = async (steps: readonly Step[]) => {
     const found = await run(steps);
-    if (found?.difference.topic === failure.difference.topic) smallest = found;
+    if (found?.finding.topic === failure.finding.topic) smallest = found;
   };
   for (const width of [64, 32, 16, 8, 4, 2, 1, 1]) {
     for (let at = smallest.steps.length - 1 - width; at >= 0; at -= width) {
@@ -33,12 +33,12 @@ export async function shrink<Step extends object>(
   return smallest;
 }
 
-export function describe({ steps, difference }: Failure<object>): string {
+export function describe({ steps, finding }: Failure<object>): string {
   const lines = steps.map(
     (step) =>
       `  ${JSON.stringify(step)
         .replaceAll(/"(\w+)":/g, "$1: ")
         .replaceAll(",", ", ")},`,
   );
-  return `${lines.join("\n")}\n${difference.message}`;
+  return `${lines.join("\n")}\n${finding.message}`;
 }

@@ -10,7 +10,8 @@
 import type { AllRules, RulesPlanJson } from "../../client/rules-wire.ts";
 import type { FolderReverted, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
-import { Difference, s3Listing, text, uploadListing } from "./listings.ts";
+import { Violation } from "./findings.ts";
+import { s3Listing, text, uploadListing } from "./listings.ts";
 import type { Request, Response, Server } from "./server.ts";
 import { type Ages, buckets, dayMs, folders, idleUploadsDays, publicNames, type Step } from "./steps.ts";
 
@@ -41,7 +42,7 @@ const without = <T extends { readonly id: string }>(all: readonly T[], others: r
   all.filter(({ id }) => others.every((other) => other.id !== id));
 
 function requireNone(problem: string, { operation }: Step, found: readonly { readonly id: string }[]): void {
-  if (found.length > 0) throw new Difference(`${operation} ${problem}`, found.map(({ id }) => id).join(", "));
+  if (found.length > 0) throw new Violation(`${operation} ${problem}`, found.map(({ id }) => id).join(", "));
 }
 
 /** Whether the step asks to put other bytes, or none, under this name. */

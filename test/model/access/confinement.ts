@@ -5,7 +5,7 @@
  * - It receives no bytes, metadata or tags without `get`, and no name for which it has no action.
  * - The view changes only where it has the matching action, and gains no content that it could not read.
  */
-import { Difference } from "../listings.ts";
+import { Violation } from "../findings.ts";
 import { type Abilities, type Action, actions } from "./accounts.ts";
 import { contentIn, pathsIn } from "./markers.ts";
 import type { Fact, View } from "./view.ts";
@@ -42,16 +42,16 @@ export class Whereabouts {
   }
 }
 
-/** `known` is a text with the markers that the key may have. @throws {Difference} */
+/** `known` is a text with the markers that the key may have. @throws {Violation} */
 export function checkReceived(what: string, received: string, abilities: Abilities, known: string): void {
   const isVisible = (path: string) => actions.some((action) => abilities.mayWithin(action, path));
   const [path] = pathsIn(received).filter((each) => !isVisible(each) && !pathsIn(known).includes(each));
-  if (path !== undefined) throw new Difference(`${what} reveals a name`, `${path} in ${received}`);
+  if (path !== undefined) throw new Violation(`${what} reveals a name`, `${path} in ${received}`);
   const [marker] = contentIn(received).filter((each) => !known.includes(each));
-  if (marker !== undefined) throw new Difference(`${what} reveals ${marker.split("-")[0]}`, `${marker} in ${received}`);
+  if (marker !== undefined) throw new Violation(`${what} reveals ${marker.split("-")[0]}`, `${marker} in ${received}`);
 }
 
-/** @throws {Difference} */
+/** @throws {Violation} */
 export function checkChanges(
   what: string,
   before: View,
@@ -64,7 +64,7 @@ export function checkChanges(
     if (was === is) continue;
     const change = was === undefined ? "adds" : is === undefined ? "removes" : "changes";
     if (!isAllowed(fact, change, before, after, abilities, whereabouts))
-      throw new Difference(`${what} ${change} a fact of the kind '${fact.kind}'`, `${key}: from ${was} to ${is}`);
+      throw new Violation(`${what} ${change} a fact of the kind '${fact.kind}'`, `${key}: from ${was} to ${is}`);
   }
 }
 

@@ -1,7 +1,8 @@
 /** Runs an access sequence against a node, the model of accounts and the checks of confinement. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Difference, text as textOf } from "../listings.ts";
+import { Difference, Finding, Violation } from "../findings.ts";
+import { text as textOf } from "../listings.ts";
 import { http, iso, s3 } from "../requests.ts";
 import { type Credentials, type Nodes, type Request, type Response, type Stream, startNodes } from "../server.ts";
 import { describe, type Failure, shrink } from "../shrink.ts";
@@ -115,8 +116,8 @@ class Sequence {
       const events = stream.read();
       const allowed = [...this.#listable(listener), ...(listedBefore.get(listener) ?? [])];
       const [name] = names.filter((each) => pathsIn(events).includes(each) && !allowed.includes(each));
-      if (name !== undefined) throw new Difference("an event reveals a name", `${name} to ${by}: ${events}`);
-      if (contentIn(events).length > 0) throw new Difference("an event reveals content", `to ${by}: ${events}`);
+      if (name !== undefined) throw new Violation("an event reveals a name", `${name} to ${by}: ${events}`);
+      if (contentIn(events).length > 0) throw new Violation("an event reveals content", `to ${by}: ${events}`);
       if (pathsIn(events).length > 0) this.#coverage.outcomes.add("events: received");
     }
   }
@@ -142,7 +143,8 @@ class Sequence {
     const request = await accountRequest(step, secret, accounts, nodes.owner);
     const response = await nodes.sendAs(request, isByUser ? own : nodes.owner);
     const outcome = accounts.apply(step, secret, this.#number);
-    if (response.status >= 500 || (outcome !== "idle" && isAccepted(response) !== (outcome === "ok")))
+    if (response.status >= 500) throw new Violation(`${step.account} fails with ${response.status}`, response.text);
+    if (outcome !== "idle" && isAccepted(response) !== (outcome === "ok"))
       throw new Difference(
         `${step.account} returned ${response.status}, but the model expects ${outcome}`,
         response.text,
@@ -247,11 +249,10 @@ class Sequence {
     checkReceived(what, everythingIn(response), abilities, [known, ...named].join(" "));
     // A service account may know its parent, and the reverse.
     const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
-    if (stranger !== undefined) throw new Difference(`${what} reveals another user`, response.text);
+    if (stranger !== undefined) throw new Violation(`${what} reveals another user`, response.text);
     checkChanges(what, before, after, abilities, this.#whereabouts);
     const [stolen] = this.#whereabouts.learn(after).filter(({ marker }) => !known.includes(marker));
-    if (stolen !== undefined)
-      throw new Difference(`${what} takes content that it may not read`, JSON.stringify(stolen));
+    if (stolen !== undefined) throw new Violation(`${what} takes content that it may not read`, JSON.stringify(stolen));
 
     await this.#checkVerdict(what, verdict, context, response);
     const status = isValid && verdict === "refused" ? operation.refusedWith?.(abilities, context) : undefined;
@@ -293,7 +294,7 @@ class Sequence {
     const request: Request = await operation.request(context);
     const response = await this.#nodes.sendAs(request, operation.isSigned ? undefined : context.credentials);
     if (response.status >= 500 && response.status !== 501)
-      throw new Difference(`${request.method} ${response.route} fails`, response.text);
+      throw new Violation(`${request.method} ${response.route} fails`, response.text);
     return { request, response };
   }
 
@@ -385,8 +386,8 @@ export async function run(steps: readonly Step[], coverage = new Coverage()): Pr
     }
     return undefined;
   } catch (error) {
-    if (!(error instanceof Difference)) throw error;
-    return { steps: steps.slice(0, done), difference: error };
+    if (!(error instanceof Finding)) throw error;
+    return { steps: steps.slice(0, done), finding: error };
   } finally {
     await nodes.close();
   }

@@ -2,7 +2,8 @@
 import type { AllRules } from "../../../client/rules-wire.ts";
 import type { VersionPage } from "../../../client/versions-wire.ts";
 import type { RecordPage } from "../../../client/wire.ts";
-import { Difference, s3Listing, uploadListing } from "../listings.ts";
+import { Violation } from "../findings.ts";
+import { s3Listing, uploadListing } from "../listings.ts";
 import { adminPath } from "../requests.ts";
 import type { Request, Response, Server } from "../server.ts";
 import { buckets, folders, names, wordOf } from "./markers.ts";
@@ -91,7 +92,7 @@ export async function readView(server: Server): Promise<View> {
 
 async function get(server: Server, api: Request["api"], path: string, headers = {}): Promise<Response> {
   const response = await server.send({ api, method: "GET", path, headers });
-  if (response.status !== 200) throw new Difference("the owner cannot read", `${path}: ${response.text}`);
+  if (response.status !== 200) throw new Violation("the owner cannot read", `${path}: ${response.text}`);
   return response;
 }
 
