@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { seededRandom } from "../support/seeded-random.ts";
+import { testSeed } from "../support/test-seed.ts";
 import { httpScenarios } from "./requests/http.ts";
 import { bucketScenarios } from "./requests/s3-buckets.ts";
 import { objectScenarios } from "./requests/s3-objects.ts";
@@ -13,14 +14,14 @@ import { type Case, RequestUnderTest } from "./support/request-under-test.ts";
 import { elementsInSource, fieldsInSource, s3Operations } from "./support/source-names.ts";
 import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
 
-const { DEPOSITO_TEST_SEED: seed = "1", DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;
+const { DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;
 const counts =
   pattern === undefined
     ? { perField: examples(0, 3), pattern: /./, perKey: examples(1, 3) }
     : { perField: Number.POSITIVE_INFINITY, pattern: new RegExp(pattern), perKey: 0 };
 
 function casesOf(subjects: readonly RequestUnderTest[]): ReadonlyMap<RequestUnderTest, readonly Case[]> {
-  if (oneCase === undefined) return chooseCases(subjects, counts, seededRandom(Number(seed)));
+  if (oneCase === undefined) return chooseCases(subjects, counts, seededRandom(testSeed));
   const one = JSON.parse(oneCase) as Case;
   return new Map(subjects.filter(({ name }) => name === one.request).map((each) => [each, [one]]));
 }

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
+import { testSeed } from "../support/test-seed.ts";
 import { type HistorySetup, RandomHistory } from "./support/random-history.ts";
 import { randomWalk } from "./support/random-walk.ts";
 import { runShortTerms } from "./support/short-terms.ts";
 
 // Random histories, each reproducible from its seed and checked after every step.
-// DEPOSITO_TEST_SEEDS=5000 runs that many of each kind. DEPOSITO_TEST_SEED=123 runs only that seed.
-
-const onlySeed = Number(process.env["DEPOSITO_TEST_SEED"] ?? 0);
+// DEPOSITO_TEST_SEED=123 begins with that seed, and DEPOSITO_TEST_SEEDS=5000 runs that many of each kind.
 
 const kinds = ["elections", "commits", "reads", "changes", "losses"] as const;
 type Explored = Partial<Record<(typeof kinds)[number], number>>;
@@ -23,9 +22,9 @@ function explore(
   }: { readonly many: number; readonly few?: number; readonly least: Explored },
   play: (history: RandomHistory) => void,
 ): void {
-  const seeds = onlySeed === 0 ? Number(process.env["DEPOSITO_TEST_SEEDS"] ?? examples(few, many)) : 1;
+  const seeds = Number(process.env["DEPOSITO_TEST_SEEDS"] ?? examples(few, many));
   const total = { elections: 0, commits: 0, reads: 0, changes: 0, losses: 0 };
-  for (let seed = onlySeed || 1; seed < (onlySeed || 1) + seeds; seed += 1) {
+  for (let seed = testSeed; seed < testSeed + seeds; seed += 1) {
     const history = new RandomHistory({ ...what, seed });
     try {
       play(history);
@@ -37,7 +36,8 @@ function explore(
     for (const kind of kinds) total[kind] += reached[kind];
   }
   const isEnough = kinds.every((kind) => total[kind] >= ((least[kind] ?? 0) * seeds) / many / 3);
-  assert.ok(onlySeed > 0 || isEnough, JSON.stringify(total));
+  // A few seeds that nobody chose may well produce less.
+  assert.ok(isEnough || (testSeed !== 1 && seeds < many), JSON.stringify(total));
 }
 
 for (const [title, { many, steps, ...members }, least] of [

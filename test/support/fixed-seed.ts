@@ -4,5 +4,6 @@
  */
 
 import fc from "fast-check";
+import { testSeed } from "./test-seed.ts";
 
-fc.configureGlobal({ seed: Number(process.env["DEPOSITO_TEST_SEED"] ?? 1) });
+fc.configureGlobal({ seed: testSeed });

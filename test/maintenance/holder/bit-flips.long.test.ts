@@ -6,10 +6,10 @@ import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-p
 import { examples } from "../../support/long-form.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
+import { testSeed } from "../../support/test-seed.ts";
 
 // DEPOSITO_TEST_FLIPS=1000 sets the number of flipped bits; DEPOSITO_TEST_SEED=123 picks different ones.
 const flips = Number(process.env["DEPOSITO_TEST_FLIPS"] ?? examples(8, 60));
-const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? 1);
 const hourMs = 3_600_000;
 
 interface File {
@@ -31,7 +31,7 @@ async function total(cluster: InProcessCluster, name: string): Promise<number> {
 }
 
 test(`Bit flips: ${flips} flips, half hit by readers and half by the scrub, are all found and repaired, and none is served`, async () => {
-  const random = seededRandom(seed);
+  const random = seededRandom(testSeed);
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 4096 } });
   const files: File[] = [];
   for (let at = 0; at < Math.ceil(flips / 2); at += 1) {
