@@ -4,12 +4,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** Points the XDG configuration and data directories of this process and its children at a temporary folder. */
-export function useTemporaryHome(): void {
+/** Points the XDG directories of this process and its children at a temporary folder, and returns that folder. */
+export function useTemporaryHome(): string {
   const folder = mkdtempSync(join(tmpdir(), "deposito-home-"));
   process.env["XDG_CONFIG_HOME"] = join(folder, "config");
   process.env["XDG_DATA_HOME"] = join(folder, "data");
   // A command without a login must not find a server that the tests did not start.
   process.env["DEPOSITO_SERVER_DIR"] = "";
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
 }

@@ -4,21 +4,27 @@
  */
 
 import { spawnSync } from "node:child_process";
-import { globSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { findChromium } from "../test/console/support/chromium.ts";
+import { filesOfTiers } from "../test/tiers.ts";
 import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm run test:console [-- --pictures | FILE...]
+const usage = `npm run test:console [-- --gate | --nightly | --pictures | FILE...]
 
   FILE         runs only these test files
+  --gate       runs only the tests that run for every merge
+  --nightly    runs only the others
   --pictures   regenerates the screenshots in docs/pictures/ instead of testing
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
 const { values, positionals } = readOptions(usage, {
-  options: { pictures: { type: "boolean", default: false } },
+  options: {
+    gate: { type: "boolean", default: false },
+    nightly: { type: "boolean", default: false },
+    pictures: { type: "boolean", default: false },
+  },
   allowPositionals: true,
 });
 
@@ -29,16 +35,22 @@ function main(): number {
     );
     return 1;
   }
-  if (values.pictures && positionals.length > 0) {
-    process.stderr.write("--pictures takes no test files. Give one or the other.\n");
+  if ([values.gate, values.nightly, values.pictures, positionals.length > 0].filter(Boolean).length > 1) {
+    process.stderr.write("Give only one of --gate, --nightly, --pictures and a list of files.\n");
     return 2;
   }
-  const all = values.pictures ? "test/console/pictures.ts" : "test/console/*.browser.ts";
-  const files = positionals.length > 0 ? positionals : globSync(all, { cwd: root });
+  const files = chooseFiles();
   return (
     spawnSync(process.execPath, ["--test", "--test-concurrency=2", ...files], { cwd: root, stdio: "inherit" }).status ??
     1
   );
+}
+
+function chooseFiles(): readonly string[] {
+  if (positionals.length > 0) return positionals;
+  if (values.pictures) return ["test/console/pictures.ts"];
+  if (values.gate) return filesOfTiers(["gate"], "browser");
+  return filesOfTiers(values.nightly ? ["nightly"] : ["gate", "nightly"], "browser");
 }
 
 useTemporaryHome();

@@ -1,21 +1,31 @@
 /**
  * Runs the test files given as arguments in one process; started by `test.ts`. Each file becomes a suite, so that its
- * `beforeEach` and `afterEach` hooks do not apply to the other files.
+ * hooks do not apply to the other files. A file loads only when the one before it has ended, so that what it sets up
+ * at its top level does not run beside another file's tests.
  */
 
 import { resolve } from "node:path";
-import { suite } from "node:test";
+import { after, suite } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { recordTime } from "./test-times.ts";
 
-// One file at a time: modules that wait for the same top-level `await` would declare their tests in one another's suite.
-let previous: Promise<unknown> = Promise.resolve();
+/** To select tests by title, the runner must know all titles before it starts. */
+const loadsAllFirst = process.execArgv.some((option) => option.startsWith("--test-name-pattern"));
+
+const allDeclared = Promise.withResolvers<void>();
+let previous: Promise<unknown> = allDeclared.promise;
 for (const file of process.argv.slice(2)) {
   const earlier = previous;
   const loaded = Promise.withResolvers<void>();
-  previous = loaded.promise;
-  void suite(file, async () => {
+  const ended = suite(file, async () => {
     // The runner finds a test's suite through the chain of promises, so await one that was made inside this suite.
     await new Promise((resume) => void earlier.then(resume));
     await import(pathToFileURL(resolve(file)).href).finally(loaded.resolve);
+    after(() => recordTime(file));
   });
+  previous = loadsAllFirst ? loaded.promise : ended;
+  // The runner starts no test until all suites that were declared in the same turn as the first one have loaded.
+  if (!loadsAllFirst) await setImmediate();
 }
+allDeclared.resolve();

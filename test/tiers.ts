@@ -1,0 +1,77 @@
+/**
+ * Decides when each test file runs.
+ *
+ * - `quick` runs in `npm test`, and so in the gate.
+ * - `gate` has the slow files that `.ci/run` adds for every merge: those that this file lists.
+ * - `nightly` has all other slow files, which `.ci/run --all` adds.
+ */
+
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+export type Tier = "quick" | "gate" | "nightly";
+
+/** The gate's tests with real processes, programs or a browser, by the feature that they show. */
+const realTests: Readonly<Record<string, readonly string[]>> = {
+  "npm start": ["cluster/npm-start.test.ts"],
+  failover: ["cluster/failover.test.ts", "cluster/partition.test.ts"],
+  "catching up": ["cluster/rejoin.test.ts"],
+  repair: ["cluster/repair.test.ts"],
+  "full disks": ["cluster/full-disks.test.ts"],
+  "adding and removing nodes": ["cluster/growth/growth.test.ts", "cluster/drain.test.ts"],
+  "several disks": ["cluster/growth/several-disks.test.ts"],
+  "rolling upgrade": ["cluster/upgrade.test.ts"],
+  "released data": ["cluster/released-data.test.ts"],
+  "backup and restore": ["cluster/disaster-recovery.test.ts"],
+  remotes: ["cluster/remote-drill.test.ts"],
+  encryption: ["cluster/encrypted-disks.test.ts"],
+  events: ["cluster/events.test.ts"],
+  "rules and versions": ["cluster/versions.test.ts"],
+  "resumable uploads": ["cluster/resumable-uploads.test.ts"],
+  "S3 programs": ["cluster/s3-clients.test.ts"],
+  "users, policies and temporary keys": ["api/s3/admin/real-clients.long.test.ts"],
+  "import from MinIO": ["minio-import/format/real-minio.long.test.ts"],
+  "TLS and proxies": ["cluster/tls.test.ts", "cluster/nginx.test.ts"],
+  library: ["cluster/library-files.test.ts"],
+  "command line": ["cluster/sync.test.ts"],
+  monitoring: ["cluster/metrics.test.ts", "monitoring.long.test.ts"],
+  "Helm chart": ["helm/chart.long.test.ts"],
+  "web console": ["console/first-hour.browser.ts", "console/failover.browser.ts", "console/publish.browser.ts"],
+  "single sign-on": ["console/single-sign-on.browser.ts"],
+};
+
+/** The gate's other slow tests. They guard stored bytes and access, and need no real cluster. */
+const layerTests: readonly string[] = [
+  "{catalog,consensus,storage,peers,service,maintenance,backup}/**/*.long.test.ts",
+  "model/faults.long.test.ts",
+  "simulator/smoke.long.test.ts",
+  "simulator/mutants/mutants.long.test.ts",
+];
+
+/** The patterns of the gate's slow files. */
+export const gatePatterns: readonly string[] = [...Object.values(realTests).flat(), ...layerTests].map(
+  (pattern) => `test/${pattern}`,
+);
+
+const root = join(import.meta.dirname, "..");
+const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
+
+/** The files of these tiers, sorted. They run in Node alone (`test`), or drive Chromium (`browser`). */
+export function filesOfTiers(tiers: readonly Tier[], kind: "test" | "browser"): string[] {
+  const gate = new Set(globSync(gatePatterns, { cwd: root }));
+  const tierOf = (file: string): Tier => {
+    if (!slowFile.test(file)) return "quick";
+    return gate.has(file) ? "gate" : "nightly";
+  };
+  return globSync(`test/**/*.${kind}.ts`, { cwd: root })
+    .filter((file) => tiers.includes(tierOf(file)))
+    .sort();
+}
+
+/** The files that run more examples in the soak. */
+export function filesWithLongForm(): string[] {
+  const importsLongForm = /from ".*support\/long-form\.ts"/;
+  return filesOfTiers(["quick", "gate", "nightly"], "test").filter((file) =>
+    importsLongForm.test(readFileSync(join(root, file), "utf8")),
+  );
+}
