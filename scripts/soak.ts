@@ -1,55 +1,61 @@
-/** `npm run soak`: looks for rare faults with the long forms of tests, a stalling disk, and seeds that nobody has run. */
+/** `npm run soak`: looks for rare faults with seeds that nobody has run, the long forms of tests, and a stalling disk. */
 
-import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { once } from "node:events";
-import { availableParallelism } from "node:os";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { soakParts } from "../test/soak/parts.ts";
+import { commandOf, summarize } from "../test/soak/report.ts";
+import { type JobResult, runParts } from "../test/soak/run-parts.ts";
 import { integerOption, readOptions } from "./options.ts";
 
 const usage = `npm run soak [-- [--minutes M] [--from S]]
 
-  --minutes M   starts no seed after M minutes (default: 30); the tests before the seeds always run to their end
-  --from S      first seed of the simulator and of the reference model (default: a random one)
+  --minutes M   ends after M minutes, of which each part gets a fixed share (default: 30)
+  --from S      first seed of every part (default: a random one)
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
-const modelSeedsPerRun = 50;
 
 const { values } = readOptions(usage, { options: { minutes: { type: "string" }, from: { type: "string" } } });
-const endMs = performance.now() + 60_000 * (integerOption(usage, "minutes", values.minutes, { from: 1 }) ?? 30);
+const minutes = integerOption(usage, "minutes", values.minutes, { from: 1, to: 10_000 }) ?? 30;
 const from = integerOption(usage, "from", values.from, { from: 1 }) ?? randomInt(1_000_000, 1_000_000_000);
-const failed: string[] = [];
 
-async function run(script: string, args: readonly string[], variables: Record<string, string> = {}): Promise<void> {
-  const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value} `);
-  const command = `${assignments.join("")}npm run ${script} -- ${args.join(" ")}`;
-  process.stdout.write(`\n━━ ${command}\n`);
-  const env = { ...process.env, ...variables };
-  const child = spawn(process.execPath, [`scripts/${script}.ts`, ...args], { cwd: root, env, stdio: "inherit" });
-  const [code] = (await once(child, "exit")) as [number | null];
-  if (code !== 0) failed.push(command);
+function print(text: string): void {
+  process.stdout.write(`${text}\n`);
 }
 
-/** Short runs come first, because many combinations of faults find more bugs than a few long runs. */
-async function simulate(): Promise<void> {
-  const minutes = Math.max(1, Math.floor((endMs - performance.now()) / 120_000));
-  const shared = ["--minutes", `${minutes}`, "--jobs", `${Math.max(1, availableParallelism() - 1)}`];
-  await run("simulate", ["--from", `${from}`, "--duration", "4000", ...shared]);
-  await run("simulate", ["--from", `${from + 500_000}`, ...shared]);
+function printResult({ job, outcome, output }: JobResult): void {
+  if (outcome === "passed") print(`✔ ${commandOf(job)}`);
+  if (outcome !== "failed") return;
+  // The test runner repeats its failures at the end.
+  print(`✖ ${commandOf(job)}\n${output.slice(Math.max(0, output.indexOf("✖ failing tests:")))}`);
 }
 
-async function compareWithModel(): Promise<void> {
-  let first = from;
-  do {
-    const seeds = `${first}-${first + modelSeedsPerRun - 1}`;
-    await run("test", ["test/model/sequences.test.ts"], { DEPOSITO_MODEL_SEEDS: seeds });
-    await run("test", ["test/model/access/seeds.long.test.ts"], { DEPOSITO_MODEL_SEEDS: seeds });
-    first += modelSeedsPerRun;
-  } while (performance.now() < endMs);
-}
+// A job that is cut off cannot remove its temporary folders.
+const scratch = mkdtempSync(join(tmpdir(), "soak-"));
+// Some tests run programs as another user.
+chmodSync(scratch, 0o1777);
+process.env["TMPDIR"] = scratch;
+process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
 
-await run("test", ["--long-forms"]);
-await run("test", ["--stalling-disk"]);
-await Promise.all([simulate(), compareWithModel()]);
-process.stdout.write(failed.length === 0 ? "\nAll passed.\n" : `\nFailed:\n${failed.join("\n")}\n`);
-process.exitCode = failed.length === 0 ? 0 : 1;
+const interrupted = new AbortController();
+for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interrupted.abort());
+
+print(`npm run soak -- --minutes ${minutes} --from ${from}`);
+const parts = soakParts(from);
+const results: JobResult[] = [];
+await runParts(parts, {
+  root,
+  durationMs: minutes * 60_000,
+  signal: interrupted.signal,
+  onPart: ({ name }, budgetMs) => print(`\n━━ ${name}, for ${Math.round(budgetMs / 1000)} s`),
+  onResult: (result) => {
+    results.push(result);
+    printResult(result);
+  },
+});
+const { hasPassed, lines } = summarize(parts, results);
+const verdict = interrupted.signal.aborted ? "was interrupted" : hasPassed ? "passed" : "failed";
+print(["", `━━ Seeds from ${from}`, ...lines, "", `The soak ${verdict}.`].join("\n"));
+process.exitCode = verdict === "passed" ? 0 : 1;
