@@ -1,4 +1,4 @@
-# Runs everything that must pass before a merge.
+# Runs the gate, which every merge must pass. The nightly run and a release call it to run all tests.
 name: CI
 
 on:
@@ -6,6 +6,10 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      all:
+        type: boolean
+        required: true
 
 permissions:
   contents: read
@@ -13,7 +17,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.all && 180 || 90 }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -26,4 +30,4 @@ jobs:
         with:
           init-shell: none
       # Root installs Debian's packages, and makes the namespaces in which the image's tests run.
-      - run: sudo env "PATH=$PATH" .ci/run
+      - run: sudo env "PATH=$PATH" .ci/run ${{ inputs.all && '--all' || '' }}

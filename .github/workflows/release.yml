@@ -12,6 +12,8 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+    with:
+      all: true
   image:
     uses: ./.github/workflows/image.yml
 

@@ -1,5 +1,5 @@
-# Runs fresh seeds and the long forms of the tests every night.
-name: Soak
+# Runs all tests and the soak every night.
+name: Nightly
 
 on:
   schedule:
@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  all:
+    uses: ./.github/workflows/ci.yml
+    with:
+      all: true
+
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
