@@ -15,7 +15,7 @@ test("Reset: on another disk, it deletes the data of removed nodes too, and keep
   symlinkSync(disk, layout.state);
   for (const path of [layout.manifest, layoutOf(join(disk, "removed-n2")).hardState]) writeFileSync(path, "{}");
 
-  await resetDirectory({ layout, manifest: { disks: [] } as unknown as ServerManifest, secrets: {} });
+  await resetDirectory({ layout, manifest: {} as ServerManifest, secrets: {} });
 
   assert.deepEqual(readdirSync(disk), ["removed-photos"]);
 });

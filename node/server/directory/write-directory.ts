@@ -3,9 +3,7 @@
 import { existsSync } from "node:fs";
 import { access, constants, lchown, mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { DepositoError } from "../../base/errors.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
 import type { DiskLock } from "../../storage/disk/storage-disk.ts";
@@ -26,9 +24,6 @@ import {
   type ServerManifest,
   smallStateEntry,
 } from "./server-directory.ts";
-
-const lockRetryMs = 200;
-const maxLockWaitMs = 15_000;
 
 /**
  * Creates `DIR/.deposito` if necessary, and locks it. Call this before any other write: it makes room on a full disk.
@@ -101,9 +96,9 @@ async function writePrivateFile(path: string, text: string): Promise<void> {
 
 /** Deletes the node with all its replicas. @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
 export async function resetDirectory({ layout, manifest }: ServerDirectory): Promise<void> {
-  const lock = await lockForReset(layout, manifest);
-  if (isStateElsewhere(layout)) return await emptyState(layout, lock);
+  if (isStateElsewhere(layout)) return await emptyState(layout);
   const discarded = `${layout.state}-discarded`;
+  const lock = await lockServerDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
     // In one step, because a start would take what an interruption has left for a restored node.
@@ -121,22 +116,6 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
 }
 
-/**
- * A server with several disks keeps running when it refuses one, and advises a reset of that disk. It also tries the disk
- * again and again, and holds the lock for each try. So a reset of such a disk waits for the end of a try.
- */
-async function lockForReset(layout: ServerLayout, { disks }: ServerManifest): Promise<DiskLock> {
-  for (let waitedMs = 0; ; waitedMs += lockRetryMs) {
-    try {
-      return await lockServerDirectory(layout);
-    } catch (error) {
-      const isInUse = error instanceof DepositoError && error.code === "data-directory-in-use";
-      if (!isInUse || disks.length === 0 || waitedMs >= maxLockWaitMs) throw error;
-    }
-    await delay(lockRetryMs);
-  }
-}
-
 /** The data directories of this server's earlier nodes. A mounted disk may have other folders with such a name. */
 export function removedDirectories(layout: ServerLayout): readonly string[] {
   return stateEntries(layout)
@@ -146,8 +125,9 @@ export function removedDirectories(layout: ServerLayout): readonly string[] {
 }
 
 /** A mount point cannot be renamed. The manifest goes last, so that an interrupted reset can be repeated. */
-async function emptyState(layout: ServerLayout, lock: DiskLock): Promise<void> {
+async function emptyState(layout: ServerLayout): Promise<void> {
   const discarded = `${layout.data}-discarded`;
+  const lock = await lockServerDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
     for (const path of [layout.data, ...removedDirectories(layout)]) {
