@@ -83,6 +83,8 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
     argv: [...files],
   });
   let succeeded = false;
+  // A file without a selected test reports nothing.
+  const unfinished = new Set(values.name.length > 0 ? [] : files);
   for await (const event of stream as AsyncIterable<TestEvent>) {
     timer.refresh();
     if (event.type === "test:dequeue") last = event.data.name;
@@ -92,13 +94,17 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
       for (const key of Object.keys(totals) as (keyof Counts)[]) totals[key] += counts[key];
     } else if (!isClosingLine(event)) report(event);
     if (event.type !== "test:complete" || event.data.nesting !== 0) continue;
+    unfinished.delete(event.data.name);
     if (files.length > 1 && !/^(test|scripts)\//.test(event.data.name)) {
       console.error(`✖ "${event.data.name}" ran outside its file's suite, so its hooks applied to other files`);
       hasFailed = true;
     }
   }
   clearTimeout(timer);
-  if (!succeeded || idleAbort.signal.aborted) hasFailed = true;
+  // Node's runner takes an exit with code 0 for success, even in the middle of a test.
+  if (unfinished.size > 0)
+    console.error(`✖ the process exited before these files finished: ${[...unfinished].join(", ")}`);
+  if (!succeeded || idleAbort.signal.aborted || unfinished.size > 0) hasFailed = true;
 }
 
 /** Whether the event is a summary line of one process, such as `tests 5`. These are replaced by totals at the end. */
@@ -114,10 +120,11 @@ async function runAll(
   reporter: PassThrough,
 ): Promise<void> {
   const queue = [...processes];
+  const isAlone = processes.length === 1 || concurrency === 1;
   const worker = async () => {
     for (let files = queue.shift(); files !== undefined; files = queue.shift()) {
       const buffered: TestEvent[] = [];
-      await runProcess(files, (event) => (processes.length === 1 ? reporter.write(event) : buffered.push(event)));
+      await runProcess(files, (event) => (isAlone ? reporter.write(event) : buffered.push(event)));
       for (const event of buffered) reporter.write(event);
     }
   };

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { temporaryFolder } from "./support/serve.ts";
 
 const root = join(import.meta.dirname, "..");
 const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
@@ -43,3 +44,16 @@ for (const [args, why] of [
     assert.deepEqual([status, stdout], [1, ""]);
     assert.match(stderr, why);
   });
+
+test("Scripts: npm test fails if a test ends its process with code 0, and names the files that did not finish", (t) => {
+  const file = join(temporaryFolder(t), "exits.test.mjs");
+  writeFileSync(file, 'import { test } from "node:test"; test("exits", () => process.exit(0));');
+  // With this variable, the runner would take itself for a test process, and run nothing.
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+  const { status, stderr } = spawnSync(process.execPath, ["scripts/test.ts", file], {
+    cwd: root,
+    encoding: "utf8",
+    env,
+  });
+  assert.deepEqual([status, stderr], [1, `✖ the process exited before these files finished: ${file}\n`]);
+});
