@@ -13,6 +13,10 @@ interface Group {
 const groups: readonly Group[] = [
   // These take minutes each, much of it waiting.
   { files: /^test\/(helm|image|manual|inputs|simulator|model|minio-import)\/.*\.long\.test\.ts$/, filesPerProcess: 1 },
+  // These measure the process's memory or its pauses.
+  { files: /\/(bounded-memory|compaction-latency|deposit-failures|remote-sink)\.long\./, filesPerProcess: 1 },
+  // The console's tests replace globals to emulate a page.
+  { files: /^test\/(promises|console)\//, filesPerProcess: 1 },
   { files: /^test\/cluster\//, filesPerProcess: 4 },
   { files: /^test\/(server|startup)\/.*\.long\.test\.ts$/, filesPerProcess: 4 },
   { files: /^test\/(api|cli|client)\/.*\.long\.test\.ts$/, filesPerProcess: 14 },
@@ -23,8 +27,6 @@ const groups: readonly Group[] = [
   { files: /^test\/(cli|client)\//, filesPerProcess: Number.POSITIVE_INFINITY },
   { files: /^test\/(catalog|consensus|storage|peers|raft)\//, filesPerProcess: Number.POSITIVE_INFINITY },
   { files: /^test\/simulator\//, filesPerProcess: Number.POSITIVE_INFINITY },
-  // The console's tests replace globals to emulate a page.
-  { files: /^test\/(promises|console)\//, filesPerProcess: 1 },
   { files: /^/, filesPerProcess: Number.POSITIVE_INFINITY },
 ];
 

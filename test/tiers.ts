@@ -11,7 +11,7 @@ import { join } from "node:path";
 
 export type Tier = "quick" | "gate" | "nightly";
 
-/** The gate's tests with real processes, programs or a browser, by the feature that they show. */
+/** The gate's tests with real processes, programs or a browser, by feature. `npm run packed` tests the image. */
 const realTests: Readonly<Record<string, readonly string[]>> = {
   "npm start": ["cluster/npm-start.test.ts"],
   failover: ["cluster/failover.test.ts", "cluster/partition.test.ts"],
@@ -24,6 +24,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "released data": ["cluster/released-data.test.ts"],
   "backup and restore": ["cluster/disaster-recovery.test.ts"],
   remotes: ["cluster/remote-drill.test.ts"],
+  lending: ["server/lend/lend.long.test.ts"],
   encryption: ["cluster/encrypted-disks.test.ts"],
   events: ["cluster/events.test.ts"],
   "rules and versions": ["cluster/versions.test.ts"],
@@ -33,7 +34,8 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "import from MinIO": ["minio-import/format/real-minio.long.test.ts"],
   "TLS and proxies": ["cluster/tls.test.ts", "cluster/nginx.test.ts"],
   library: ["cluster/library-files.test.ts"],
-  "command line": ["cluster/sync.test.ts"],
+  "command line": ["cluster/sync.test.ts", "cluster/menu.test.ts"],
+  "the mc command": ["cli/mc/real-mc.long.test.ts"],
   monitoring: ["cluster/metrics.test.ts", "monitoring.long.test.ts"],
   "Helm chart": ["helm/chart.long.test.ts"],
   "web console": ["console/first-hour.browser.ts", "console/failover.browser.ts", "console/publish.browser.ts"],
