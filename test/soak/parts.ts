@@ -1,6 +1,7 @@
 /** What the soak runs. Fresh seeds come first, because they find the most. */
 
 import { availableParallelism } from "node:os";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { seededRandom, shuffled } from "../support/seeded-random.ts";
 import { filesOfTiers, filesWithLongForm } from "../tiers.ts";
 import type { Job, Part } from "./run-parts.ts";
@@ -8,6 +9,7 @@ import type { Job, Part } from "./run-parts.ts";
 /** Keeps the seeds of the simulator's long runs apart from those of its short runs. */
 const longRunOffset = 500_000;
 const filesPerStallingJob = 10;
+const maxSilenceMs = 300_000;
 
 /** The parts in their order. All their choices follow from `from`. */
 export function soakParts(from: number): readonly Part[] {
@@ -17,13 +19,15 @@ export function soakParts(from: number): readonly Part[] {
     unit: "seeds",
     weight,
     concurrency: cores,
+    maxSilenceMs,
     jobs,
   });
   const variables = { DEPOSITO_TEST_SEED: `${from}` };
-  // A budget may not suffice for all files, so each soak takes them in another order.
+  // A budget may not suffice for all files, so each soak takes them in another order. One process at a time
+  // prints each result at once, so a job that is cut off has shown its failures.
   const testJobs = (option: string, batches: readonly (readonly string[])[]): Iterator<Job> =>
     shuffled(batches, seededRandom(from))
-      .map((files) => ({ script: "test", args: [option, ...files], variables, count: files.length }))
+      .map((files) => ({ script: "test", args: [option, "--parallel", "1", ...files], variables, count: files.length }))
       .values();
   const longForms = filesWithLongForm().map((file) => [file]);
   return [
@@ -32,13 +36,21 @@ export function soakParts(from: number): readonly Part[] {
     seeded("simulator, long runs", 3, simulatorJobs(from + longRunOffset, 6, [])),
     seeded("reference model", 3, modelJobs(from, 12, "test/model/sequences.test.ts")),
     seeded("access model", 3, modelJobs(from, 12, "test/model/access/seeds.long.test.ts")),
-    { name: "long forms", unit: "files", weight: 5, concurrency: cores, jobs: testJobs("--long-forms", longForms) },
+    {
+      name: "long forms",
+      unit: "files",
+      weight: 5,
+      concurrency: cores,
+      maxSilenceMs: 2 * maxSilenceMs,
+      jobs: testJobs("--long-forms", longForms),
+    },
     {
       name: "stalling disk",
       unit: "files",
       weight: 3,
       // Stalled tests mostly wait.
       concurrency: 2 * cores,
+      maxSilenceMs: hangTimeoutMs,
       jobs: testJobs("--stalling-disk", quickBatches()),
     },
   ];

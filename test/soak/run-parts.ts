@@ -3,7 +3,7 @@
  *
  * A part starts jobs until its budget is spent. Its last jobs go on beside the next part, so that their work is not lost.
  * At the end of the soak, the jobs that still run are cut off. They count as neither passed nor failed, unless they had
- * already reported a failure.
+ * already reported a failure, or had hung.
  */
 
 import { spawn } from "node:child_process";
@@ -27,6 +27,8 @@ export interface Part {
   readonly weight: number;
   /** How many of its jobs run at a time. */
   readonly concurrency: number;
+  /** A job that has printed nothing for this long when it is cut off has hung. */
+  readonly maxSilenceMs: number;
   readonly jobs: Iterator<Job>;
 }
 
@@ -66,7 +68,7 @@ export async function runParts(parts: readonly Part[], options: SoakOptions): Pr
       while (!spent.aborted) {
         const next = part.jobs.next();
         if (next.done === true) return;
-        options.onResult({ part, job: next.value, ...(await runJob(next.value, options.root, end)) });
+        options.onResult({ part, job: next.value, ...(await runJob(next.value, part, options.root, end)) });
       }
     };
     const finished = Promise.all(Array.from({ length: part.concurrency }, work));
@@ -76,7 +78,12 @@ export async function runParts(parts: readonly Part[], options: SoakOptions): Pr
   await Promise.all(running);
 }
 
-async function runJob(job: Job, root: string, end: AbortSignal): Promise<Pick<JobResult, "outcome" | "output">> {
+async function runJob(
+  job: Job,
+  { maxSilenceMs }: Part,
+  root: string,
+  end: AbortSignal,
+): Promise<Pick<JobResult, "outcome" | "output">> {
   // Its own process group, so that the nodes and programs that it has started end with it.
   const child = spawn(process.execPath, [`scripts/${job.script}.ts`, ...job.args], {
     cwd: root,
@@ -85,12 +92,18 @@ async function runJob(job: Job, root: string, end: AbortSignal): Promise<Pick<Jo
     detached: true,
   });
   let output = "";
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (output += text));
+  let printedAtMs = performance.now();
+  const collect = (text: string): void => {
+    output += text;
+    printedAtMs = performance.now();
+  };
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", collect);
   try {
     const [code] = (await once(child, "close", { signal: end })) as [number | null];
     return { outcome: code === 0 ? "passed" : "failed", output };
   } catch (error) {
     if (!end.aborted || child.pid === undefined) throw error;
+    if (performance.now() - printedAtMs > maxSilenceMs) output += `\n✖ hung: no output for ${maxSilenceMs / 1000} s\n`;
     // What it prints from now on is about being stopped.
     const result = { outcome: failureMark.test(output) ? "failed" : "cut off", output } as const;
     await stopGroup(child.pid);

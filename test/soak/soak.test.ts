@@ -15,6 +15,7 @@ const partOf = (name: string, jobs: Iterable<Job>, weight = 1): Part => ({
   unit: "seeds",
   weight,
   concurrency: 1,
+  maxSilenceMs: Number.POSITIVE_INFINITY,
   jobs: jobs[Symbol.iterator](),
 });
 
@@ -73,6 +74,15 @@ test("Soak: it ends by itself when its time is up, although there are more jobs"
   const { hasPassed, lines } = summarize(parts, results);
   assert.equal(hasPassed, false);
   assert.match(lines.join("\n"), /Finished nothing.*\n {2}endless/);
+});
+
+test("Soak: a job that has been silent for too long when it is cut off has hung, and fails", async (t) => {
+  const parts = [{ ...partOf("silent", [jobOf("hang")]), maxSilenceMs: 0 }];
+  const outcomes: string[] = [];
+  const { signal } = new AbortController();
+  const onResult = ({ outcome }: JobResult) => void outcomes.push(outcome);
+  await runParts(parts, { root: project(t), durationMs: 50, signal, onPart: () => undefined, onResult });
+  assert.deepEqual(outcomes, ["failed"]);
 });
 
 test("Soak: violated invariants, differences from the model and other failures are listed apart", () => {
