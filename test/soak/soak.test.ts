@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { Difference, Violation } from "../model/findings.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { soakParts } from "./parts.ts";
@@ -46,13 +46,14 @@ async function runAfterHang(t: TestContext, printed: string, jobs: readonly Job[
     onPart: () => undefined,
     onResult,
   });
+  const hungPid = () => (existsSync(join(root, "hung")) ? Number(readFileSync(join(root, "hung"), "utf8")) : 0);
   do await setTimeout(20);
-  while (outcomes.length < jobs.length || !existsSync(join(root, "hung")));
-  // What the job printed before it wrote the file has now been read.
-  await setTimeout(1);
+  while (outcomes.length < jobs.length || hungPid() === 0);
+  // The event loop reads pipes before it runs immediates, so what the job printed before it wrote the file arrives.
+  await setImmediate();
   end.abort();
   await running;
-  assert.throws(() => process.kill(Number(readFileSync(join(root, "hung"), "utf8")), 0), /ESRCH/);
+  assert.throws(() => process.kill(hungPid(), 0), /ESRCH/);
   return outcomes;
 }
 
