@@ -58,8 +58,8 @@ function authorizeForBucket(store: Store, step: Extract<Step, { bucket: BucketNa
   const settings = store.bucket(bucket);
   const isWhole = by !== "anonymous" && canAccess(by, `${bucket}/`);
   if (step.operation === "createBucket") {
-    // Programs create their bucket at every start.
-    refuseIf(seesBucket(store, by, bucket), "idle");
+    // Programs create their bucket at every start. A key for a part of a missing bucket is told that it exists.
+    refuseIf(isWhole ? store.exists(bucket) : seesBucket(store, by, bucket), "idle");
     return refuseIf(!isWhole || step.lock, "rights");
   }
   if (step.operation === "policy") refuseIf((step.pattern ?? published[`${bucket}/`]) === undefined, "idle");
