@@ -48,6 +48,14 @@ interface TemporaryKey {
   readonly rights: Rights | undefined;
 }
 
+interface Listener {
+  readonly by: Holder;
+  readonly id: string;
+  readonly stream: Stream;
+  /** A listener on a bucket sees what an S3 listing of this prefix would show. */
+  readonly listed: string | undefined;
+}
+
 interface Link {
   readonly by: Holder;
   readonly epoch: number | undefined;
@@ -80,7 +88,7 @@ class Sequence {
   readonly #sessions = new Map<Holder, { readonly token: string; readonly epoch: number | undefined }>();
   readonly #temporaryKeys = new Map<Holder, TemporaryKey>();
   readonly #oldSecrets = new Map<Holder, string>();
-  readonly #streams: { readonly by: Holder; readonly id: string; readonly stream: Stream }[] = [];
+  readonly #streams: Listener[] = [];
   readonly #uploads = new Map<`${"upload" | "resumable"} ${Name}`, StartedUpload>();
   readonly #lastLinks = new Map<Holder, Link>();
   #links: Link[] = [];
@@ -122,8 +130,8 @@ class Sequence {
     }
   }
 
-  #listable({ by, id }: { readonly by: Holder; readonly id: string }): readonly Name[] {
-    const { may } = id === this.#accounts.idOf(by) ? this.#accounts.abilities(by) : noAbilities;
+  #listable({ by, id, listed }: Listener): readonly Name[] {
+    const { may } = id === this.#accounts.idOf(by) ? this.#accounts.abilities(by, listed) : noAbilities;
     return names.filter((each) => may("list", each));
   }
 
@@ -175,18 +183,15 @@ class Sequence {
     // Records of new files have their metadata, which a reader may see.
     const removals = "?events=s3%3AObjectRemoved%3A%2A";
     const ofCluster = http("GET", "cluster/events");
-    for (const request of [
-      ofCluster,
-      http("GET", "cluster/events?changes="),
-      s3("GET", removals),
-      s3("GET", `apricots${removals}`),
-    ]) {
+    const ofBucket = s3("GET", `apricots${removals}`);
+    for (const request of [ofCluster, http("GET", "cluster/events?changes="), s3("GET", removals), ofBucket]) {
       const stream = await this.#nodes.listen(request, this.#accounts.credentials(by));
       const isOpen = stream.status === 200;
       if (this.#accounts.isActive(by) ? request === ofCluster && !isOpen : isOpen)
         throw new Difference(`the event stream returned ${stream.status}`, by);
       this.#coverage.routes.add(routeOf(request, stream.route));
-      if (isOpen) this.#streams.push({ by, id: this.#accounts.idOf(by), stream });
+      const listed = request === ofBucket ? "apricots/" : undefined;
+      if (isOpen) this.#streams.push({ by, id: this.#accounts.idOf(by), stream, listed });
     }
   }
 
