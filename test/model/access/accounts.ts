@@ -145,6 +145,23 @@ export class Accounts {
     return [...rights, ...ofBucketPolicy].map(({ prefix }) => prefix);
   }
 
+  /** The prefixes in all that gives the holder rights, even where a `Deny` takes them away again. */
+  allowedPrefixes(holder: Holder): readonly Prefix[] {
+    return this.#limitsOf(holder)
+      .flat()
+      .flatMap(({ prefix, isDenied }) => (isDenied ? [] : prefix));
+  }
+
+  /** The rights of the holder and of its parent, each with those of their policies. All must allow a request. */
+  #limitsOf(holder: Holder): Rights[] {
+    return [holder, parentOf(holder)].flatMap((each) => {
+      const { rights, policies: own = [], isMember } = (each && this.#accounts.get(each)) ?? {};
+      const group = isMember ? this.#group : undefined;
+      const attached = [...own, ...(group?.policies ?? [])];
+      return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
+    });
+  }
+
   sessionEpoch(holder: Holder): number | undefined {
     return this.#accounts.get(holder)?.sessionEpoch;
   }
@@ -160,12 +177,7 @@ export class Accounts {
   abilities(holder: Holder, listed?: string, narrowing?: Rights): Abilities {
     const isInDisabledGroup = this.#group?.isDisabled && this.#accounts.get(parentOf(holder) ?? holder)?.isMember;
     if (!this.isActive(holder) || isInDisabledGroup) return noAbilities;
-    const limits = [holder, parentOf(holder)].flatMap((each) => {
-      const { rights, policies: own = [], isMember } = (each && this.#accounts.get(each)) ?? {};
-      const group = isMember ? this.#group : undefined;
-      const attached = [...own, ...(group?.policies ?? [])];
-      return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
-    });
+    const limits = this.#limitsOf(holder);
     if (narrowing !== undefined) limits.push([...narrowing]);
     const ofBucket = this.#accounts.get(parentOf(holder) ?? holder)?.ofBucketPolicy ?? [];
     const applies = ({ prefix, isDenied }: Rights[number]) => !isDenied || listed?.startsWith(prefix) !== false;

@@ -33,7 +33,6 @@ const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
     "PutBucketNotification",
     "PutBucketRequestPayment",
     "PutAccelerateConfiguration",
-    "PutEncryptionConfiguration",
     "PutReplicationConfiguration",
   ],
   configure: [
@@ -41,6 +40,7 @@ const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
     "Get*Configuration",
     "PutBucketVersioning",
     "PutLifecycleConfiguration",
+    "PutEncryptionConfiguration",
     "PutBucketObjectLockConfiguration",
     "PutBucketPolicy",
     "DeleteBucketPolicy",

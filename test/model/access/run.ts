@@ -250,7 +250,7 @@ class Sequence {
     const known = [readable, ...sent, uploaded, continues || operation.keeps === "resumable" ? context.to : ""].join(
       " ",
     );
-    const named = isValid && ["users", "get policy"].includes(what) ? this.#accounts.prefixesNamedFor(by) : [];
+    const named = isValid ? this.#namedFor(by, what, response) : [];
     checkReceived(what, everythingIn(response), abilities, [known, ...named].join(" "));
     // A service account may know its parent, and the reverse.
     const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
@@ -268,6 +268,14 @@ class Sequence {
     if (limit !== undefined) this.#coverage.outcomes.add(`with a ${step.via}: ${isValid ? response.status : "ended"}`);
     if (isValid)
       this.#coverage.outcomes.add(`${what}: ${isAccepted(response, operation.refusal) ? "accepted" : "refused"}`);
+  }
+
+  /** What a response may repeat from the holder's own rights and policies. It tells nothing about files. */
+  #namedFor(by: Holder, what: string, { status }: Response): readonly string[] {
+    if (status === 403) return this.#accounts.allowedPrefixes(by);
+    // As at Amazon, a `Deny` does not hide a bucket's name.
+    if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedPrefixes(by).map(bucketOf);
+    return what === "users" || what === "get policy" ? this.#accounts.prefixesNamedFor(by) : [];
   }
 
   /** The model does not know the other reasons for a refusal. It tells them apart because they apply to the owner too. */
