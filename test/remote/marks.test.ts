@@ -55,6 +55,20 @@ test("Marks: the one of two copies that advances first stays the owner, and the 
   assert.deepEqual([[...store.objects.keys()].sort(), original.log.isContested], [keys, true]);
 });
 
+test("Marks: an objection to a full remote takes the room of the reserve, and of nothing else", async (t) => {
+  const { store, cluster, original } = await start();
+  const copy = cluster(original.log.copy());
+  await copy.check();
+  const reserve = `reserve/${systemRandom.uuid()}`;
+  for (const key of [reserve, "data/object"]) store.objects.set(key, Buffer.alloc(10));
+  store.faults.set("full", 1);
+  const remove = store.delete.bind(store);
+  t.mock.method(store, "delete", (keys: string[]) => remove(keys, signal).then(() => store.faults.clear()));
+  await assert.rejects(original.check(), foreign);
+  const keys = ["data/object", `marks/${copy.log.mark?.name}`, "marks/objection-0", "owner"];
+  assert.deepEqual([...store.objects.keys()].sort(), keys);
+});
+
 test("Marks: a take-over is a proof, voids the objections, and draws no new one", async () => {
   const { cluster, original, writes } = await start();
   const copy = cluster(original.log.copy());

@@ -4,7 +4,8 @@
  * - A cluster owns a remote while the newest mark there is in its catalog. Until one of the two advances the mark that
  *   they share, both do. So a copy that starts before the original has marked a change may become the owner.
  *   But while the original runs, no twin deletes what was there at the fork, until `remote set --take-over`.
- * - A cluster that is not the owner may write an objection, unless it was restored and never was the owner.
+ * - A cluster that is not the owner may write an objection, unless it was restored and never was the owner. If the
+ *   remote is too full for that, it may delete the reserve, which holds no data.
  * - A process may delete for `workMs` after it has listed the marks as the owner, and write for 2 × `probeEveryMs` more.
  *   Requests count when they are sent, however late they arrive. A process that never was the owner has no allowance.
  * - A backup protects its objects from the deletions that are sent `workMs` after it was stored.
@@ -18,7 +19,7 @@ import { isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { isBackupDamage, readBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import type { Keyring } from "../../../node/remote/format/keyring.ts";
-import { backupsPrefix, dataKey, dataPrefix, marksPrefix } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataKey, dataPrefix, marksPrefix, reservePrefix } from "../../../node/remote/layout.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { effects, type RemoteRequest, type RequestWatcher } from "../remote/simulated-store.ts";
@@ -52,6 +53,8 @@ export class ForkChecks {
   readonly #sides: ForkSide[] = [];
   /** When each process last listed a bucket's marks as the owner. */
   readonly #ownedAtMs = new Map<SimulatedProcess, Map<SimulatedBucket, number>>();
+  /** The buckets in which each process has sent an objection. */
+  readonly #objecting = new Map<SimulatedProcess, Set<SimulatedBucket>>();
   /** When each backup that was written since the fork last arrived. */
   readonly #storedAtMs = new Map<string, number>();
   readonly #listedObjects = new WeakMap<Buffer, Promise<ReadonlyMap<string, string>>>();
@@ -82,7 +85,10 @@ export class ForkChecks {
     assertCheck("OnlyOwnerWrites", inherited === undefined, () => {
       return `${process.node} of ${side.name} deletes ${inherited}, which it shares with its original`;
     });
-    if (verb === "put" && side.mayOwn && keys.every(isObjection)) return;
+    const objecting = this.#objecting.get(process) ?? new Set();
+    if (verb === "put" && side.mayOwn && keys.every(isObjection))
+      return void this.#objecting.set(process, objecting.add(bucket));
+    if (verb === "delete" && objecting.has(bucket) && keys.every((key) => key.startsWith(reservePrefix))) return;
     if (side.takingOver.has(bucket.name) && !keys.some(isCollectable)) return;
     const ageMs = timeline.nowMs - (this.#ownedAtMs.get(process)?.get(bucket) ?? Number.NEGATIVE_INFINITY);
     const maxAgeMs = workMs + (effects[verb] === "write" ? 2 * plan.remoteTuning.probeEveryMs : 0);
