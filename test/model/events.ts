@@ -13,6 +13,9 @@ const writtenBy: Partial<Record<Operation, string>> = {
   hold: "PutLegalHold",
 };
 
+/** A revert may move a name's file away before or after it brings back the earlier one. */
+const briefVacancy = /ObjectRemoved:Delete (\S+), (?=ObjectCreated:Copy \1(?:,|$))/g;
+
 /** `seen` is undefined for a server whose events are not observed. Only the order within each name is promised. */
 export function compareEvents({ operation }: Step, store: Store, seen: readonly string[] | undefined): void {
   const eventNames = {
@@ -23,8 +26,9 @@ export function compareEvents({ operation }: Step, store: Store, seen: readonly 
   const expected = store.state.events.splice(0).map(({ name, kind }) => `${eventNames[kind]} ${name}`);
   if (seen === undefined) return;
   const position = (event: string) => names.findIndex((name) => event.endsWith(` ${name}`));
-  const [actual, wanted] = [seen, expected].map((events) =>
-    events.toSorted((one, other) => position(one) - position(other)).join(", "),
-  );
+  const [actual, wanted] = [seen, expected].map((events) => {
+    const text = events.toSorted((one, other) => position(one) - position(other)).join(", ");
+    return operation === "revertFolder" ? text.replaceAll(briefVacancy, "") : text;
+  });
   if (actual !== wanted) throw new Difference(`the events of ${operation}`, `[${actual}], but expected [${wanted}]`);
 }
