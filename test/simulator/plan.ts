@@ -165,8 +165,8 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     if (copyDamagingFaults.has(name)) return hurtsCopies;
     if (overrides.fork !== undefined && (dataLossFaults.has(name) || name.startsWith("flip a bit"))) return false;
     if (name === "change a node") return changesRoles;
-    // The damaged node could be the only voter, and nothing replaces the log of that one.
-    if (name === "flip a bit of a log" && changesRoles) return false;
+    // The damaged node could be the only voter, and no other node need have what that one has committed.
+    if ((name === "flip a bit of a log" || name === "flip a bit of a catalog") && changesRoles) return false;
     if (membershipFaults.has(name)) return changesMembers;
     const mayBeLost = hurtsCopies ? name === "empty a data directory" : true;
     return isDrawn && !(dataLossFaults.has(name) && (changesMembers || !mayBeLost));

@@ -16,10 +16,7 @@ export interface CopyLocation {
 export interface Exclusions {
   /** A file to ignore. */
   readonly without?: string | undefined;
-  /**
-   * Copies that the node has removed, by `locationKey`. Its index forgets a removal once the segment with the last copy
-   * is deleted.
-   */
+  /** Copies that the node has removed, and whose removal its index has forgotten, by `locationKey`. */
   readonly removed?: ReadonlySet<string>;
 }
 

@@ -345,16 +345,17 @@ export class SimulatedNode {
     if (path.startsWith(`/${this.id}/blobs/`)) this.#reportDestruction([blobOfFile(path)], `removing ${path}`, path);
     if (!path.startsWith(`/${this.id}/segments/`)) return;
     const bytes = this.#disk.visibleFile(path) ?? Buffer.alloc(0);
-    this.#reportDestruction(blobsIn([{ path, bytes }]).keys(), `removing ${path}`, path);
-    // The index forgets a removal with the blob's last record, but earlier records may remain in older segments.
+    const blobs = blobsIn([{ path, bytes }]);
+    this.#reportDestruction(blobs.keys(), `removing ${path}`, path);
+    // The index forgets a removal with any record of the blob. One that was stored twice has another record elsewhere.
     for (const { key, value } of this.#disk.rowsOf(this.#indexPath)) {
       const removed = removedIn(key, value);
-      if (removed?.segment !== Number(basename(path))) continue;
-      for (const older of this.#disk.filesIn(`/${this.id}/segments`)) {
+      if (removed === undefined || (removed.segment !== Number(basename(path)) && !blobs.has(removed.blobId))) continue;
+      for (const other of this.#disk.filesIn(`/${this.id}/segments`)) {
         const record =
-          older === path ? undefined : lastRecordOf(this.#disk.visibleFile(older) ?? empty, removed.blobId);
-        if (record !== undefined && isRemoved({ path: older, ...record }, removed))
-          this.#removed.add(locationKey({ path: older, ...record }));
+          other === path ? undefined : lastRecordOf(this.#disk.visibleFile(other) ?? empty, removed.blobId);
+        if (record !== undefined && isRemoved({ path: other, ...record }, removed))
+          this.#removed.add(locationKey({ path: other, ...record }));
       }
     }
   }
