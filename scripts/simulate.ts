@@ -25,7 +25,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --nodes N     cluster size (default: chosen by the seed)
   --seed S      runs only this seed and prints its trace hash, which is the same in every run
   --trace       prints every event of that seed
-  --shrink      if that seed fails, finds the fewest faults and the shortest duration with which it does
+  --shrink      if a seed fails, finds the fewest faults and the shortest duration with which it does; takes minutes
   --mutants     plants known bugs in the production code, and reports which check finds each
   --mutant M    only the mutants whose name contains M
   --without F   omits the fault F, as suggested by shrinking a failed seed; can be repeated
@@ -159,7 +159,7 @@ async function runMany(): Promise<boolean> {
   if (interrupted.signal.aborted) return false;
   for (const failed of report.failed.slice(0, 3)) {
     print(`\nreplay: ${replayCommand(failed.seed, overrides)}`);
-    if (mayReplay(failed)) await printMinimalReplay(failed);
+    if (values.shrink && mayReplay(failed)) await printMinimalReplay(failed);
   }
   return report.finished.length > 0 && report.failed.length === 0;
 }
