@@ -2,14 +2,14 @@
 
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
-import { readRemotes, remoteByRule } from "../../../node/catalog/remotes/read-remotes.ts";
+import { readObject, readRemotes, remoteByRule } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readFileByBlob, readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { sealedSize } from "../../../node/remote/format/sealed-blob.ts";
-import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataKey, dataPrefix } from "../../../node/remote/layout.ts";
 import type { ByteSpan } from "../../../node/remote/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SimulatedBucket } from "../remote/simulated-bucket.ts";
@@ -43,6 +43,8 @@ export class RemoteChecks {
   readonly #referenced = new Map<string, { readonly from: number; readonly to: number }>();
   /** The files whose remote replica is not the one that their rules ask for. */
   readonly #unsettled = new Set<BlobId>();
+  /** The blob of each unfinished upload that the catalog knows, by its key. */
+  readonly #uploads = new Map<string, BlobId>();
   #adopted: readonly BlobId[] = [];
   #checkedIndex = 0;
   /** False while no catalog could be read. */
@@ -90,6 +92,12 @@ export class RemoteChecks {
     return this.files().filter(({ blob }) => this.copyOf(blob.blobId)?.key === key);
   }
 
+  /** Whether it is the upload of a file whose bytes are on no disk. The cluster keeps it, because a disk may return. */
+  awaitsLostBytes(key: string): boolean {
+    const blobId = this.#uploads.get(key);
+    return blobId !== undefined && this.#unsettled.has(blobId) && this.#world.holdersOf(blobId).length === 0;
+  }
+
   onApplied(index: number, committed: readonly (Entry | undefined)[], catalog: CatalogView | undefined): void {
     if (index <= this.#checkedIndex || this.#world.buckets.length === 0) return;
     this.#isCurrent = catalog !== undefined;
@@ -98,6 +106,7 @@ export class RemoteChecks {
     this.members = readMembers(catalog);
     for (const bucket of this.#world.buckets)
       bucket.wasDrained ||= this.records.some((record) => record.bucket === bucket.name && record.state !== "active");
+    this.#noteUploads(catalog);
     this.#unsettled.clear();
     for (const blobId of this.#adopted) {
       const record = readFileByBlob(catalog, blobId);
@@ -152,6 +161,14 @@ export class RemoteChecks {
       () => `${key}, the newest backup, is deleted`,
     );
     if (this.#referenced.has(key)) this.#world.coverage.count("remote objects collected");
+  }
+
+  #noteUploads(catalog: CatalogView): void {
+    for (const { id, bucket } of this.records)
+      for (const { key } of this.#world.buckets.find(({ name }) => name === bucket)?.memory.uploads.values() ?? []) {
+        const object = key.startsWith(dataPrefix) && readObject(catalog, id, key.slice(dataPrefix.length) as ObjectId);
+        if (object && object.blobId !== undefined) this.#uploads.set(key, object.blobId);
+      }
   }
 
   #update(record: FileRecord, index: number): void {

@@ -78,7 +78,8 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
   // A node that is gone but still a member holds up the removal, and so does a file that was lost with its disks.
   if (world.nodes.some(({ isLost }) => isLost)) return;
   if (world.checks.remotes.files().some(({ blob }) => !world.checks.copies.exists(blob.blobId))) return;
-  for (const { name, memory } of world.buckets.filter(({ name }) => world.checks.remotes.isAdded(name))) {
+  for (const removed of world.buckets.filter(({ name }) => world.checks.remotes.isAdded(name))) {
+    const { name, memory } = removed;
     // A request that is still under way may create another object afterwards.
     const keys = [...memory.objects.keys()].filter(isCollectable);
     const isRemoved = async () => {
@@ -88,7 +89,8 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
     };
     const state = () => placementOf(world.checks.remotes.unsettledFiles());
     await waitUntil(world, `the remote ${name} is removed`, settleTimeoutMs, isRemoved, state);
-    const left = keys.filter((key) => memory.objects.has(key));
+    // A removal leaves unknown objects, and nobody has pruned a remote that was draining already.
+    const left = keys.filter((key) => memory.objects.has(key) && !removed.isLate(key));
     assertCheck("Liveness", left.length === 0, () => `the removed remote ${name} still has ${left.join()}`);
     world.coverage.count("remotes removed");
   }
@@ -209,5 +211,5 @@ function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[]
     : [];
   const isNeeded = (key: string) =>
     backups.includes(key) || remotes.filesIn(key).length > 0 || frozen.some((backup) => remotes.mayList(backup, key));
-  return keys.filter((key) => isCollectable(key) && !isNeeded(key));
+  return keys.filter((key) => isCollectable(key) && !isNeeded(key) && !remotes.awaitsLostBytes(key));
 }
