@@ -445,8 +445,10 @@ export class Store {
       this.destroy(replaced);
       if (!this.keepsUndo(name)) this.state.forgotten.add(name);
     } else if (replaced !== undefined) {
-      if (this.keepsUndo(name)) replaced.s3 = undefined;
-      else if (preservesBytes && versioned) Object.assign(replaced, { s3: "id", id: undefined });
+      // A noncurrent version has the period of S3 versions, which the undo history might shorten.
+      const staysListed = preservesBytes && versioned && (replaced !== before || !this.keepsUndo(name));
+      if (staysListed) Object.assign(replaced, { s3: "id", id: undefined });
+      else if (this.keepsUndo(name)) replaced.s3 = undefined;
       else this.destroy(replaced);
     }
     // A rule of 0 days keeps nothing, so the quota is free at once.
