@@ -177,8 +177,13 @@ export async function takeOverMark(context: MarkContext, cause: MarkCause = "tak
 async function overtake(context: MarkContext, cause: MarkCause, after: (newest: number) => number): Promise<void> {
   const { log, clusterId } = context;
   for (let attempts = 0; attempts < maxAttempts; attempts++) {
-    const { own, listed } = await readMarks(context);
-    const previous = listed.at(-1);
+    const marks = await readMarks(context);
+    const { own, listed } = marks;
+    // Another node may be about to write the current mark. It would pass for a copy's unless it is the previous one.
+    const isPending =
+      own?.clusterId === clusterId && listed.at(-1) !== own.name && (listed.length === 0 || hasOwnMark(context, marks));
+    if (isPending) await writeMark(context);
+    const previous = isPending ? own.name : listed.at(-1);
     const sequence = after(Math.max(sequenceOf(previous), sequenceOf(own?.name)));
     await log.record({ name: nameOf(context, sequence), previous, clusterId }, own, cause);
     // Otherwise another check has advanced the mark first, and the log has ignored this one.

@@ -69,6 +69,23 @@ test("Marks: an objection to a full remote takes the room of the reserve, and of
   assert.deepEqual([...store.objects.keys()].sort(), keys);
 });
 
+test("Marks: a mark that another node writes during a take-over does not make the cluster a copy", async (t) => {
+  const { store, cluster, original } = await start();
+  const { log } = original;
+  store.faults.set("full", 1);
+  await assert.rejects(original.check(), { code: "remote-full" });
+  store.faults.clear();
+  const delayed = `marks/${log.mark?.name}`;
+  const record = log.record.bind(log);
+  t.mock.method(log, "record").mock.mockImplementationOnce(async (...args) => {
+    await record(...args);
+    store.objects.set(delayed, Buffer.alloc(0));
+    await original.check();
+  });
+  await cluster(log).takeOver();
+  assert.equal(log.wasForeign(), false);
+});
+
 test("Marks: a take-over is a proof, voids the objections, and draws no new one", async () => {
   const { cluster, original, writes } = await start();
   const copy = cluster(original.log.copy());
