@@ -4,7 +4,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { machineOf } from "../../../node/catalog/placement/machines.ts";
 import { callNode } from "../clients/call-node.ts";
-import { fetchMembers } from "../faults/members.ts";
+import { cancelDrains, fetchMembers } from "../faults/members.ts";
 import type { World } from "../world.ts";
 import { settleTimeoutMs, waitUntil } from "./wait-until.ts";
 
@@ -12,6 +12,8 @@ import { settleTimeoutMs, waitUntil } from "./wait-until.ts";
 export async function verifyChosenVoters(world: World, [coordinator]: readonly NodeId[]): Promise<void> {
   if (!world.plan.changesRoles || coordinator === undefined) return;
   await untilMembers(world, coordinator, "the voters are odd in number and on different machines", async (members) => {
+    // A draining node rightly gets no vote, even if it is the only one on its machine.
+    await cancelDrains(world, coordinator);
     const fixed = members.filter(({ isAutomatic }) => !isAutomatic);
     for (const { id } of fixed)
       await callNode(world, coordinator, (service) => service.setMember(id, { role: "auto" }));
