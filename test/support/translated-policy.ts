@@ -9,12 +9,13 @@ export async function storeTranslatedPolicy(
   grant: Grant,
   name: string,
   rights: Rights,
+  document = "{}",
 ): Promise<void> {
   const command = {
     type: "set-policy",
     clientId: grant.clientId,
     policy: name,
-    document: "{}",
+    document,
     rights,
     at: 1,
   } as const;

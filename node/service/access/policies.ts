@@ -9,6 +9,7 @@ import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../c
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { parsePolicy } from "../policy/parse-policy.ts";
+import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -66,13 +67,16 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
       requireFullAccess(grant, "manage policies");
       requireUserLevel(catalog);
       const { clientId } = grant;
+      const existing = findPolicy(catalog, clientId, name);
+      // Set-up jobs send their policies at every deployment. Their programs rely on the rights of the translation.
+      if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return;
       const fields = {
         clientId,
         policy: checkPolicyName(name),
         ...storedPolicy(document, readLevel(catalog)),
         at: clock.wallMs(),
       };
-      if (findPolicy(catalog, clientId, name) === undefined && (await storedNames(clientId)).length >= maxPolicies)
+      if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
         throw new DepositoError(
           "limit-reached",
           `the client has ${maxPolicies} policies, the limit: remove some first`,

@@ -255,3 +255,21 @@ test("Policies: they are removed with their client", async () => {
   assert.deepEqual(await replication.catalog.range({ ...policyRange(client.clientId), limit: 1 }), []);
   assert.equal(service.isKnownId("leaver"), false);
 });
+
+test("Policies: a translated policy keeps its rights until its document changes", async () => {
+  const { policies } = cluster.node(0).service;
+  const statement = { Effect: "Allow", Action: ["s3:GetObject", "s3:PutObject"], Resource: ["arn:aws:s3:::a/*"] };
+  const documentOf = (changes: object) =>
+    JSON.stringify({ Version: "2012-10-17", Statement: [{ ...statement, ...changes }] });
+  await storeTranslatedPolicy(replication, cluster.grant, "job", [{ prefix: "a/", actions: ["get"] }], documentOf({}));
+  const isTranslatedAfter = async (changes: object) => {
+    await policies.set(cluster.grant, { name: "job", document: documentOf(changes) });
+    return (await policies.get(cluster.grant, "job"))?.isTranslated;
+  };
+  assert.equal(await isTranslatedAfter({}), true);
+  assert.equal(
+    await isTranslatedAfter({ Sid: "", Action: statement.Action.toReversed(), Resource: statement.Resource[0] }),
+    true,
+  );
+  assert.equal(await isTranslatedAfter({ Sid: "AsWritten" }), false);
+});

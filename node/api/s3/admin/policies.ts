@@ -31,8 +31,14 @@ const attachmentForm = { query: {}, body: "encrypted", encryptsResponse: true } 
 
 export const policyCalls: AdminCalls = {
   "PUT add-canned-policy": adminCall({ query, body: "plain" }, async ({ options, grant, body }, { name }) => {
-    readEmbeddedPolicy(parseStrictJson(body, malformed));
-    await options.service.policies.set(grant, { name, document: body });
+    const json = parseStrictJson(body, malformed);
+    try {
+      await options.service.policies.set(grant, { name, document: body });
+    } catch (error) {
+      // MinIO has a code of its own for a fault in the document. Checking first would refuse one that is already stored.
+      if (hasCode(error, "invalid-body")) readEmbeddedPolicy(json);
+      throw error;
+    }
   }),
   "GET info-canned-policy": adminCall(
     { query: { ...query, v: z.literal("2").optional() } },
