@@ -17,6 +17,7 @@ import type { ReportProblem } from "../problems.ts";
 import { type Bucket, readBuckets } from "./read-buckets.ts";
 import { checkServerConfig } from "./read-server-config.ts";
 import { type Identities, readIdentities } from "./read-users.ts";
+import { warnOfLostVersions } from "./version-rights.ts";
 
 /** Plain data that depends only on MinIO's settings and on the server's variables. It holds secrets, so never log it. */
 export interface Settings extends Identities {
@@ -53,10 +54,10 @@ export async function readSettings(
   { rootUser, webhooks }: { readonly rootUser: string | undefined; readonly webhooks: readonly string[] },
 ): Promise<Settings> {
   const userStore = await checkServerConfig(volume, report);
-  return {
-    buckets: await readBuckets(volume, report, webhooks),
-    ...(await readIdentities(volume, report, rootUser, userStore)),
-  };
+  const buckets = await readBuckets(volume, report, webhooks);
+  const identities = await readIdentities(volume, report, rootUser, userStore);
+  warnOfLostVersions(buckets, identities, report);
+  return { buckets, ...identities };
 }
 
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */

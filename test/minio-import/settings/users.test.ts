@@ -6,6 +6,7 @@ import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { root } from "../support/s3-port.ts";
 import {
   account,
+  bucket,
   documentOf,
   type Files,
   group,
@@ -260,4 +261,26 @@ test("Import: what exceeds the limits on keys and policies is reported, whatever
     "local-user: user 2000",
   ]);
   assert.equal(JSON.stringify((await read(volumeOf(...files.toReversed()))).settings), JSON.stringify(settings));
+});
+
+test("Import: a warning names those who could read older versions in MinIO, and now cannot", async () => {
+  const { reported, problems } = await read(
+    volumeOf(
+      bucket("docs", {
+        VersioningConfigXML: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
+      }),
+      bucket("logs"),
+      policy("home", "docs/${aws:username}/*"),
+      policy("history", "docs/*", { Action: ["s3:GetObject*"] }),
+      policy("logs", "logs/*"),
+      user("anna"),
+      group("staff", "home", ["anna", "bob"]),
+      user("bob", "history"),
+      user("carl", "logs"),
+      user("dora", "readonly"),
+      account("of-bob", "bob", { own: documentOf("docs/*") }),
+    ),
+  );
+  assert.deepEqual(reported, ["warning: user anna", "warning: service account of-bob"]);
+  assert.match(problems[0]?.reason ?? "", /allow it s3:GetObjectVersion$/);
 });

@@ -1,0 +1,56 @@
+/** MinIO lets the plain actions decide about versions too. This names the users and keys that lose something by that. */
+
+import { builtInRights } from "../../catalog/tables/policies.ts";
+import { prefixOf } from "../../service/folders/object-names.ts";
+import { Access } from "../../service/policy/access.ts";
+import { Principal } from "../../service/policy/principal.ts";
+import { type Source, statementsOf } from "../../service/policy/read-principal.ts";
+import type { ReportProblem } from "../problems.ts";
+import type { Bucket } from "./read-buckets.ts";
+import type { Identities } from "./read-users.ts";
+
+const ofVersions = { isPrefix: true, isVersion: true };
+
+export function warnOfLostVersions(
+  buckets: readonly Bucket[],
+  { policies, users, groups, serviceAccounts }: Identities,
+  report: ReportProblem,
+): void {
+  const versioned = buckets.flatMap(({ name, s3Versions }) => (s3Versions === undefined ? [] : prefixOf(name)));
+  if (versioned.length === 0) return;
+  const written = new Map<string, Source["written"]>([...builtInRights].map(([name, rights]) => [name, { rights }]));
+  for (const { name, document } of policies) written.set(name, { document, isExact: true });
+
+  const check = (subject: string, userName: string | undefined, own: readonly Source["written"][]): void => {
+    const statements = own.flatMap((each) => statementsOf({ origin: "", written: each }, { userName }));
+    const missing = missingActions(new Principal({ sets: [statements], userName }), versioned);
+    const reason = `it loses access to older versions that it had in MinIO. If it needs them, allow it ${missing.join(", ")}`;
+    if (missing.length > 0) report({ kind: "warning", subject, reason });
+  };
+  for (const { name, policies: direct = [] } of users) {
+    const inherited = groups.flatMap((group) => (group.members.includes(name) ? group.policies : []));
+    check(
+      `user ${name}`,
+      name,
+      [...direct, ...inherited].flatMap((policy) => written.get(policy) ?? []),
+    );
+  }
+  for (const { id, parent, policy } of serviceAccounts)
+    if (policy !== undefined) check(`service account ${id}`, parent, [{ document: policy, isExact: true }]);
+}
+
+/** The actions on versions that the principal lacks somewhere in these buckets, where it has the plain one. */
+function missingActions(principal: Principal, buckets: readonly string[]): readonly (string | undefined)[] {
+  const access = new Access(principal, { nowMs: Date.now(), tagsOf: () => undefined, isHypothetical: true });
+  return (["get", "list", "delete"] as const).flatMap((right) => {
+    const inside = access.prefixes(right).filter((prefix) => buckets.some((bucket) => prefix.startsWith(bucket)));
+    const isLost = [...buckets, ...inside].some((prefix) => {
+      const [plain, versions] = [
+        access.reach(right, prefix, { isPrefix: true }),
+        access.reach(right, prefix, ofVersions),
+      ];
+      return plain !== "none" && versions !== "all" && versions !== plain;
+    });
+    return isLost ? access.actionsFor(right, ofVersions) : [];
+  });
+}
