@@ -55,8 +55,8 @@ export const bucketActions: Declarations = {
 };
 
 export const objectActions: Declarations = {
-  "GET ": needs("GetObject"),
-  "HEAD ": needs("GetObject"),
+  "GET ": { ...needs("GetObject"), probe: "GET" },
+  "HEAD ": { ...needs("GetObject"), probe: "HEAD" },
   "PUT ": { ...uploadActions, mayCopy: true },
   "DELETE ": needs("DeleteObject"),
   "POST uploads": uploadActions,

@@ -14,7 +14,7 @@ import { copyPart, getParts, putPart } from "./multipart/parts.ts";
 import { abortUpload, createUpload, listUploads } from "./multipart/uploads.ts";
 import { encryptionHeaders } from "./object/encryption.ts";
 import { checkLockHeaders } from "./object/lock.ts";
-import { requestedVersionId } from "./object/versions.ts";
+import { versionFacts } from "./object/versions.ts";
 import { getAcl, prepareObjectAcl, putAcl } from "./operations/acl.ts";
 import { deleteBucket, getLocation, headBucket, listBuckets } from "./operations/bucket/buckets.ts";
 import { getBucketCors, putBucketCors } from "./operations/bucket/cors.ts";
@@ -50,14 +50,7 @@ import { adoptLinkedHeaders } from "./request/presigned-headers.ts";
 import { findSubresource } from "./request/subresource.ts";
 import { type DeclaredOperation, dropEmptyHeaders, refuseUnreadInputs } from "./request/unread-inputs.ts";
 import { bucketActions, listBucketsActions, listenToAllActions, objectActions } from "./route-actions.ts";
-import {
-  bucketInputs,
-  defaultInputs,
-  type Inputs,
-  listBucketsInputs,
-  listenInputs,
-  objectInputs,
-} from "./route-inputs.ts";
+import { bucketInputs, type Inputs, listBucketsInputs, listenInputs, objectInputs } from "./route-inputs.ts";
 
 /**
  * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
@@ -164,12 +157,20 @@ const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, objectInputs,
 
 const listBucketsRoute: RoutedOperation = {
   route: "s3 GET /",
-  run: admitted(listBucketsActions, { ...listBucketsInputs, description: "GET /", subresource: "" }, listBuckets),
+  run: admitted(
+    listBucketsActions,
+    { parameters: listBucketsInputs, description: "GET /", subresource: "" },
+    listBuckets,
+  ),
 };
 
 const listenToAllRoute: RoutedOperation = {
   route: "s3 GET /?events",
-  run: admitted(listenToAllActions, { ...listenInputs, description: "GET /?events", subresource: "events" }, listen),
+  run: admitted(
+    listenToAllActions,
+    { parameters: listenInputs, description: "GET /?events", subresource: "events" },
+    listen,
+  ),
 };
 
 function buildRoutes(
@@ -190,29 +191,19 @@ function buildRoutes(
       };
       const declaration = declarations[routeKey];
       invariant(declaration !== undefined, () => `${route} declares no action`);
-      const reads = { ...(inputs[routeKey] ?? defaultInputs(method)), description, subresource };
+      const reads = { parameters: inputs[routeKey] ?? [], description, subresource };
       const isRead = method === "GET" || method === "HEAD";
       return [routeKey, { route, run: admitted(declaration, reads, isRead ? run : checked) }];
     }),
   );
 }
 
-const subresources = new Set(
-  [...bucketRoutes.keys(), ...objectRoutes.keys()].map((routeKey) => routeKey.split(" ")[1]),
-);
-
-/** Whether a query parameter is a subresource that has a route. */
-export function isSubresource(name: string): boolean {
-  return subresources.has(name);
-}
-
 function admitted(declaration: Declaration, reads: DeclaredOperation, operation: Operation): Operation {
   return (options, exchange) => {
     dropEmptyHeaders(exchange.request.headers);
-    const versionId = exchange.key === "" ? undefined : requestedVersionId(options, exchange);
-    admitAction(exchange, declaration, exchange.request.headers, versionId);
+    admitAction(exchange, declaration, exchange.request.headers, versionFacts(options, exchange));
     refuseUnreadInputs(exchange, reads);
-    adoptLinkedHeaders(exchange);
+    adoptLinkedHeaders(exchange, reads.parameters);
     return operation(options, exchange);
   };
 }
@@ -249,7 +240,7 @@ export function routeRequest({
     if (method === "GET" || method === "HEAD") return listBucketsRoute;
     throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
   }
-  const subresource = findSubresource(query);
+  const subresource = findSubresource(method, query);
   const routeKey = `${method} ${subresource}`;
   const operation = (key === "" ? bucketRoutes : objectRoutes).get(routeKey);
   if (operation !== undefined) return operation;

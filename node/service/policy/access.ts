@@ -14,6 +14,8 @@ export interface Details {
   readonly action?: S3Action | undefined;
   /** The question is about versions, and not only about the current file. */
   readonly isVersion?: boolean | undefined;
+  /** The request reads one version by its id, and that is the current one. */
+  readonly isCurrent?: boolean | undefined;
   /** By default a name is a prefix if it is empty, or if it ends in `/` and the right is not one to a single file. */
   readonly isPrefix?: boolean | undefined;
   /** What the request would store with the file. */
@@ -49,21 +51,20 @@ export class Access {
 
   /** Where several actions answer for the right, this is the decision of the one that is allowed least. */
   decide(right: RightName, name: string, details: Details = {}): Decision {
-    const isPrefix = details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right)));
     let weakest: Decision | undefined;
     for (const action of this.actionsFor(right, details)) {
-      const question: Question = {
-        action,
-        right,
-        name,
-        isPrefix,
-        factOf: (key) => factOf(key, this.#sources, question, details.attributes),
-      };
-      const decision = this.#principal.decide(question);
+      const decision = this.#principal.decide(this.#question(action, right, name, details));
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
     return weakest as Decision;
+  }
+
+  /** Whether a `Deny` may apply. A right that is only missing is not denied. */
+  denies(right: RightName, name: string, details: Details): boolean {
+    return this.actionsFor(right, details).some((action) =>
+      this.#principal.denies(this.#question(action, right, name, details)),
+    );
   }
 
   reach(right: RightName, name: string, details?: Details): Coverage {
@@ -83,5 +84,17 @@ export class Access {
     const declared = this.#declared.find((each) => factsOf(each).answersFor.includes(right));
     const actions = declared === undefined ? actionsOfRight[right] : [declared];
     return isVersion === true ? actions.map(versionActionOf) : actions;
+  }
+
+  #question(action: S3Action | undefined, right: RightName, name: string, details: Details): Question {
+    const question: Question = {
+      action,
+      right,
+      name,
+      isPrefix: details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right))),
+      isCurrent: details.isCurrent,
+      factOf: (key) => factOf(key, this.#sources, question, details.attributes),
+    };
+    return question;
   }
 }

@@ -90,6 +90,12 @@ export function versionActionOf(action: S3Action): S3Action {
   return facts.has(ofVersion) ? ofVersion : action;
 }
 
+/** For an action that reads a version, the one that reads the same of the current object. */
+export function currentReadOf(action: S3Action | undefined): S3Action | undefined {
+  const ofCurrent = action?.replace("GetObjectVersion", "GetObject") as S3Action;
+  return ofCurrent !== action && facts.has(ofCurrent) ? ofCurrent : undefined;
+}
+
 export function isListing(action: S3Action | undefined): boolean {
   return action === "s3:ListBucket" || action === "s3:ListBucketVersions";
 }

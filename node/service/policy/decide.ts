@@ -30,6 +30,8 @@ export interface Question {
   /** A file's name with its bucket, or a prefix. */
   readonly name: string;
   readonly isPrefix: boolean;
+  /** The request names a version, and that is the current one. */
+  readonly isCurrent?: boolean | undefined;
   /** `key` is in lower case, except for a tag's name. */
   readonly factOf: (key: string) => Fact;
 }

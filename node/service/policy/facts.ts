@@ -67,7 +67,8 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   const isOfVersion = question.action?.includes("ObjectVersion") === true;
   if (key === "s3:versionid") return versionId === undefined && isOfVersion ? "unknown" : one(versionId);
   if (key.startsWith(existingTagKey)) {
-    if (question.isPrefix || isOfVersion || versionId !== undefined) return "unknown";
+    const mayBeOlder = (isOfVersion || versionId !== undefined) && question.isCurrent !== true;
+    if (question.isPrefix || mayBeOlder) return "unknown";
     return tagIn(sources.tagsOf(question.name), key.slice(existingTagKey.length));
   }
   // Every write asks again with its attributes, in whatever form they came: see `requireAttributes`.

@@ -9,7 +9,7 @@ import {
   prefixesOf,
   type Rights,
 } from "../../catalog/model/rights.ts";
-import { actionsOfRight, factsOf, type S3Action, s3Actions } from "./actions.ts";
+import { actionsOfRight, currentReadOf, factsOf, type S3Action, s3Actions } from "./actions.ts";
 import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
 
 export interface PrincipalParts {
@@ -38,7 +38,19 @@ export class Principal {
   }
 
   decide(question: Question): Decision {
-    return decide(this.#concerning(question.action, question.right), question);
+    const decision = decide(this.#concerning(question.action, question.right), question);
+    if (decision.allows === "all" || question.isCurrent !== true) return decision;
+    // `mc cp` names the version that it has just seen. That reveals no more than a read without the id.
+    const action = currentReadOf(question.action);
+    if (action === undefined || this.denies(question)) return decision;
+    const withoutId = this.decide({ ...question, action });
+    return withoutId.allows === "none" ? decision : withoutId;
+  }
+
+  /** Whether a `Deny` may apply, whatever is allowed. */
+  denies(question: Question): boolean {
+    const sets = this.#concerning(question.action, question.right);
+    return sets.some(({ denies }) => denies.some((deny) => deny.applies(question) !== "none"));
   }
 
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */

@@ -12,7 +12,6 @@ import { type FileName, isHidden } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileAttributes } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
 import type { Details } from "../policy/access.ts";
@@ -223,14 +222,11 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
   return grant.may("put", newName) ? request : { ...request, noOverwrite: true };
 }
 
-/** An edit keeps no earlier version, so where one would be kept, a new content type replaces the file for good. */
+/** An edit overwrites the content type of an S3 version for good, so a `Deny` that protects versions refuses it. */
 function requireRetyping(catalog: CatalogView, { grant, name, metadata: { contentType } }: EditRequest): void {
-  const { clientId } = grant;
-  if (contentType === undefined || grant.may("delete", name, { isVersion: true })) return;
-  const file = readFile(catalog, clientId, name);
-  if (file === undefined || file.contentType === contentType) return;
-  const rules = rulesOf(catalog, file);
-  if (rules.s3Versions === "enabled" || historyRetentionMs(rules, file) > 0)
+  if (contentType === undefined || !grant.access.denies("delete", name, { isVersion: true })) return;
+  const file = readFile(catalog, grant.clientId, name);
+  if (file !== undefined && file.contentType !== contentType && rulesOf(catalog, file).s3Versions === "enabled")
     throw forbidden(
       `not change the content type of ${name} in place, which keeps no earlier version: upload the file again`,
     );

@@ -70,9 +70,10 @@ export function versionRefOf(record: FileRecord): VersionRef {
  */
 export function readVersion(catalog: CatalogView, grant: Grant, { name, version }: VersionRef): FileRecord {
   const details = { isVersion: true };
-  requireLookup(grant, name, "get", details);
   const current = readFile(catalog, grant.clientId, name);
-  if (current?.version === version) return current;
+  const namesCurrent = current?.version === version;
+  requireLookup(grant, name, "get", { ...details, isCurrent: namesCurrent });
+  if (namesCurrent) return current;
   const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) =>
     grant.may("get", each, details),
   );

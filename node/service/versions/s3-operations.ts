@@ -9,7 +9,8 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
 import type { S3Entry } from "../../catalog/versions/history-entries.ts";
-import { markerIdOf, type VersionId } from "../../catalog/versions/s3-version-id.ts";
+import { markerIdOf, type VersionId, versionIdOf } from "../../catalog/versions/s3-version-id.ts";
+import type { Details } from "../policy/access.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -24,7 +25,15 @@ import { type RemoveVersionsRequest, removeS3Versions } from "./s3-remove.ts";
 export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
   const source = historySourceOf(options);
   const { catalog } = source;
+  const isCurrent = ({ clientId }: Grant, name: string, id: VersionId): boolean => {
+    const file = readFile(catalog, clientId, name as FileName);
+    return (
+      file !== undefined && id.type !== "marker" && versionIdOf(file) === (id.type === "null" ? "null" : id.blobId)
+    );
+  };
   return {
+    /** Whether the id names the current version. It checks no right, so the answer is only for deciding access. */
+    isCurrent,
     /** Returns the versioning state for this name or prefix; undefined if versioning was never enabled. */
     versioning: ({ clientId }: Grant, name: string): S3Versions | undefined =>
       rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
@@ -34,7 +43,10 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
      */
     async find(grant: Grant, name: FileName, id: VersionId, purpose?: Action): Promise<S3Entry | undefined> {
       if (grant.anonymous !== undefined && purpose === "delete") throw missingRight("delete", name);
-      requireVersionAccess(grant, name, purpose, true);
+      requireVersionAccess(grant, name, purpose, {
+        isVersion: true,
+        isCurrent: purpose === undefined && isCurrent(grant, name, id),
+      });
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },
     /** Retrieves a version that `find` returned. */
@@ -59,7 +71,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
 }
 
 /** Anonymous readers see only current files. A change that they may not make is refused like any other. */
-function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined, isVersion = false): void {
+function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined, details?: Details): void {
   if (grant.anonymous !== undefined && purpose === undefined) throw fileNotFound();
-  requireLookup(grant, name, purpose, { isVersion });
+  requireLookup(grant, name, purpose, details);
 }

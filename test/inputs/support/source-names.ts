@@ -1,7 +1,8 @@
 // Extracts operation, field and element names from the API's source code, to check that the test covers them all.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isSubresource, routeRequest } from "../../../node/api/s3/router.ts";
+import { isSubresource } from "../../../node/api/s3/request/subresource.ts";
+import { routeRequest } from "../../../node/api/s3/router.ts";
 import { S3Error } from "../../../node/s3-format/errors.ts";
 
 const folder = join(import.meta.dirname, "../../../node/api");

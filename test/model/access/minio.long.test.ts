@@ -49,7 +49,7 @@ const mentions = (statements: readonly Statement[], pattern: RegExp) => pattern.
 /** In all but the last two, deposito follows Amazon's manual. */
 const differences: readonly Difference[] = [
   {
-    rule: "reading a version needs s3:GetObjectVersion, and that does not read the current object",
+    rule: "reading an older version needs s3:GetObjectVersion, and that does not read the current object",
     applies: (statements, { operation }) =>
       ["get", "head", "getVersion", "copy"].includes(operation) &&
       tellsApart(statements, "GetObject", "GetObjectVersion"),
@@ -164,8 +164,10 @@ class Subject {
 
   async #putFile(bucket: string, key: Key): Promise<void> {
     const name = `${bucket}/${key}`;
-    const { headers } = await this.#call(s3("PUT", name, { "x-amz-tagging": `colour=${colours[key]}` }, "bytes"));
-    this.#versionIds.set(name, String(headers["x-amz-version-id"]));
+    const put = s3("PUT", name, { "x-amz-tagging": `colour=${colours[key]}` }, "bytes");
+    this.#versionIds.set(name, String((await this.#call(put)).headers["x-amz-version-id"]));
+    // Attempts name an older version, because only that needs actions of its own.
+    await this.#call(put);
   }
 
   async #call(request: Request): Promise<Response> {

@@ -78,7 +78,7 @@ function checkClockSkew(date: string, nowMs: number): void {
  */
 export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, secret: string): void {
   const { request, query } = signed;
-  const subresource = findSubresource(query);
+  const subresource = findSubresource(request.method, query);
   const isRead = request.method === "GET" || request.method === "HEAD";
   if (subresource !== "" && !isRead && !signedParameters.has(subresource))
     throw new S3Error("AccessDenied", `signature version 2 does not cover ?${subresource}: sign with version 4`);

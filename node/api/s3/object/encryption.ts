@@ -91,7 +91,8 @@ export function keyToRead(
   { blob: { seal } }: Pick<FileRecord, "blob">,
   of: "object" | "source" = "object",
 ): FileKey | undefined {
-  if (of === "object" && (algorithmHeader in request.headers || keyIdHeader in request.headers))
+  // Amazon refuses these with any read. Programs that send them with every request could always read plain objects here.
+  if (of === "object" && seal !== undefined && (algorithmHeader in request.headers || keyIdHeader in request.headers))
     throw new S3Error("InvalidArgument", `${algorithmHeader} is only for writes: leave it out`);
   const key = parseCustomerKey(request, of === "object" ? customerPrefix : sourcePrefix);
   if (key !== undefined && seal?.kind !== "customer")

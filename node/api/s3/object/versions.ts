@@ -17,6 +17,7 @@ import { requireSight } from "../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
 import { conditionHeaders } from "../../headers/conditions.ts";
+import type { VersionFacts } from "../auth/admit-action.ts";
 import { lookupNameOf, type S3Exchange, type S3Options } from "../exchange.ts";
 import { editConditions } from "../request/conditions.ts";
 import { idempotentContext, isSdkRetry } from "../request/idempotency.ts";
@@ -42,6 +43,15 @@ export function requestedVersionId(
   const isUnversioned =
     versionId === "null" && service.versions.s3.versioning(grant, prefixOf(bucket) + key) === undefined;
   return isUnversioned ? undefined : versionId;
+}
+
+/** The version that a request names, as policies see it. */
+export function versionFacts(options: S3Options, exchange: S3Exchange): VersionFacts {
+  const { request, grant, bucket, key } = exchange;
+  const versionId = key === "" ? undefined : requestedVersionId(options, exchange);
+  const isRead = request.method === "GET" || request.method === "HEAD";
+  const id = isRead && versionId !== undefined ? parseVersionId(versionId) : undefined;
+  return { versionId, isCurrent: id && options.service.versions.s3.isCurrent(grant, prefixOf(bucket) + key, id) };
 }
 
 /**

@@ -44,9 +44,10 @@ import { listObjects, listObjectsV2, listPage } from "../operations/object/list-
 import { type Address, parseAddress } from "../request/address.ts";
 import { presignedHeaders } from "../request/presigned-headers.ts";
 import { resolveKey } from "../request/resolve-key.ts";
+import { isSubresource } from "../request/subresource.ts";
 import { isUnsigned } from "../request/unsigned.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
-import { isSubresource, routeRequest } from "../router.ts";
+import { routeRequest } from "../router.ts";
 import { entriesPerPage, renderFolderPage } from "./folder-page.ts";
 
 /** The bucket operations that are open to anonymous users, keyed by method and subresource. */

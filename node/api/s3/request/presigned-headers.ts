@@ -4,7 +4,7 @@ import { toHeaderValue } from "../../../s3-format/object/attributes.ts";
 import { isChecksumOfNothing } from "../../../s3-format/object/checksums.ts";
 import type { S3Exchange } from "../exchange.ts";
 import { toHeaders } from "../object/attributes.ts";
-import { linkedHeaders } from "../route-inputs.ts";
+import { type Inputs, linkedHeaders } from "../route-inputs.ts";
 
 const headerPattern =
   /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|sdk-.*)$)/i;
@@ -25,9 +25,12 @@ export function presignedHeaders(query: ReadonlyMap<string, string>): Readonly<R
 }
 
 /** Gives a request the standard headers of its query that it does not send itself. @throws as `toHeaderValue` does */
-export function adoptLinkedHeaders({ request, query }: Pick<S3Exchange, "request" | "query">): void {
+export function adoptLinkedHeaders(
+  { request, query }: Pick<S3Exchange, "request" | "query">,
+  parameters: Inputs,
+): void {
   for (const name of linkedHeaders) {
     const value = query.get(name);
-    if (value) request.headers[name.toLowerCase()] ??= toHeaderValue(name, value);
+    if (value && parameters.includes(name)) request.headers[name.toLowerCase()] ??= toHeaderValue(name, value);
   }
 }

@@ -19,7 +19,7 @@ async function withPart(upload: string, headers = {}) {
   return `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
 }
 
-test("S3: a change with a parameter that its operation does not read is refused, and changes nothing", async () => {
+test("S3: a change with a limit that its operation does not read is refused, and changes nothing", async () => {
   await s3.request("PUT", "/docs/report", { body: "whole" });
   await s3.request("PUT", "/empty");
   for (const [method, url, code] of [
@@ -27,7 +27,8 @@ test("S3: a change with a parameter that its operation does not read is refused,
     ["PUT", "/docs/report?partNumber=", "InvalidArgument"],
     ["PUT", "/docs/report?versionId=1", "InvalidArgument"],
     ["DELETE", "/docs/report?partNumber=2", "InvalidArgument"],
-    ["DELETE", "/docs/report?versionid=1", "NotImplemented"],
+    ["DELETE", "/docs/report?versionid=1", "InvalidArgument"],
+    ["DELETE", "/docs/report?unknown", "NotImplemented"],
     ["DELETE", "/empty?versionId=null", "InvalidArgument"],
     ["DELETE", "/empty?prefix=old/", "InvalidArgument"],
     ["POST", "/docs/report?uploads&uploadId=1", "InvalidArgument"],
@@ -38,7 +39,7 @@ test("S3: a change with a parameter that its operation does not read is refused,
 });
 
 test("S3: a listing refuses the position of another kind of listing, with which it would never end", async () => {
-  for (const query of ["list-type=2&marker=a", "start-after=a", "versions&marker=a", "uploads&max-keys=1", "acl&x=1"])
+  for (const query of ["list-type=2&marker=a", "start-after=a", "versions&marker=a"])
     assert.equal(codeOf(await s3.request("GET", `/docs?${query}`)), "InvalidArgument", query);
 });
 
@@ -47,26 +48,43 @@ test("S3: the parameters that real clients add without need are accepted", async
     "/?max-keys=1&delimiter=%2F",
     "/docs?list-type=2&marker=&x-id=List",
     "/docs?versions&unsorted=true",
+    "/?_=1",
+    "/docs?nocache=1",
+    "/docs?acl&x=1",
+    "/docs?uploads&max-keys=1",
+    "/docs?list-type=2&start-after=a&marker=a",
+    "/docs/report?v=2&prefix=a",
+    "/docs/report?Response-Content-Disposition=attachment",
   ] as const)
     assert.equal((await s3.request("GET", url)).status, 200, url);
   assert.equal(codeOf(await s3.request("GET", "/docs?lifecycle&withUpdatedAt=true")), "NoSuchLifecycleConfiguration");
   assert.equal((await s3.request("PUT", "/docs/a?response-content-type=a%2Fb", { body: "a" })).status, 200);
+  const ofWrites = { "x-amz-server-side-encryption": "AES256" };
+  assert.equal((await s3.request("GET", "/docs/report", { headers: ofWrites })).status, 200);
+  assert.match((await s3.request("GET", "/docs?_=1&versions")).text, /<ListVersionsResult/);
+  assert.equal((await s3.request("DELETE", "/docs/a?tagging&_=1")).status, 204);
+  assert.equal((await s3.request("DELETE", "/docs/a?Response-Expires=1&encoding-type=url")).status, 204);
 });
 
-test("S3: a checksum header that the operation does not read is refused, unless it is that of the empty body", async () => {
+test("S3: a read refuses a limit in the wrong case, and a subresource that is not supported", async () => {
+  for (const url of ["/docs?Prefix=a", "/docs/report?versionid=1"])
+    assert.equal(codeOf(await s3.request("GET", url)), "InvalidArgument", url);
+  for (const url of ["/docs?id=1&inventory", "/docs/report?torrent", "/docs/report?lambdaArn=redact"])
+    assert.equal(codeOf(await s3.request("GET", url)), "NotImplemented", url);
+});
+
+test("S3: a checksum is refused where bytes would be stored without that check, and ignored where none are", async () => {
   await s3.request("PUT", "/docs/summed", { body: "a" });
   const summed = { "x-amz-checksum-sha256": sha256("other") };
   for (const [method, url, headers] of [
-    ["GET", "/docs/summed", summed],
-    ["DELETE", "/docs/summed", summed],
     ["POST", "/docs/summed?uploads", summed],
     ["PUT", "/docs/copy", { ...summed, "x-amz-copy-source": "docs/summed" }],
-    ["PUT", "/docs/copy", { "x-amz-checksum-type": "COMPOSITE", "x-amz-copy-source": "docs/summed" }],
-    ["PUT", "/docs/summed?acl", { "x-amz-acl": "private", "x-amz-checksum-type": "COMPOSITE" }],
   ] as const)
     assert.equal(codeOf(await s3.request(method, url, { headers })), "InvalidRequest", `${method} ${url}`);
   const headers = { "x-amz-checksum-crc32": crc32OfNothing, "x-amz-sdk-checksum-algorithm": "CRC32" };
-  assert.equal((await s3.request("DELETE", "/docs/summed", { headers })).status, 204);
+  assert.equal((await s3.request("POST", "/docs/summed?uploads", { headers })).status, 200);
+  assert.equal((await s3.request("GET", "/docs", { headers: { "x-amz-checksum-mode": "ENABLED" } })).status, 200);
+  assert.equal((await s3.request("DELETE", "/docs/summed", { headers: summed })).status, 204);
 });
 
 test("S3: an upload is refused if its checksum is not of the declared algorithm or type", async () => {
@@ -156,5 +174,5 @@ test("S3: an upload takes the standard headers that an SDK has moved into its li
   await s3.request("PUT", link, { body: "a", headers: { "content-disposition": "attachment" } });
   const { headers } = await s3.request("HEAD", "/docs/linked");
   assert.deepEqual([headers["cache-control"], headers["content-disposition"]], ["max-age=5", "attachment"]);
-  assert.equal(codeOf(await s3.request("DELETE", link)), "InvalidArgument");
+  assert.equal(codeOf(await s3.request("PUT", link.toLowerCase(), { body: "a" })), "InvalidArgument");
 });
