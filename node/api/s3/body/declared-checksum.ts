@@ -45,8 +45,7 @@ export function declaredType(headers: Headers): Checksum["of"] | undefined {
  */
 export function requireType(headers: Headers, of: Checksum["of"] | undefined): void {
   const declared = declaredType(headers);
-  if (declared === undefined || declared === of) return;
-  if (of === undefined) throw new S3Error("InvalidRequest", "x-amz-checksum-type needs x-amz-checksum-algorithm");
+  if (declared === undefined || of === undefined || declared === of) return;
   const message = `x-amz-checksum-type is ${checksumType(declared)}, but this object gets a ${checksumType(of)} checksum: only CreateMultipartUpload chooses the type`;
   throw new S3Error("BadDigest", message);
 }

@@ -162,8 +162,9 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const page = after.slice(0, pageSize);
   const last = page.at(-1);
   const isTruncated = last !== undefined && after.length > page.length;
-  // Amazon's paginator for JavaScript goes on for as long as it gets a marker. MinIO's SDK for Java fails without one.
-  const hasMarker = isTruncated || /\bminio-java\//.test(exchange.request.headers["user-agent"] ?? "");
+  // Amazon's paginator for JavaScript goes on for as long as it gets a marker, so an empty page has none. MinIO's SDK for
+  // Java fails without one.
+  const hasMarker = last !== undefined || /\bminio-java\//.test(exchange.request.headers["user-agent"] ?? "");
   const nextMarker = last === undefined ? marker : partNumberOf(last);
   const { encode, encodingType } = parseEncodingType(query);
   sendXml(exchange, "ListPartsResult", {

@@ -23,7 +23,7 @@ import {
 } from "../../../service/multipart/upload-store.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { admitAction } from "../auth/admit-action.ts";
-import { declaredType, requireType } from "../body/declared-checksum.ts";
+import { declaredType } from "../body/declared-checksum.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
@@ -95,7 +95,8 @@ async function precheckDeposit(
 function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload["checksum"] {
   const field = headers["x-amz-checksum-algorithm"];
   if (field === undefined) {
-    requireType(headers, undefined);
+    if (declaredType(headers) !== undefined)
+      throw new S3Error("InvalidRequest", "x-amz-checksum-type needs x-amz-checksum-algorithm");
     return undefined;
   }
   const algorithm = parseAlgorithm(String(field));

@@ -94,7 +94,7 @@ test("S3: an upload is refused if its checksum is not of the declared algorithm 
     [{ ...summed, "x-amz-checksum-algorithm": "CRC32" }, "BadDigest"],
     [{ ...summed, "x-amz-checksum-type": "COMPOSITE" }, "BadDigest"],
     [{ ...summed, "x-amz-checksum-type": "whole" }, "InvalidRequest"],
-    [{ "x-amz-checksum-type": "FULL_OBJECT" }, "InvalidRequest"],
+    [{ "x-amz-checksum-type": "FULL_OBJECT" }, undefined],
     [{ ...summed, "x-amz-checksum-algorithm": "SHA256", "x-amz-checksum-type": "FULL_OBJECT" }, undefined],
   ] as const)
     assert.equal(codeOf(await s3.request("PUT", "/docs/typed", { body: "a", headers })), code, JSON.stringify(headers));
@@ -150,14 +150,14 @@ test("S3: a closed range of an empty object is refused with its size, and an ope
   assert.equal((await read("bytes=0-")).status, 200);
 });
 
-test("S3: only a page of parts that has a successor has a marker", async () => {
+test("S3: a page of parts has a marker unless it is empty, so that a paginator ends", async () => {
   const upload = await begin("paged");
   for (const part of [1, 2, 3]) await s3.request("PUT", `${upload}&partNumber=${part}`, { body: "x" });
   const markerOf = async (query: string) =>
     elements((await s3.request("GET", `${upload}&${query}`)).text, "NextPartNumberMarker");
   assert.deepEqual(await markerOf("max-parts=2"), ["2"]);
-  for (const query of ["part-number-marker=2", "part-number-marker=3", "max-parts=0"])
-    assert.deepEqual(await markerOf(query), [], query);
+  assert.deepEqual(await markerOf("part-number-marker=2"), ["3"]);
+  for (const query of ["part-number-marker=3", "max-parts=0"]) assert.deepEqual(await markerOf(query), [], query);
 });
 
 test("S3: MinIO's Java SDK, which cannot parse a page of parts without a marker, always gets one", async () => {
