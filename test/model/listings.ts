@@ -16,7 +16,10 @@ interface ListedEntry {
 }
 
 /** The bucket's versions and delete markers; undefined if it does not exist. */
-export async function s3Listing(server: Server, bucket: string): Promise<readonly ListedEntry[] | undefined> {
+export async function s3Listing(
+  server: Pick<Server, "send">,
+  bucket: string,
+): Promise<readonly ListedEntry[] | undefined> {
   const response = await server.send({ api: "s3", method: "GET", path: `/${bucket}?versions` });
   if (response.status === 404) return undefined;
   if (response.status !== 200) throw new Violation("a listing fails", response.text);

@@ -1,15 +1,27 @@
 /** Translates each step into an S3 or HTTP API request. */
 import { createHash } from "node:crypto";
 import { type DatedRule, withDate } from "./filtered-rules.ts";
-import type { Model } from "./model.ts";
 import { ageKinds } from "./periods.ts";
 import type { Request } from "./server.ts";
 import { bytesOf, dayMs, type Encryption, type Name, publicNames, type Step } from "./steps.ts";
 import { type Entry } from "./store.ts";
 
+type KnownEntry = Pick<Entry, "kind" | "s3" | "id" | "number"> & Encrypted;
+type Encrypted = { readonly encryption?: Encryption | undefined };
+export type KnownUpload = { readonly id: string; etag?: string | undefined; readonly content: Encrypted };
+
+/** What a request needs to know of the store. The model knows it, and so does whoever reads a server's listings. */
+export interface Known {
+  readonly now: number;
+  pick(api: "s3" | "http", name: Name, version: number): KnownEntry | undefined;
+  current(name: Name): KnownEntry | undefined;
+  upload(name: Name): KnownUpload | undefined;
+  snapshot(back: number): { readonly at: number };
+}
+
 export const typeOf = (html: boolean | undefined): string => (html === true ? "text/html" : "text/plain");
 export const iso = (ms: number): string => new Date(ms).toISOString();
-export const idOf = (entry: Entry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");
+export const idOf = (entry: KnownEntry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");
 
 export const adminPath = "/minio/admin/v3/";
 
@@ -82,7 +94,7 @@ function filteredRuleXml({ folder, deletes, days, date, keeps, tag, larger, smal
 /** `lifecycle` is the configuration that `lifecycleAgain` has read. */
 export function requestFor(
   step: Exclude<Step, { operation: "wait" }>,
-  model: Model,
+  model: Known,
   clientId: string,
   lifecycle = "",
 ): Request {

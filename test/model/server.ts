@@ -162,6 +162,13 @@ export class Connection {
   }
 }
 
+/** The body of `POST /v1/keys` for each actor that has a restricted key. */
+export const restrictedKeys = [
+  ["folder", { can: "write", keyId: "folder-key", folders: keyFolders.folder }],
+  ["several", { can: "write", folders: keyFolders.several }],
+  ["adder", { can: "add" }],
+] as const;
+
 const adminToken = "the token of an operator, for tests";
 /** Shared by all clusters, because deriving its key is slow. */
 const sessions = localSessionTokens();
@@ -241,11 +248,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
     const headers = { ...request.headers, ...(by === "operator" && { authorization: `Bearer ${adminToken}` }) };
     return (request.api === "s3" ? s3 : http).send({ ...request, headers }, credentials, wallMs);
   };
-  for (const [actor, key] of [
-    ["folder", { can: "write", keyId: "folder-key", folders: keyFolders.folder }],
-    ["several", { can: "write", folders: keyFolders.several }],
-    ["adder", { can: "add" }],
-  ] as const) {
+  for (const [actor, key] of restrictedKeys) {
     const headers = { "content-type": "application/json" };
     const { text } = await send({ api: "http", method: "POST", path: "/v1/keys", headers, body: JSON.stringify(key) });
     const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };

@@ -1,9 +1,19 @@
 /** Translates each step that changes users, groups, policies or keys into a request. */
+import { text } from "../listings.ts";
 import { http, s3 } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";
 import type { AccountStep, Accounts } from "./accounts.ts";
 import { admin, encrypted, policyDocument } from "./admin-operations.ts";
 import { sts } from "./s3-operations.ts";
+
+/** The owner takes all other steps. */
+export const stepsOfUsers: readonly string[] = ["changePassword", "signIn", "signOut", "endLinks", "assumeRole"];
+
+/** Reads the response to `assumeRole`. */
+export function temporaryKeyIn(xml: string): Credentials {
+  const field = (name: string) => String(text(xml, name));
+  return { clientId: field("AccessKeyId"), secret: field("SecretAccessKey"), token: field("SessionToken") };
+}
 
 /** `secret` is the new one, if the step sets one. */
 export async function accountRequest(

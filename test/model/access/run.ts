@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Difference, Finding, Violation } from "../findings.ts";
-import { text as textOf } from "../listings.ts";
 import { http, iso, s3 } from "../requests.ts";
 import { type Credentials, type Nodes, type Request, type Response, type Stream, startNodes } from "../server.ts";
 import { describe, type Failure, shrink } from "../shrink.ts";
-import { accountRequest } from "./account-requests.ts";
+import { accountRequest, stepsOfUsers, temporaryKeyIn } from "./account-requests.ts";
 import {
   type Abilities,
   type AccountStep,
@@ -17,8 +16,9 @@ import {
   users,
 } from "./accounts.ts";
 import { checkChanges, checkReceived, Whereabouts } from "./confinement.ts";
+import { Contexts } from "./contexts.ts";
 import { httpOperations } from "./http-operations.ts";
-import { bucketOf, contentIn, contentMarker, type Name, names, pathsIn } from "./markers.ts";
+import { bucketOf, contentIn, type Name, names, pathsIn } from "./markers.ts";
 import type { Context, Operation, Verdict } from "./operation.ts";
 import { operationNamed } from "./operations.ts";
 import { routeOf } from "./routes.ts";
@@ -31,15 +31,6 @@ export class Coverage {
   readonly routes = new Set<string>();
   /** `move: accepted`, `move: refused`, `attach: in use`. */
   readonly outcomes = new Set<string>();
-}
-
-interface StartedUpload {
-  readonly id: string;
-  /** The holder and the step that added it, because a new holder of the same name is another key. */
-  readonly by: string;
-  partTag: string;
-  /** The content that its maker could read while it built the upload. */
-  known: string;
 }
 
 interface TemporaryKey {
@@ -89,7 +80,7 @@ class Sequence {
   readonly #temporaryKeys = new Map<Holder, TemporaryKey>();
   readonly #oldSecrets = new Map<Holder, string>();
   readonly #streams: Listener[] = [];
-  readonly #uploads = new Map<`${"upload" | "resumable"} ${Name}`, StartedUpload>();
+  readonly #contexts = new Contexts(this.#accounts);
   readonly #lastLinks = new Map<Holder, Link>();
   #links: Link[] = [];
   #view = { changeCount: -1, facts: new View() };
@@ -147,7 +138,7 @@ class Sequence {
     const secret = `secret number ${this.#number}`;
     const user = "user" in step ? step.user : undefined;
     const own = user && accounts.credentials(user);
-    const isByUser = ["changePassword", "signIn", "signOut", "endLinks", "assumeRole"].includes(step.account);
+    const isByUser = stepsOfUsers.includes(step.account);
     const request = await accountRequest(step, secret, accounts, nodes.owner);
     const response = await nodes.sendAs(request, isByUser ? own : nodes.owner);
     const outcome = accounts.apply(step, secret, this.#number);
@@ -166,9 +157,8 @@ class Sequence {
       this.#sessions.set(step.user, { token, epoch: accounts.sessionEpoch(step.user) });
     }
     if (step.account === "assumeRole") {
-      const field = (name: string) => String(textOf(response.text, name));
       this.#temporaryKeys.set(step.user, {
-        credentials: { clientId: field("AccessKeyId"), secret: field("SecretAccessKey"), token: field("SessionToken") },
+        credentials: temporaryKeyIn(response.text),
         epoch: accounts.sessionEpoch(step.user),
         rights: step.rights,
       });
@@ -245,7 +235,7 @@ class Sequence {
 
     // A later request of an upload names it only by its id.
     const continues = operation.after !== undefined;
-    const uploaded = continues && context.upload.isOwn ? this.#uploads.get(`upload ${context.to}`)?.known : "";
+    const uploaded = continues && context.upload.isOwn ? this.#contexts.knownToUploader(context.to) : "";
     const sent = [request.path, JSON.stringify(request.headers), String(request.body)];
     const known = [readable, ...sent, uploaded, continues || operation.keeps === "resumable" ? context.to : ""].join(
       " ",
@@ -339,48 +329,15 @@ class Sequence {
     return { credentials: accounts.credentials(by), isValid: accounts.isActive(by) };
   }
 
-  #contextOf(
-    { by, name, to = name, folder, version = 0, allFiles }: FileStep,
-    view: View,
-    credentials: Credentials,
-  ): Context {
-    const pick = <T>(list: readonly T[]) => list[version % list.length];
-    const upload = (kind: "upload" | "resumable") => {
-      const { id = "x".repeat(22), by: maker, partTag = "none" } = this.#uploads.get(`${kind} ${to}`) ?? {};
-      return { id, partTag, isOwn: by !== undefined && maker === this.#accounts.idOf(by) };
-    };
-    return {
-      name,
-      to,
-      folder: folder ?? `${bucketOf(name)}/`,
-      bucket: bucketOf(name),
-      path: (path) => (allFiles ? `all-files/${path}` : path),
-      versionId: pick(view.all(["object", "marker"], name))?.id ?? "null",
-      version: pick(view.versionNumbers.get(name) ?? []) ?? 1,
-      upload: upload("upload"),
-      resumable: upload("resumable"),
-      marker: (kind) => contentMarker(kind, this.#number),
-      credentials,
-      otherUser: by === "bob" ? "ann" : "bob",
-      nowMs: this.#nowMs,
-      past: this.#past,
-      view,
-    };
+  #contextOf(step: FileStep, view: View, credentials: Credentials): Context {
+    return this.#contexts.of(step, this.#number, { view, credentials, nowMs: this.#nowMs, past: this.#past });
   }
 
-  #keep({ operation, by }: FileStep, { name, to }: Context, { headers, text }: Response, known: string): void {
-    const { keeps } = operationNamed(operation);
-    const started = { by: by === undefined ? "owner" : this.#accounts.idOf(by), partTag: "none", known };
-    if (keeps === "upload") this.#uploads.set(`upload ${to}`, { ...started, id: String(textOf(text, "UploadId")) });
-    if (keeps === "resumable")
-      this.#uploads.set(`resumable ${to}`, { ...started, id: String(String(headers["location"]).split("/").at(-1)) });
-    const upload = this.#uploads.get(`upload ${to}`);
-    if (keeps === "part" && upload !== undefined) {
-      upload.partTag = textOf(text, "ETag") ?? String(headers["etag"]);
-      upload.known += `${known} ${contentMarker("bytes", this.#number)}`;
-    }
-    if (keeps === "link" && by !== undefined) {
-      const url = new URL((JSON.parse(text) as { url: string }).url);
+  #keep(step: FileStep, context: Context, response: Response, known: string): void {
+    const { operation, by, name } = step;
+    this.#contexts.keepUpload(step, context, response, known);
+    if (operationNamed(operation).keeps === "link" && by !== undefined) {
+      const url = new URL((JSON.parse(response.text) as { url: string }).url);
       const link = { by, epoch: this.#accounts.linkEpoch(by), name, url };
       this.#links.push(link);
       this.#lastLinks.set(by, link);

@@ -90,20 +90,20 @@ export async function readView(server: Server): Promise<View> {
   return view;
 }
 
-async function get(server: Server, api: Request["api"], path: string, headers = {}): Promise<Response> {
+async function get(server: Pick<Server, "send">, api: Request["api"], path: string, headers = {}): Promise<Response> {
   const response = await server.send({ api, method: "GET", path, headers });
   if (response.status !== 200) throw new Violation("the owner cannot read", `${path}: ${response.text}`);
   return response;
 }
 
-async function json<T>(server: Server, path: string): Promise<T> {
+async function json<T>(server: Pick<Server, "send">, path: string): Promise<T> {
   return JSON.parse((await get(server, "http", `/v1/${path}`)).text) as T;
 }
 
 /** The bytes for each digest. They are read once, because they cannot change. */
 const bytesByDigest = new Map<string, string>();
 
-async function readFiles(server: Server, view: View): Promise<void> {
+export async function readFiles(server: Pick<Server, "send">, view: View): Promise<void> {
   const { records } = await json<RecordPage>(server, "records");
   const { versions } = await json<VersionPage>(server, "versions?limit=1000");
   const bytesOf = async (sha256: string, path: string) => {

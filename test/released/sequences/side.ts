@@ -1,0 +1,59 @@
+/** One of the two servers of a comparison, with the client that owns its files. */
+
+import { registerClient } from "../../../cli/local/cluster-api.ts";
+import { Connection, type Credentials, type Request, type Response } from "../../model/server.ts";
+import type { Build } from "../builds.ts";
+import { type BuildServer, startBuild } from "../server.ts";
+
+const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
+
+/** Other refusals may come after a part of the work, as in a purge that meets a lock. */
+export const mayHaveChanged = (request: Request, { status }: Response): boolean =>
+  !isRead(request) && ![400, 401, 403, 404, 501].includes(status);
+
+export class Side {
+  readonly server: BuildServer;
+  readonly owner: Credentials;
+  readonly #connections: Readonly<Record<Request["api"], Connection>>;
+  readonly #reads = new Map<string, Response>();
+  #sentCount = 0;
+
+  private constructor(server: BuildServer, owner: Credentials) {
+    this.server = server;
+    this.owner = owner;
+    this.#connections = { http: new Connection(server.ports.http), s3: new Connection(server.ports.s3) };
+  }
+
+  static async start(scope: Parameters<typeof startBuild>[0], build: Build): Promise<Side> {
+    const config = { trustedProxies: ["127.0.0.1"], s3: { linksOnApiPort: true } };
+    const server = await startBuild(scope, build, { config });
+    const side = new Side(server, await registerClient(`http://127.0.0.1:${server.ports.http}`));
+    for (const connection of Object.values(side.#connections)) scope.after(() => connection.close());
+    return side;
+  }
+
+  async sendAs(request: Request, as: Credentials | undefined): Promise<Response> {
+    const headers = {
+      ...request.headers,
+      // The models wait a minute between steps to stay below the limits for one address. A real clock cannot.
+      "x-forwarded-for": `127.0.1.${this.#sentCount++ % 251}`,
+      ...(request.by === "operator" && { authorization: `Bearer ${this.server.adminToken}` }),
+    };
+    const response = await this.#connections[request.api].send({ ...request, headers }, as, Date.now());
+    if (mayHaveChanged(request, response)) this.forgetReads();
+    return response;
+  }
+
+  /** Sends as the owner, unless the request is anonymous. A read is repeated only after a change. */
+  async send(request: Request): Promise<Response> {
+    const key = `${request.by} ${request.method} ${request.path}`;
+    const response =
+      this.#reads.get(key) ?? (await this.sendAs(request, request.by === "anonymous" ? undefined : this.owner));
+    if (isRead(request)) this.#reads.set(key, response);
+    return response;
+  }
+
+  forgetReads(): void {
+    this.#reads.clear();
+  }
+}
