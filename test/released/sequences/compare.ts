@@ -41,6 +41,8 @@ export interface Sequence<Step> {
   readonly setUpCount: number;
   /** How many steps come before an upgrade. */
   readonly upgradeAfter: number;
+  /** Fields whose values differ between two servers in this sequence. */
+  readonly opaque?: RegExp;
   start(side: Side): Promise<Player<Step>>;
   /** What shows the effects of a step, besides the listings. */
   readsAfter(step: Step): Reads;
@@ -141,7 +143,7 @@ class Pair<Step> {
     if (candidate === undefined) return false;
     const where = `step ${turn.number} ${JSON.stringify(step)}`;
     if (succeeded(response)) this.#result.compared.add(turn.number);
-    for (const { summary, detail } of differencesOf(request, [response, candidate.response]))
+    for (const { summary, detail } of differencesOf(request, [response, candidate.response], this.#sequence.opaque))
       this.#report(`${what}: ${summary}`, `${where}, ${detail}`);
     if (!mayHaveChanged(request, response) && !mayHaveChanged(request, candidate.response)) return true;
 
@@ -164,7 +166,7 @@ class Pair<Step> {
   async #compareReads(what: string, where: string, reads: Reads): Promise<void> {
     for (const [name, request] of Object.entries(reads)) {
       const answers = await onBoth(this.#sides, (side) => side.send(request));
-      for (const { summary, detail } of differencesOf(request, answers)) {
+      for (const { summary, detail } of differencesOf(request, answers, this.#sequence.opaque)) {
         const difference = `reading ${name}: ${summary}`;
         if (!this.#lasting.has(difference)) this.#report(`after ${what}, ${difference}`, `${where}, ${detail}`);
         this.#lasting.add(difference);
@@ -187,15 +189,15 @@ function isPromise(response: Response): boolean {
 /** These answers are measurements: their values differ, and their lists may still be empty. */
 const isAboutCluster = (path: string) => /^\/v1\/cluster(?!\/settings)|\/v3\/(?:info|datausageinfo)$/.test(path);
 
-function opaqueFieldsOf(path: string, { headers }: Response): RegExp | undefined {
-  if (isAboutCluster(path)) return /./;
-  // A record's ETag is its position in the log.
-  return String(headers["etag"]).startsWith('"v') ? /^header etag$/ : undefined;
-}
-
-function differencesOf({ method, path }: Request, answers: Both<Response>): readonly Required<Difference>[] {
+function differencesOf(
+  { method, path }: Request,
+  answers: Both<Response>,
+  opaque: RegExp | undefined,
+): readonly Required<Difference>[] {
   if (!isPromise(answers[0])) return [];
-  return compareAnswers(...answers, opaqueFieldsOf(path, answers[0]))
+  // A record's ETag is its position in the log.
+  const position = String(answers[0].headers["etag"]).startsWith('"v') ? /^header etag$/ : undefined;
+  return compareAnswers(...answers, isAboutCluster(path) ? /./ : (opaque ?? position))
     .filter((summary) => !(isAboutCluster(path) && summary.endsWith("[]")))
     .map((summary) => {
       const field = summary.replace(/^(?:lost|changed) /, "");

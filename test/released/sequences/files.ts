@@ -26,7 +26,18 @@ const settings = [
 export function fileSequence(seed: number): Sequence<Step> {
   const steps = fc.sample(sequence(length, operations), { seed, numRuns: 1, unbiased: true }).flat();
   const setUpCount = steps.findIndex((step) => "name" in step);
-  return { title: `files, seed ${seed}`, buckets, steps, setUpCount, upgradeAfter: length / 2, start, readsAfter };
+  // These two kinds of encryption hide a file's digests behind a random key.
+  const digests = /sse-kms|sse-c/.test(JSON.stringify(steps)) && { opaque: /(?:etag|sha256|digest)$/i };
+  return {
+    title: `files, seed ${seed}`,
+    buckets,
+    steps,
+    setUpCount,
+    upgradeAfter: length / 2,
+    start,
+    readsAfter,
+    ...digests,
+  };
 }
 
 /** The leader expires, evicts and copies in its own time, so two servers would differ by chance. */

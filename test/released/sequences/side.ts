@@ -2,14 +2,15 @@
 
 import { registerClient } from "../../../cli/local/cluster-api.ts";
 import { Connection, type Credentials, type Request, type Response } from "../../model/server.ts";
+import { succeeded } from "../answers.ts";
 import type { Build } from "../builds.ts";
 import { type BuildServer, startBuild } from "../server.ts";
 
 const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
 
-/** Other refusals may come after a part of the work, as in a purge that meets a lock. */
-export const mayHaveChanged = (request: Request, { status }: Response): boolean =>
-  !isRead(request) && ![400, 401, 403, 404, 501].includes(status);
+/** A purge or a revert may be refused after a part of its work. */
+export const mayHaveChanged = (request: Request, response: Response): boolean =>
+  !isRead(request) && (succeeded(response) || /^\/v1\/(?:purges|reverts|versions)/.test(request.path));
 
 export class Side {
   readonly server: BuildServer;
