@@ -100,7 +100,7 @@ function onBoth<T>([released, candidate]: Both<Side>, work: (side: Side) => Prom
   return Promise.all([work(released), work(candidate)]);
 }
 
-/** The fields of the listings that say which files and versions there are. */
+/** The fields of the listings that say which files, versions and public folders there are. */
 const inventoryFields = /"(?:name|size)":[^,}]*|<(?:Name|Key|Size)>[^<]*/g;
 
 class Pair<Step> {
@@ -120,6 +120,7 @@ class Pair<Step> {
     this.#listings = {
       records: http("GET", "records"),
       versions: http("GET", "versions?limit=1000"),
+      "public-folders": http("GET", "public-folders"),
       uploads: s3("GET", "all-files?uploads"),
       ...Object.fromEntries(sequence.buckets.map((name) => [`versions of ${name}`, s3("GET", `${name}?versions`)])),
     };

@@ -68,7 +68,7 @@ function readsAfter(step: Step): Reads {
     };
   }
   return Object.fromEntries([
-    ...["rules", "public-folders", "buckets"].map((path) => [path, http("GET", path)] as const),
+    ...["rules", "buckets"].map((path) => [path, http("GET", path)] as const),
     ...buckets.flatMap((bucket) =>
       settings.map((each) => [`${each} of ${bucket}`, s3("GET", `${bucket}?${each}`)] as const),
     ),

@@ -8,9 +8,12 @@ import { type BuildServer, startBuild } from "../server.ts";
 
 const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
 
-/** A purge or a revert may be refused after a part of its work. */
+/** A purge or a revert may be refused halfway. A refused public ACL may still reserve its public name. */
 export const mayHaveChanged = (request: Request, response: Response): boolean =>
-  !isRead(request) && (succeeded(response) || /^\/v1\/(?:purges|reverts|versions)/.test(request.path));
+  !isRead(request) &&
+  (succeeded(response) ||
+    request.headers?.["x-amz-acl"] === "public-read" ||
+    /^\/v1\/(?:purges|reverts|versions)/.test(request.path));
 
 export class Side {
   readonly server: BuildServer;
