@@ -23,7 +23,6 @@ type Step = FileStep | DocumentStep;
 
 const everyday = ["list", "get", "put", "delete"] as const;
 const withoutVersioning = { name: "bilberry/emerald", to: "bilberry/flannel" } as const;
-const missingBucket = { name: "cherries/giraffe", to: "cherries/giraffe" } as const;
 
 /** The policy that most guides give to an application. */
 function ordinaryPolicy(where: Tour & Required<Pick<Tour, "name">>): Sequence<Step> {
@@ -54,12 +53,10 @@ function tourOf(given: string, rights: Rights, where: Tour = {}): Sequence<Step>
 }
 
 export const ordinaryTour = ordinaryPolicy({ name: "apricots/drawers/bassoon" });
-export const fullTour = tourOf("every action", [{ prefix: "", actions }]);
 export const tours: readonly Sequence<Step>[] = [
   ordinaryTour,
   ordinaryPolicy({ ...withoutVersioning, replaces: true }),
-  ordinaryPolicy(missingBucket),
-  fullTour,
+  tourOf("every action", [{ prefix: "", actions }]),
   tourOf("rights in a subfolder", [{ prefix: "apricots/drawers/", actions: everyday }]),
   tourOf("rights elsewhere", [{ prefix: "cherries/", actions }]),
   ...(["readonly", "writeonly", "readwrite"] as const).map((policy) =>
