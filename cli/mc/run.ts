@@ -41,6 +41,15 @@ const mayBeEmpty = [
   "config-dir",
 ];
 
+/** An empty operand that does no harm: it fails by itself in a list, only reads, or takes a user's policies away. */
+const mayBeEmptyIn: Readonly<Record<string, string>> = {
+  mb: "ALIAS/BUCKET...",
+  ls: "ALIAS[/BUCKET[/PREFIX]]...",
+  policy: "[IGNORED]...",
+  "admin user svcacct ls": "USER",
+  "admin policy set": "POLICY",
+};
+
 const shortWords = new Map([
   ["list", "ls"],
   ["remove", "rm"],
@@ -123,7 +132,8 @@ function parseCall(given: Arguments, name: string, command: McCommand): Omit<Cal
   const expected = command.usage.split(" ");
   const hasTooMany = operands.length > expected.length && !command.usage.endsWith("...");
   if (hasTooMany || operands.length < expected.filter((word) => !word.startsWith("[")).length) throw new McError(usage);
-  const empty = operands.findIndex((operand, at) => operand === "" && !mayBeEmpty.includes(expected[at] ?? ""));
+  const isAllowed = (word = "") => mayBeEmpty.includes(word) || mayBeEmptyIn[name] === word;
+  const empty = operands.findIndex((operand, at) => operand === "" && !isAllowed(expected[at] ?? expected.at(-1)));
   if (empty !== -1) throw new McError(`operand ${empty + 1} is empty; ${usage}`);
   const valueOf = (flag: string) => given.flags.findLast((each) => each.name === flag)?.value;
   const configDir = valueOf("config-dir") || process.env["MC_CONFIG_DIR"] || join(homeFolder(), ".mc");

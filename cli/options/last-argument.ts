@@ -17,28 +17,35 @@ const isLocalFolder = (path: string) => existsSync(path) && statSync(path).isDir
 const quoted = (paths: readonly string[]) => paths.map((path) => shellQuote(path)).join(" ");
 
 /**
- * Returns the folder in the cluster that the last argument of `put` names, if it names nothing on this machine.
- * @throws {CommandError} `notFound` if it may as well be a missing source
+ * Takes the last argument of `put` for a folder in the cluster, if it names nothing on this machine. If it is more
+ * likely a missing source, that is reported as a failure, and the other sources remain.
  */
-export function putDestination(paths: readonly string[]): string | undefined {
+export function splitPutArguments(
+  session: Session,
+  paths: readonly string[],
+): { sources: readonly string[]; prefix?: string } {
   const [sources, last = ""] = [paths.slice(0, -1), paths.at(-1)];
-  if (sources.length === 0 || paths.includes("-") || isGlob(last)) return undefined;
-  if (isSource(last)) return undefined;
+  if (sources.length === 0 || paths.includes("-") || isGlob(last) || isSource(last)) return { sources: paths };
   const name = last.replace(/^s3:\/\//, "");
-  const isName = name !== "" && !onlyLocal.test(name);
+  if (name === "" || onlyLocal.test(name)) return { sources: paths };
   // A list of folders is more likely a backup, which must not succeed elsewhere because one of them is missing.
   const hasFolder = sources.some(isLocalFolder);
-  if (isName && name.endsWith("/") && !hasFolder) return name;
-  // Such a backup still stores the others, and then fails.
-  if (hasFolder && (!isName || (sources.length > 1 && !name.endsWith("/")))) return undefined;
+  if (name.endsWith("/") && !hasFolder) {
+    warnOfDestination(session, name, "--prefix");
+    return { sources, prefix: name };
+  }
   const isNewName = sources.length === 1 && !hasFolder && /\.[^/]+$/.test(name);
   const option = isNewName ? `--name ${shellQuote(name)}` : `--prefix ${shellQuote(name.replace(/\/?$/, "/"))}`;
-  throw new CommandError(
-    "notFound",
-    `${last} does not exist on this machine, so nothing was deposited`,
-    isName
-      ? `if it is the destination: deposito put ${quoted(sources)} ${option}`
-      : "to name a folder in the cluster, use --prefix, such as --prefix docs/",
+  const hint = `if it is the destination: deposito put ${quoted(sources)} ${option}`;
+  session.fail(new CommandError("notFound", `${last} does not exist on this machine`, hint));
+  return { sources };
+}
+
+/** Also with `--quiet` and `--json`: a script may have meant a source that is missing today. */
+function warnOfDestination({ output }: Session, destination: string, option: string): void {
+  output.warning(
+    { warning: "taken-as-destination", destination },
+    output.texts.takenAsDestination(destination, option),
   );
 }
 
@@ -54,25 +61,33 @@ function isSource(path: string): boolean {
 }
 
 /**
- * Returns the folder on this machine that the last argument of `get` names, if it names nothing in the cluster.
- * @throws {CommandError} `notFound` if it may as well be a missing source
+ * Like `splitPutArguments`, for `get`: the destination is a folder on this machine that names nothing in the cluster.
+ * @throws {CommandError} `notFound` if the last argument can be neither a source nor such a folder
  */
-export async function getDestination(session: Session, names: readonly string[]): Promise<string | undefined> {
+export async function splitGetArguments(
+  session: Session,
+  names: readonly string[],
+): Promise<{ sources: readonly string[]; output?: string }> {
   const [sources, last = ""] = [names.slice(0, -1), names.at(-1)];
-  if (sources.length === 0) return undefined;
+  if (sources.length === 0) return { sources: names };
   const isFolder = last.endsWith("/") || isLocalFolder(last);
   // That includes `.`, which selects all files, and so is no source beside others.
   const isLocal = onlyLocal.test(last);
   const hasFolder = sources.some((name) => name.endsWith("/"));
   // What the key may not see cannot be retrieved. In a list of folders it stays a source, and its refusal is reported.
   const ifForbidden = (error: unknown) => (isForbidden(error) ? hasFolder : Promise.reject(error));
-  if (!isLocal && (last === "/" || !isFolder || (await isStored(session, last).catch(ifForbidden)))) return undefined;
-  if (isFolder && (isLocal || !hasFolder)) return last.replace(/\/?$/, "/");
-  throw new CommandError(
-    "notFound",
-    `${last} does not exist in the cluster, so nothing was retrieved`,
-    `if it is the destination: deposito get ${quoted(sources)} --output ${shellQuote(last)}`,
-  );
+  if (!isLocal && (last === "/" || !isFolder || (await isStored(session, last).catch(ifForbidden))))
+    return { sources: names };
+  if (isFolder && (isLocal || !hasFolder)) {
+    const output = last.replace(/\/?$/, "/");
+    if (!isLocal) warnOfDestination(session, output, "--output");
+    return { sources, output };
+  }
+  const hint = `if it is the destination: deposito get ${quoted(sources)} --output ${shellQuote(last)}`;
+  if (isLocal)
+    throw new CommandError("notFound", `${last} does not exist in the cluster, so nothing was retrieved`, hint);
+  session.fail(new CommandError("notFound", `${last} does not exist in the cluster`, hint));
+  return { sources };
 }
 
 async function isStored(session: Session, name: string): Promise<boolean> {

@@ -13,7 +13,7 @@ export interface SyncRoots {
   readonly isUpload: boolean;
 }
 
-/** @throws {CommandError} `usage` unless exactly one argument is a local path, and `/` is confirmed where it can cost files */
+/** @throws {CommandError} `usage` unless exactly one argument is a local path, and all files are confirmed where needed */
 export function parseSyncRoots(
   from: string,
   to: string,
@@ -27,6 +27,12 @@ export function parseSyncRoots(
       "deposito sync ./photos photos/ uploads a folder; deposito sync photos/ ./photos downloads it",
     );
   const [folder, name] = isUpload ? [from, to] : [to, from];
+  if (name === "" && flags.delete === true)
+    throw new CommandError(
+      "usage",
+      "--delete does not take an empty folder name, which is what a variable gives if it is not set",
+      "name a folder such as photos/, or write / and add --all-files",
+    );
   if (name === "/" && (isUpload || flags.delete === true) && flags.allFiles !== true)
     throw new CommandError(
       "usage",

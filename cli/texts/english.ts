@@ -70,6 +70,8 @@ export const english = {
     "this key is add-only, so unchanged files keep their age for rules and --replicas is not recorded for them",
   nothingDeleted: "nothing was deleted, because some files could not be read or copied",
   noFiles: (paths: string) => `there are no files in ${paths}`,
+  takenAsDestination: (folder: string, option: string) =>
+    `${folder} was not found as a source, so it is the destination; ${option} says that explicitly`,
   appPathSkipped: (path: string) =>
     `skipped ${path}, which holds deposito's own data; name it explicitly to include it`,
   unfinishedUpload: "part of an unfinished upload",

@@ -66,6 +66,8 @@ export const portuguese: Texts = {
     "esta chave só permite adicionar; por isso, arquivos inalterados mantêm a idade usada pelas regras, e --replicas não é registrado para eles",
   nothingDeleted: "nada foi excluído, porque alguns arquivos não puderam ser lidos ou copiados",
   noFiles: (paths) => `não há arquivos em ${paths}`,
+  takenAsDestination: (folder, option) =>
+    `${folder} não foi encontrado como origem, portanto é o destino; ${option} indica isso explicitamente`,
   appPathSkipped: (path) =>
     `ignorado: ${path} contém dados do próprio deposito; informe esse caminho explicitamente para incluí-lo`,
   unfinishedUpload: "parte de um upload incompleto",

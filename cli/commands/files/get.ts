@@ -24,7 +24,7 @@ import {
   toPrefix,
   versionOption,
 } from "../../options/common-options.ts";
-import { getDestination } from "../../options/last-argument.ts";
+import { splitGetArguments } from "../../options/last-argument.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
@@ -77,10 +77,9 @@ export function addGet(program: Command): void {
       "--parallel": "always",
     },
   ).run(async (session, names: string[], options: GetOptions) => {
-    const output = options.output === undefined ? await getDestination(session, names) : undefined;
-    await (output === undefined
-      ? get(session, names, options)
-      : get(session, names.slice(0, -1), { ...options, output }));
+    if (options.output !== undefined) return await get(session, names, options);
+    const { sources, ...destination } = await splitGetArguments(session, names);
+    await get(session, sources, { ...options, ...destination });
   });
 }
 
@@ -95,7 +94,7 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   for (const typedName of names) {
     await session.attempt(typedName, async () => {
       const name = /^\.\/?$/.test(typedName) ? "" : toPrefix(typedName);
-      if (name !== "") checkName(name); // an invalid name must not reach the local file system
+      if (name !== "" || typedName === "") checkName(name); // an invalid name must not reach the local file system
       if (/^\*+$/.test(name)) await refuseIfMissing(session, name);
       const { names, files, bytes } = isFolder(name)
         ? await scanFolder(session, name)

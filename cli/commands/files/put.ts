@@ -28,7 +28,7 @@ import {
   waitMsOf,
   withWait,
 } from "../../options/common-options.ts";
-import { putDestination } from "../../options/last-argument.ts";
+import { splitPutArguments } from "../../options/last-argument.ts";
 import type { TransferProgress } from "../../output/progress.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
@@ -93,11 +93,9 @@ export function addPut(program: Command): void {
       "--parallel": "always",
     },
   ).run((session, paths: string[], options: PutOptions) => {
-    const prefix =
-      (options.prefix ?? options.name ?? options.fromCommand) === undefined ? putDestination(paths) : undefined;
-    return prefix === undefined
-      ? put(session, paths, options)
-      : put(session, paths.slice(0, -1), { ...options, prefix });
+    if ((options.prefix ?? options.name ?? options.fromCommand) !== undefined) return put(session, paths, options);
+    const { sources, ...destination } = splitPutArguments(session, paths);
+    return put(session, sources, { ...options, ...destination });
   });
 }
 

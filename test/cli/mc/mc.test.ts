@@ -290,11 +290,7 @@ test("mc: a private certificate needs its authority in certs/CAs, or --insecure"
 test("mc: an empty user or expiry is refused before any request, and empty keys make an anonymous alias", async (t) => {
   const { host, paths } = await scripted(t, []);
   const mc = mcIn(temporaryFolder(t), { MC_HOST_s: `http://key:secret@${host}` });
-  for (const line of [
-    "admin user svcacct add s ",
-    "admin user svcacct ls s ",
-    "admin user svcacct add s ana --expiry=",
-  ]) {
+  for (const line of ["admin user svcacct add s ", "admin user svcacct add s ana --expiry="]) {
     const { code, stderr } = await mc(line);
     assert.deepEqual([code, stderr.includes("is empty"), paths], [1, true, []], line);
   }

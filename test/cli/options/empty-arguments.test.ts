@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { type Argument, type Command, CommanderError, type Option } from "commander";
@@ -34,7 +34,7 @@ async function runs(path: readonly string[], args: readonly string[]): Promise<b
   return hasRun;
 }
 
-test("Empty arguments: every command refuses them, except where they select nothing", async () => {
+test("Empty arguments: every command refuses them, except where they are harmless", async () => {
   const accepted = new Set<string>();
   const seenOptions = new Set<string>();
   for (const [command, path] of commandsBelow(await createProgram())) {
@@ -54,18 +54,62 @@ test("Empty arguments: every command refuses them, except where they select noth
     }
   }
   assert.deepEqual([...accepted].toSorted(), [
+    "--ca",
+    "--data",
     "--description",
     "--import-skip",
     "--label",
     "--machine",
+    "--name",
+    "--out",
+    "--output",
     "--prefix",
+    "--profile",
+    "--store-ca",
     "--zone",
+    "backup <dir>",
+    "cat <name>",
+    "check <path>",
     "client add <label>",
     "complete-words <words>",
+    "du <folder>",
+    "get <name>",
+    "healthcheck <dir>",
+    "history <name>",
+    "invite <dir>",
     "key add <label>",
+    "ls <prefix>",
     "mc <words>",
+    "profile recovery <name>",
+    "profile remove <name>",
+    "profile rotate <name>",
+    "profile show <name>",
+    "profile use <name>",
+    "put <path>",
+    "rm <name>",
+    "stat <name>",
+    "sync <from>",
+    "sync <to>",
   ]);
   assert.ok(await runs(["server"], ["data", "--address", ""]));
+});
+
+test("Empty arguments: sync copies all files, but no command deletes them, and get does not select them", async (t) => {
+  const { client, run } = await startCliUser();
+  const folder = temporaryFolder(t);
+  await client.put("docs/a", "text");
+  for (const [code, ...args] of [
+    [0, "sync", "", "./copy"],
+    [2, "sync", "", "./copy", "--delete"],
+    [2, "sync", "./copy/docs", "", "--delete"],
+    [1, "rm", "-rf", ""],
+    [1, "rm", "-rf", "--forever", ""],
+    [1, "get", ""],
+    [3, "put", ""],
+  ] as const)
+    assert.equal((await run(args, { folder })).code, code, args.join(" "));
+  assert.deepEqual(readdirSync(folder, { recursive: true }).toSorted(), ["copy", "copy/docs", "copy/docs/a"]);
+  assert.deepEqual(await Array.fromAsync(client.list(), ({ name }) => name), ["docs/a"]);
 });
 
 test("Empty arguments: / selects all files instead", async (t) => {

@@ -35,20 +35,24 @@ test("put: a last path that ends with / is the destination, unless it exists her
   assert.deepEqual(await stored(), ["app/a.md", "b.md", "bucket/in/a.md", "docs/a.md", "docs/b.md", "here/c.md"]);
 });
 
-test("put: if a missing last path may be a source or a destination, nothing is stored", async (t) => {
-  const { run, stored } = await setUp(t, ["a.md", "here/c.md"]);
+test("put and get say which destination they took, also to scripts", async (t) => {
+  const { run } = await setUp(t, ["a.md"]);
+  assert.match((await run("put a.md docs/ --quiet")).stderr, /^warning: docs\/ .* is the destination/);
+  assert.match((await run("get docs/a.md new/ --json")).stderr, /"taken-as-destination","destination":"new\/"/);
+});
+
+test("put: a missing last path is reported, with a hint if it may be a destination, and the rest is stored", async (t) => {
+  const { run, stored } = await setUp(t, ["a.md", "b.md", "d.md", "here/c.md"]);
   for (const [line, hint] of [
     ["put a.md docs", "deposito put a.md --prefix docs/"],
-    ["put a.md docs/b.md", "deposito put a.md --name docs/b.md"],
+    ["put b.md docs/b.md", "deposito put b.md --name docs/b.md"],
     ["put here/ docs/", "deposito put here/ --prefix docs/"],
-    ["put a.md ../docs/", "--prefix docs/"],
+    ["put d.md ../docs/", "../docs/ does not exist"],
   ] as const) {
     const { code, stderr } = await run(line);
-    assert.deepEqual([code, stderr.trimEnd().endsWith(hint)], [3, true], stderr);
+    assert.deepEqual([code, stderr.includes(hint)], [3, true], stderr);
   }
-  assert.deepEqual(await stored(), []);
-  // Any other missing path is reported, and does not stop the rest.
-  assert.deepEqual([(await run("put gone a.md")).code, await stored()], [3, ["a.md"]]);
+  assert.deepEqual(await stored(), ["a.md", "b.md", "d.md", "here/c.md"]);
 });
 
 test("put: a backup whose last folder is missing stores the others", async (t) => {
@@ -60,7 +64,7 @@ test("put: a backup whose last folder is missing stores the others", async (t) =
 test("get: a last name that is a folder only on this machine is the destination", async (t) => {
   const { client, run, local } = await setUp(t, ["old/keep"]);
   for (const name of ["docs/a", "docs/b", "other/c"]) await client.put(name, name);
-  for (const line of ["get docs/ gone/", "get docs/a ./copy"]) assert.equal((await run(line)).code, 3, line);
+  assert.equal((await run("get docs/a ./copy")).code, 3);
   assert.deepEqual(local(), ["old", "old/keep"]);
 
   for (const line of ["get docs/a .", "get docs/a new/", "get docs/a docs/b old"])
@@ -68,6 +72,7 @@ test("get: a last name that is a folder only on this machine is the destination"
   assert.deepEqual(local(), ["a", "new", "new/a", "old", "old/a", "old/b", "old/keep"]);
   await run("get docs/b other/");
   assert.ok(["b", "other/c"].every((path) => local().includes(path)));
+  assert.deepEqual([(await run("get docs/ gone/")).code, local().includes("docs/a")], [3, true]);
 });
 
 test("get: a last folder that the key may not list is the destination of files", async (t) => {
