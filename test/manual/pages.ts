@@ -1,4 +1,7 @@
-/** What the manual's shell examples need around them. A block is named by the text with which it starts. */
+/**
+ * What the manual's shell examples need around them. A block is named by the text with which it starts.
+ * This file imports nothing, because test/released/ loads each release's copy of it.
+ */
 
 /** A page that is not listed runs all its blocks against one fresh server. */
 export interface Page {

@@ -27,7 +27,7 @@ start() {
   launch "$@"
   until curl -so /dev/null "http://127.0.0.1:$(port "$1" 1)/readyz" &&
     curl -so /dev/null "http://127.0.0.1:$(port "$1" 0)/minio/health/live"; do
-    kill -0 "${servers[$1]}"
+    kill -0 "${servers[$1]}" || return
     sleep 0.2
   done
 }
@@ -43,8 +43,16 @@ deposito() {
     server\ *) start 0 "$@" ;;
     lend\ *) start 2 "$@" ;;
     *--watch*) read -r _ < <("$NODE" "$MAIN" "$@") ;;
-    *) "$NODE" "$MAIN" "$@" ;;
+    backup\ * | restore\ * | import\ * | init\ * | mc\ * | cat\ *) "$NODE" "$MAIN" "$@" ;;
+    *) "$NODE" "$MAIN" "$@" $json ;;
   esac
+}
+
+# record NUMBER: runs the function `step`, with --json where deposito has it, and keeps its output and its exit code.
+record() {
+  local json=--json code=0
+  step >"$HOME/step-$1.out" 2>"$HOME/step-$1.log" || code=$?
+  echo $code >"$HOME/step-$1.code"
 }
 
 node() { "$NODE" "$@"; }
