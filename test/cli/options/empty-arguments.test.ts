@@ -108,7 +108,11 @@ test("Empty arguments: sync copies all files, but no command deletes them, and g
     [3, "put", ""],
   ] as const)
     assert.equal((await run(args, { folder })).code, code, args.join(" "));
-  assert.deepEqual(readdirSync(folder, { recursive: true }).toSorted(), ["copy", "copy/docs", "copy/docs/a"]);
+  assert.deepEqual(readdirSync(folder, { recursive: true, encoding: "utf8" }).toSorted(), [
+    "copy",
+    "copy/docs",
+    "copy/docs/a",
+  ]);
   assert.deepEqual(await Array.fromAsync(client.list(), ({ name }) => name), ["docs/a"]);
 });
 
