@@ -4,7 +4,7 @@ import { accountRequest, stepsOfUsers, temporaryKeyIn } from "../../model/access
 import { type AccountStep, Accounts, actions, type Holder, type Rights } from "../../model/access/accounts.ts";
 import { Contexts } from "../../model/access/contexts.ts";
 import { httpOperations } from "../../model/access/http-operations.ts";
-import { bucketOf, buckets } from "../../model/access/markers.ts";
+import { bucketOf, buckets, type Folder } from "../../model/access/markers.ts";
 import type { Context } from "../../model/access/operation.ts";
 import { operationNamed } from "../../model/access/operations.ts";
 import { stepsOfSeed } from "../../model/access/run.ts";
@@ -35,7 +35,7 @@ function ordinaryPolicy(where: Tour & Required<Pick<Tour, "name">>): Sequence<St
       Resource: [`arn:aws:s3:::${bucket}/*`],
     },
   ];
-  const rights = [{ prefix: `${bucket}/`, actions: everyday }] as Rights;
+  const rights = [{ prefix: `${bucket}/` as Folder, actions: everyday }];
   const first: readonly Step[] = [
     { account: "setPolicy", policy: "first", rights, document: { Version: "2012-10-17", Statement } },
     { account: "attach", user: "ann", policy: "first" },

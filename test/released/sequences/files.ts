@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { VersionPage } from "../../../client/versions-wire.ts";
+import type { RecordPage } from "../../../client/wire.ts";
 import { s3Listing, text } from "../../model/listings.ts";
 import { http, type Known, type KnownUpload, requestFor, s3 } from "../../model/requests.ts";
 import { type Credentials, type Request, restrictedKeys } from "../../model/server.ts";
@@ -118,9 +119,11 @@ async function entriesOf(side: Side, name: Name | undefined): Promise<Pick<Known
   const { versions = [] } = JSON.parse(history.text) as Partial<VersionPage>;
   const listed = (await s3Listing(side, bucketOf(name))) ?? [];
   const entry = { kind: "version", s3: "id" } as const;
+  const { records } = JSON.parse((await side.send(http("GET", "records"))).text) as RecordPage;
+  const current = { ...entry, encryption: records.find((each) => each.name === name)?.encryption };
   const entries = {
     s3: listed.filter((each) => each.name === name).map(({ id }) => ({ ...entry, id })),
-    http: versions.map(({ version, encryption }) => ({ ...entry, number: version, encryption })),
+    http: versions.map(({ version }) => ({ ...entry, number: version })),
   };
-  return { pick: (api, _, version) => entries[api][version % entries[api].length], current: () => entries.http[0] };
+  return { pick: (api, _, version) => entries[api][version % entries[api].length], current: () => current };
 }
