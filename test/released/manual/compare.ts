@@ -55,10 +55,10 @@ function readStep(home: string, index: number) {
 }
 
 function fieldsOfOutput(stdout: string): Set<string> {
-  return new Set((stdout.match(/^\{".*\}$/gm) ?? []).flatMap((line) => fieldsOf(JSON.parse(line), "")));
+  return new Set((stdout.match(/^\{".*\}$/gm) ?? []).flatMap((line) => fieldsOf(JSON.parse(line), "$")));
 }
 
-/** Such as `.nodes[].id` and `.nodes[].id as string`. A field that is null has no type to keep. */
+/** Such as `$.nodes[].id` and `$.nodes[].id as string`. A field that is null has no type to keep. */
 function fieldsOf(value: unknown, path: string): string[] {
   if (value === null) return [path];
   if (Array.isArray(value)) return [path, `${path} as array`, ...value.flatMap((each) => fieldsOf(each, `${path}[]`))];
