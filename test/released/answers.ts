@@ -11,9 +11,9 @@ export interface Answer {
 type Field = readonly [path: string, value: string];
 
 const transportHeaders = /^(?:date|connection|keep-alive|transfer-encoding|content-length)$/;
-/** Ids, secrets, positions in the log and prose differ between two servers, so only their presence counts. */
+/** Ids, secrets, positions in the log, last uses and prose differ by server, so only their presence counts. */
 const opaqueFields =
-  /(?:[. -](?:id|id-2|requestid|version|revision|token|secret|next|url|location|instance|detail|message)|[a-z](?:Id|IdMarker|Token|AccessKey)|\.(?:ID|Account|Arn|DisplayName|Location|Message))$/;
+  /(?:[. -](?:id|id-2|requestid|lastUsedAt|version|revision|token|secret|next|url|location|instance|detail|message)|[a-z](?:Id|IdMarker|Token|AccessKey)|\.(?:ID|Account|Arn|DisplayName|Location|Message))$/;
 const times = /\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ GMT/g;
 
 /** A redirect and `304 Not Modified` are successes too. */
