@@ -3,10 +3,7 @@ import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { testSeed } from "../support/test-seed.ts";
-import { httpScenarios } from "./requests/http.ts";
-import { bucketScenarios } from "./requests/s3-buckets.ts";
-import { objectScenarios } from "./requests/s3-objects.ts";
-import { stsScenarios } from "./requests/sts.ts";
+import { scenarios } from "./requests/all.ts";
 import { Account } from "./support/account.ts";
 import { documentedRoutes } from "./support/api-document.ts";
 import { chooseCases } from "./support/cases.ts";
@@ -39,7 +36,7 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
   const subjects: RequestUnderTest[] = [];
   await t.test("each valid request succeeds, and there is a sample for each header that the node reads", async () => {
     const failures: string[] = [];
-    for (const scenario of [...httpScenarios, ...bucketScenarios, ...objectScenarios, ...stsScenarios])
+    for (const scenario of scenarios)
       await RequestUnderTest.discover(node, scenario, documented).then(
         (subject) => subjects.push(subject),
         (error: Error) => failures.push(error.message),

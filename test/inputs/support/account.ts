@@ -19,6 +19,11 @@ export function digestOfContent(algorithm: string, encoding: "hex" | "base64"): 
   return createHash(algorithm).update(content).digest(encoding);
 }
 
+export type AccountNode = Pick<WatchedNode, "ports" | "adminToken" | "send">;
+
+/** A request that prepares a scenario did not succeed. */
+export class SetUpError extends Error {}
+
 let accountCount = 0;
 
 /**
@@ -29,19 +34,19 @@ export class Account {
   readonly bucket = `bucket-${++accountCount}`;
   readonly fileName = `${this.bucket}/${objectKey}`;
   readonly userName = `user-of-${this.bucket}`;
-  readonly node: WatchedNode;
+  readonly node: AccountNode;
   readonly #credentials = new Map<KeyKind, Credentials>();
   clientId = "";
   /** The version of the file. */
   version = "";
 
-  private constructor(node: WatchedNode) {
+  private constructor(node: AccountNode) {
     this.node = node;
     this.#credentials.set("operator", { type: "operator", token: node.adminToken });
     this.#credentials.set("anonymous", { type: "anonymous" });
   }
 
-  static async create(node: WatchedNode): Promise<Account> {
+  static async create(node: AccountNode): Promise<Account> {
     const account = new Account(node);
     const { clientId = "", secret = "" } = jsonIn(await account.setUp({ route: "POST /v1/clients" }, "operator"));
     account.clientId = clientId;
@@ -100,7 +105,7 @@ export class Account {
   async setUp(spec: RequestSpec, kind: KeyKind = "owner"): Promise<RawResponse> {
     const { response, faults } = await this.send(spec, kind);
     if (response.status >= 200 && response.status < 300 && faults.length === 0) return response;
-    throw new Error(`${spec.route} returned ${response.status} ${response.body} ${faults.join("\n")}`);
+    throw new SetUpError(`${spec.route} returned ${response.status} ${response.body} ${faults.join("\n")}`);
   }
 
   async setUpJson(route: string, body: unknown, params = {}): Promise<Readonly<Record<string, string>>> {

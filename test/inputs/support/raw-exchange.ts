@@ -56,8 +56,8 @@ const lastChunk = "0\r\n\r\n";
 
 /** Whether the body is as long as the headers declare. */
 function isFramed({ headers, body }: RawRequest): boolean {
-  if (headers.some(([name]) => name === "transfer-encoding")) return body.endsWith(lastChunk);
-  return Number(headers.find(([name]) => name === "content-length")?.[1] ?? 0) <= body.length;
+  if (headers.some(([name]) => name.toLowerCase() === "transfer-encoding")) return body.endsWith(lastChunk);
+  return Number(headers.find(([name]) => name.toLowerCase() === "content-length")?.[1] ?? 0) <= body.length;
 }
 
 class ResponseReader {

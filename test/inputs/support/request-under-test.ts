@@ -8,7 +8,7 @@ import { type Changes, Fields } from "./fields.ts";
 import { readBack } from "./read-back.ts";
 import type { Describe, Scenario } from "./scenario.ts";
 import type { WatchedNode } from "./watched-node.ts";
-import { type Credentials, type RequestSpec, writeRequest } from "./write-request.ts";
+import { type Credentials, isRead, type RequestSpec, writeRequest } from "./write-request.ts";
 
 /** One test case. A failure prints it, and `DEPOSITO_TEST_CASE` replays it. */
 export interface Case {
@@ -104,8 +104,4 @@ export class RequestUnderTest {
       headers: { ...read, ...headers, ...spec.headers },
     };
   }
-}
-
-function isRead({ route }: RequestSpec): boolean {
-  return /^(?:s3 )?(?:GET|HEAD|OPTIONS) |^POST \/v1\/archive\/selection/.test(route);
 }

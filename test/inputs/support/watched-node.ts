@@ -20,7 +20,7 @@ export const s3Domain = "s3.test";
 export const allowedOrigin = "https://app.test";
 
 /** Enables every feature that makes a node read more of a request. */
-const config = {
+export const nodeConfig = {
   registration: "admin",
   defaultReplicas: 1,
   keepVersionsDays: 7,
@@ -58,7 +58,7 @@ export class WatchedNode {
     const cluster = await startCluster(scope, {
       nodes: 1,
       encryption: true,
-      config,
+      config: nodeConfig,
       mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
       environment: { ...preloading("inputs-probe"), DEPOSITO_TEST_PROBE_PORT: String(await probe.listen()) },
     });

@@ -76,6 +76,10 @@ export function protocolOf({ route }: RequestSpec): RawRequest["protocol"] {
   return route.startsWith("s3 ") ? "s3" : "http";
 }
 
+export function isRead({ route }: RequestSpec): boolean {
+  return /^(?:s3 )?(?:GET|HEAD|OPTIONS) |^POST \/v1\/archive\/selection/.test(route);
+}
+
 /** A call to STS, with its parameters in a form. */
 export function stsRequest(fields: Fields, Action: string, parameters: Pairs = {}): RequestSpec {
   const form = fields.pairs("sts ", { Action, Version: "2011-06-15", ...parameters }, maxBytes.stsForm, encodedPair);
