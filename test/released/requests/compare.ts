@@ -27,6 +27,8 @@ import {
 const connectingOut = new Set(["POST /v1/cluster/nodes", "PUT /v1/cluster/webhooks/{webhook}"]);
 /** The two nodes have accounts with different names, so only the presence of a field counts. */
 const everyField = /^/;
+/** Which fields these have depends on background work, random ids or the clock. The OpenAPI comparison covers them. */
+const unsteadyBodies = /^GET \/v1\/(?:cluster(?:\/(?:jobs|traffic|plain-files))?|clients|past)$|^POST \/v1\/reverts$/;
 
 type Pair = readonly [released: PreparedRequest, candidate: PreparedRequest];
 
@@ -93,7 +95,8 @@ async function* compare(
   const send = async (variation: Variation) => {
     const [was, is] = await Promise.all([pair[0].send(variation), pair[1].send(variation)]);
     assert.ok(was.status !== 429 && was.status !== 0, `${name}, ${variation.name}: the release answered ${was.status}`);
-    return { was, is, found: isUnknownRoute(was) ? [] : compareAnswers(was, is, everyField) };
+    const expected = unsteadyBodies.test(name) && succeeded(was) ? { status: was.status, headers: {}, text: "" } : was;
+    return { was, is, found: isUnknownRoute(was) ? [] : compareAnswers(expected, is, everyField) };
   };
   const report = (variation: Variation, { was, is, found }: Awaited<ReturnType<typeof send>>) =>
     found.map((difference) => ({
