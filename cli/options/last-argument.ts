@@ -84,7 +84,8 @@ export async function splitGetArguments(
     return { sources, output };
   }
   const hint = `if it is the destination: deposito get ${quoted(sources)} --output ${shellQuote(last)}`;
-  if (isLocal)
+  // Whoever has made the folder `restore/` and runs `get docs/ restore/` must not have `./docs` overwritten.
+  if (isLocal || isLocalFolder(last))
     throw new CommandError("notFound", `${last} does not exist in the cluster, so nothing was retrieved`, hint);
   session.fail(new CommandError("notFound", `${last} does not exist in the cluster`, hint));
   return { sources };

@@ -60,13 +60,6 @@ export class Access {
     return weakest as Decision;
   }
 
-  /** Whether a `Deny` may apply. A right that is only missing is not denied. */
-  denies(right: RightName, name: string, details: Details): boolean {
-    return this.actionsFor(right, details).some((action) =>
-      this.#principal.denies(this.#question(action, right, name, details)),
-    );
-  }
-
   reach(right: RightName, name: string, details?: Details): Coverage {
     return this.decide(right, name, details).allows;
   }

@@ -222,9 +222,9 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
   return grant.may("put", newName) ? request : { ...request, noOverwrite: true };
 }
 
-/** An edit overwrites the content type of an S3 version for good, so a `Deny` that protects versions refuses it. */
+/** An edit overwrites the content type of an S3 version for good, so it needs the right to delete that version. */
 function requireRetyping(catalog: CatalogView, { grant, name, metadata: { contentType } }: EditRequest): void {
-  if (contentType === undefined || !grant.access.denies("delete", name, { isVersion: true })) return;
+  if (contentType === undefined || grant.may("delete", name, { isVersion: true })) return;
   const file = readFile(catalog, grant.clientId, name);
   if (file !== undefined && file.contentType !== contentType && rulesOf(catalog, file).s3Versions === "enabled")
     throw forbidden(

@@ -72,6 +72,7 @@ test("get: a last name that is a folder only on this machine is the destination"
   assert.deepEqual(local(), ["a", "new", "new/a", "old", "old/a", "old/b", "old/keep"]);
   await run("get docs/b other/");
   assert.ok(["b", "other/c"].every((path) => local().includes(path)));
+  assert.deepEqual([(await run("get docs/ old/")).code, local().includes("docs/a")], [3, false]);
   assert.deepEqual([(await run("get docs/ gone/")).code, local().includes("docs/a")], [3, true]);
 });
 

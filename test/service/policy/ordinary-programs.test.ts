@@ -73,7 +73,7 @@ test("Policies: DeleteObject does not delete the current version by its id", asy
   assert.deepEqual(await statuses(await userWith(usual), [removal]), [403]);
 });
 
-test("Policies: PutObject corrects a content type where old versions are kept", async () => {
+test("Policies: PutObject corrects a content type where old versions are kept, but overwrites no S3 version", async () => {
   const user = await userWith(usual);
   await call(s3("PUT", "trashed"));
   await call(http("PATCH", "rules", { folder: "trashed/", keepVersionsDays: 7 }));
@@ -82,8 +82,9 @@ test("Policies: PutObject corrects a content type where old versions are kept", 
     const ontoItself = { "x-amz-copy-source": name, "x-amz-metadata-directive": "REPLACE" };
     await call(s3("PUT", name, { ...ontoItself, "content-type": "text/html" }), user);
     assert.equal((await call(s3("HEAD", name))).headers["content-type"], "text/html");
-    await call(http("PATCH", `records/${name}`, { contentType: "text/css" }), user);
   }
+  const edit = (name: string) => statuses(user, [http("PATCH", `records/${name}`, { contentType: "text/css" })]);
+  assert.deepEqual([await edit("trashed/page"), await edit("versioned/page")], [[200], [403]]);
 });
 
 test("Rights: the names on the way to a folder are missing, whether or not a file has one", async () => {

@@ -7,7 +7,7 @@ import { createHmac } from "node:crypto";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
-import { findSubresource } from "../request/subresource.ts";
+import { findSubresource, selectsOperation } from "../request/subresource.ts";
 import { HeadSentAsGet } from "./signature-mismatch.ts";
 import {
   expandCompactTime,
@@ -80,7 +80,9 @@ export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, se
   const { request, query } = signed;
   const subresource = findSubresource(request.method, query);
   const isRead = request.method === "GET" || request.method === "HEAD";
-  if (subresource !== "" && !isRead && !signedParameters.has(subresource))
+  // Otherwise, `list-type=2&` before the query would turn a link for `?location` into a listing.
+  const signsAnother = query.keys().some((name) => selectsOperation(name) && signedParameters.has(name));
+  if (subresource !== "" && !signedParameters.has(subresource) && (!isRead || signsAnother))
     throw new S3Error("AccessDenied", `signature version 2 does not cover ?${subresource}: sign with version 4`);
   // boto3 signs a bucket path with a trailing slash, but sends it without one.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);

@@ -24,6 +24,11 @@ const ordinaryParameters: ReadonlySet<string> = new Set(
     .map((name) => name.toLowerCase()),
 );
 
+/** Whether every operation accepts the parameter. */
+export function isCommonParameter(name: string): boolean {
+  return commonParameters.test(name);
+}
+
 /** Whether a query parameter is a subresource that has a route. */
 export function isSubresource(name: string): boolean {
   return routed.has(name);
@@ -40,7 +45,7 @@ export function selectsOperation(name: string): boolean {
  * adds later must not overwrite or delete the object.
  */
 export function findSubresource(method: string | undefined, query: ReadonlyMap<string, string>): string {
-  const names = [...query.keys()];
+  const names = [...query.keys()].filter((name) => name !== "");
   if (method === "GET" || method === "HEAD") return names.find(selectsOperation) ?? "";
-  return names.find((name) => !ordinaryParameters.has(name.toLowerCase()) && !commonParameters.test(name)) ?? "";
+  return names.find((name) => !ordinaryParameters.has(name.toLowerCase()) && !isCommonParameter(name)) ?? "";
 }

@@ -8,7 +8,7 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import { isChecksumOfNothing } from "../../../s3-format/object/checksums.ts";
 import type { S3Exchange } from "../exchange.ts";
 import { type Inputs, linkedHeaders } from "../route-inputs.ts";
-import { selectsOperation } from "./subresource.ts";
+import { isCommonParameter, selectsOperation } from "./subresource.ts";
 
 export interface DeclaredOperation {
   /** Such as `PUT /{bucket}/{key}?acl`. */
@@ -46,12 +46,13 @@ export function refuseUnreadInputs(exchange: Request, operation: DeclaredOperati
   const { description, subresource, parameters } = operation;
   const isRead = request.method === "GET" || request.method === "HEAD";
   for (const [name, value] of query) {
-    if (name === subresource || parameters.includes(name)) continue;
+    if (name === subresource || parameters.includes(name) || isCommonParameter(name)) continue;
     // Clients send all parameters of their listings, used or not. In a change, an empty one is an unset variable.
     if (value === "" && isRead) continue;
     if (name === "versionId" && value === "null" && key !== "") continue;
-    const meant = parameters.find((each) => each.toLowerCase() === name.toLowerCase());
-    const isMisspelt = meant !== undefined && (limit.test(meant) || linkedHeaders.includes(meant));
+    const meant = parameters.find((each) => lettersOf(each) === lettersOf(name));
+    const isMisspelt =
+      meant !== undefined && (limit.test(meant) || position.test(meant) || linkedHeaders.includes(meant));
     if (!isMisspelt && !(isRead ? isLostPosition : limitsChange)(name, exchange, operation)) continue;
     const next = meant === undefined ? (advice[name] ?? "leave it out") : `write it as ${meant}`;
     const details = { ArgumentName: name, ArgumentValue: value };
@@ -65,6 +66,11 @@ export function refuseUnreadInputs(exchange: Request, operation: DeclaredOperati
   if (isCopy || (request.method === "POST" && subresource === "uploads")) refuseChecksum(request.headers, description);
 }
 
+/** `versionId`, `version-id` and `VERSION_ID` have the same. */
+function lettersOf(name: string): string {
+  return name.toLowerCase().replaceAll(/[-_]/g, "");
+}
+
 /** A listing that ignored its only position would return its first page for ever. */
 function isLostPosition(name: string, { query }: Request, { parameters }: DeclaredOperation): boolean {
   if (!position.test(name)) return false;
@@ -74,9 +80,10 @@ function isLostPosition(name: string, { query }: Request, { parameters }: Declar
 
 /** Whether the change would hit more than the caller named: a part without an upload id would replace the whole object. */
 function limitsChange(name: string, { request, key }: Request, { subresource }: DeclaredOperation): boolean {
-  if (selectsOperation(name) || /^(?:versionId|uploadId)$/i.test(name)) return true;
-  if (key === "") return /^prefix$/i.test(name);
-  return /^partNumber$/i.test(name) && (subresource === "" || request.method === "DELETE");
+  const letters = lettersOf(name);
+  if (selectsOperation(name) || /version|^if|^(?:id|ruleid|uploadid|metadata|dryrun)$/.test(letters)) return true;
+  if (key === "") return letters === "prefix";
+  return letters === "partnumber" && (subresource === "" || request.method === "DELETE");
 }
 
 /** For a request that stores bytes from elsewhere, which are not compared with it. SDKs add that of the empty body. */

@@ -104,6 +104,12 @@ test("S3 signature 2: a subresource or header that the signature cannot cover is
     [url, { "deposito-replicas": "9" }],
   ] as const)
     assert.throws(() => verify(requestOf("PUT", other, headers)), refusedWith("AccessDenied"));
+  const location = `${link("/b", "GET\n\n\n1175139620\n/b?location")}&location`;
+  verify(requestOf("GET", location, {}));
+  assert.throws(
+    () => verify(requestOf("GET", location.replace("?", "?list-type=2&"), {})),
+    refusedWith("AccessDenied"),
+  );
 });
 
 test("S3 signature 2: an invalid or skewed date is refused", () => {

@@ -29,6 +29,11 @@ test("S3: a change with a limit that its operation does not read is refused, and
     ["DELETE", "/docs/report?partNumber=2", "InvalidArgument"],
     ["DELETE", "/docs/report?versionid=1", "InvalidArgument"],
     ["DELETE", "/docs/report?unknown", "NotImplemented"],
+    ["DELETE", "/docs/report?=&unknown", "NotImplemented"],
+    ["PUT", "/docs/report?metadata", "InvalidArgument"],
+    ["DELETE", "/docs/report?tagging&version-id=1", "InvalidArgument"],
+    ["POST", "/docs/report?uploadId=1&If-None-Match=%2A", "InvalidArgument"],
+    ["DELETE", "/empty?lifecycle&id=other", "InvalidArgument"],
     ["DELETE", "/empty?versionId=null", "InvalidArgument"],
     ["DELETE", "/empty?prefix=old/", "InvalidArgument"],
     ["POST", "/docs/report?uploads&uploadId=1", "InvalidArgument"],
@@ -66,8 +71,13 @@ test("S3: the parameters that real clients add without need are accepted", async
   assert.equal((await s3.request("DELETE", "/docs/a?Response-Expires=1&encoding-type=url")).status, 204);
 });
 
-test("S3: a read refuses a limit in the wrong case, and a subresource that is not supported", async () => {
-  for (const url of ["/docs?Prefix=a", "/docs/report?versionid=1"])
+test("S3: a read refuses a misspelt limit, and a subresource that is not supported", async () => {
+  for (const url of [
+    "/docs?Prefix=a",
+    "/docs?maxKeys=1",
+    "/docs?list-type=2&start-after=a&Continuation-Token=b",
+    "/docs/report?versionid=1",
+  ])
     assert.equal(codeOf(await s3.request("GET", url)), "InvalidArgument", url);
   for (const url of ["/docs?id=1&inventory", "/docs/report?torrent", "/docs/report?lambdaArn=redact"])
     assert.equal(codeOf(await s3.request("GET", url)), "NotImplemented", url);
@@ -98,6 +108,8 @@ test("S3: an upload is refused if its checksum is not of the declared algorithm 
     [{ ...summed, "x-amz-checksum-algorithm": "SHA256", "x-amz-checksum-type": "FULL_OBJECT" }, undefined],
   ] as const)
     assert.equal(codeOf(await s3.request("PUT", "/docs/typed", { body: "a", headers })), code, JSON.stringify(headers));
+  const headers = { "x-amz-checksum-type": "COMPOSITE", "x-amz-copy-source": "docs/typed" };
+  assert.equal(codeOf(await s3.request("PUT", "/docs/copy", { headers })), "BadDigest");
 });
 
 test("S3: the parts and the completion of an upload cannot declare another algorithm or type than it has", async () => {

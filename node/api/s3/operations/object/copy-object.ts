@@ -27,6 +27,7 @@ import { requireDeposit } from "../../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
+import { requireType } from "../../body/declared-checksum.ts";
 import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { keyToRead, reportEncryption, requestedEncryption } from "../../object/encryption.ts";
@@ -252,6 +253,7 @@ async function copyBytes(options: S3Options, exchange: S3Exchange, copy: Copy): 
     wanted === undefined
       ? sourceAttributes.checksum
       : await checksumOf(exchange, source, parseAlgorithm(String(wanted)));
+  requireType(headers, checksum?.of);
   const preconditions = await writeConditions(options, exchange);
   // Nothing is awaited from here to the deposit, which dates the ACL.
   const isPublic = metadata.attributes?.isPublic ?? options.service.publications.hasPublicAcl(source.record);
