@@ -366,7 +366,9 @@ export class Comparison {
           const days = (folder === `${bucket}/` ? ruleFor : ruleOf)(state, folder, kind);
           return days ? [[kind, days]] : [];
         });
-        return periods.length === 0 ? [] : { folder, ...Object.fromEntries(periods) };
+        // An inherited period for uploads deletes no object, and makes no rule by itself.
+        const isReported = periods.some(([kind]) => kind !== "endUploadsAfterDays" || state.rules[folder][kind]);
+        return isReported ? { folder, ...Object.fromEntries(periods) } : [];
       });
   }
 

@@ -19,6 +19,8 @@ export interface LifecycleConfiguration {
    * before stays.
    */
   readonly remoteFolders?: readonly string[];
+  /** The client put the inherited rule for uploads too, so it reads that rule back. See `own-rules.ts`. */
+  readonly repeatsInheritedUploads?: true;
 }
 
 export interface LifecycleRule {

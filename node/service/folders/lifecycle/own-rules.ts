@@ -4,6 +4,9 @@
  *
  * Programs edit a configuration by reading it and putting it back. A reported rule must not join the configuration that
  * way: S3 counts whole days, lets the shortest of nested rules win, and would stop following an inherited rule.
+ *
+ * Terraform waits until it reads back exactly what it put. An inherited period for uploads deletes no object, so a rule
+ * with nothing else is reported only if the configuration repeats it, as those written for release 0.6.0 may.
  */
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
@@ -24,12 +27,30 @@ interface Period {
   readonly periodMs: number;
 }
 
-/** `rules` are those of the bucket and of all files. */
-export function reportedRules(rules: readonly FolderRules[], bucket: string): readonly LifecycleRule[] {
-  return periodsByFolder(rules, bucket).map(({ folder, periods }) => ruleOf(bucket, folder, periods));
+interface FolderPeriods {
+  readonly folder: string;
+  readonly periods: readonly Period[];
 }
 
-function periodsByFolder(rules: readonly FolderRules[], bucket: string) {
+/** `rules` are those of the bucket and of all files. */
+export function reportedRules(rules: readonly FolderRules[], bucket: string): readonly LifecycleRule[] {
+  const isRepeated = findConfiguration(rules, bucket)?.repeatsInheritedUploads === true;
+  const reported = isRepeated ? periodsByFolder(rules, bucket) : alwaysReported(rules, bucket);
+  return reported.map(({ folder, periods }) => ruleOf(bucket, folder, periods));
+}
+
+function alwaysReported(rules: readonly FolderRules[], bucket: string): readonly FolderPeriods[] {
+  const inherited = { folder: bucket, periods: [inheritedUploads(rules, bucket)] };
+  return periodsByFolder(rules, bucket).filter((each) => !isDeepStrictEqual(each, inherited));
+}
+
+function inheritedUploads(rules: readonly FolderRules[], bucket: string): Period | undefined {
+  if (rules.some(({ folder, endUploadsMs }) => folder === bucket && endUploadsMs !== undefined)) return undefined;
+  const periodMs = rulesFor(rules, bucket).endUploadsMs;
+  return periodMs === undefined ? undefined : { kind: "endUploadsMs", periodMs };
+}
+
+function periodsByFolder(rules: readonly FolderRules[], bucket: string): readonly FolderPeriods[] {
   const configured = configuredActions(rules, bucket);
   const inside = rules.filter(({ folder }) => folder.startsWith(bucket) && folder !== bucket);
   return [{ ...rulesFor(rules, bucket), folder: bucket }, ...inside].flatMap((row) => {
@@ -68,7 +89,7 @@ function repeatableRules(rules: readonly FolderRules[], bucket: string): readonl
 }
 
 /**
- * The configuration without the reported rules that it repeats; undefined if it has no others.
+ * The configuration without the reported rules that it repeats; undefined if nothing is left to store.
  * @throws {DepositoError} `precondition-failed` if it alters a reported rule, or only asks to remove one
  */
 export function withoutReported(
@@ -91,11 +112,15 @@ export function withoutReported(
   const effectOf = (list: readonly LifecycleRule[] = []) =>
     list.map(({ told, asks }) => JSON.stringify([told.ID, asks])).toSorted();
   const repeatedFolders = new Set(repeated.map(({ asks }) => asks?.folder));
-  const omitted = periodsByFolder(rules, bucket).find(({ folder }) => !repeatedFolders.has(folder));
+  const omitted = alwaysReported(rules, bucket).find(({ folder }) => !repeatedFolders.has(folder));
   if (omitted !== undefined && isDeepStrictEqual(effectOf(others), effectOf(findConfiguration(rules, bucket)?.rules)))
     throw new DepositoError(
       "precondition-failed",
       `S3 cannot remove a folder's own rule: run deposito rule remove for ${omitted.folder}, or for / if the bucket inherits it`,
     );
+  const uploads = inheritedUploads(withConfiguration(rules, bucket, undefined), bucket);
+  const uploadsId = uploads && ruleOf(bucket, bucket, [uploads]).told.ID;
+  if (repeated.some(({ told }) => told.ID === uploadsId))
+    return { ...configuration, rules: others, repeatsInheritedUploads: true };
   return others.length === 0 ? undefined : { ...configuration, rules: others };
 }

@@ -103,6 +103,50 @@ test("Own rules: a document whose own rule overrides a reported one can be put t
   for (const _ of ["first", "repeated"]) await context.requestOk("PUT", "/docs?lifecycle", { body });
 });
 
+/** A versioned bucket, under rules for all files that delete none of its objects. */
+async function openInheriting() {
+  const context = await openBuckets();
+  const { service, cluster, requestOk } = context;
+  await service.rules.set(cluster.grant, "", { endUploadsMs: 7 * dayMs, keepFormerMs: dayMs, removeAfterMs: 0 });
+  await requestOk("PUT", "/docs");
+  await requestOk("PUT", "/docs?versioning", enable);
+  const uploadsMs = () => service.rules.of({ clientId: cluster.client, name: parseFileName("docs/a") }).endUploadsMs;
+  return { ...context, uploadsMs };
+}
+
+test("Own rules: inherited rules that delete no object are not reported, and stay in force", async () => {
+  const context = await openInheriting();
+  await context.requestOk("PUT", "/docs?lifecycle", { body: lifecycle(noncurrent(5)) });
+  assert.deepEqual(await reported(context, "docs"), ["logs/ NoncurrentDays 5"]);
+  await context.requestOk("DELETE", "/docs?lifecycle");
+  assert.equal(await context.status("GET", "/docs?lifecycle"), 404);
+
+  await context.service.rules.set(context.cluster.grant, "docs/tmp/", { removeAfterMs: dayMs });
+  await context.requestOk("PUT", "/docs?lifecycle", { body: await documentOf(context, "docs") });
+  assert.deepEqual(await reported(context, "docs"), ["tmp/ Days 1"]);
+  assert.equal(context.uploadsMs(), 7 * dayMs);
+});
+
+test("Own rules: the inherited upload rule that 0.6.0 reported can be put, reads back, and stays inherited", async () => {
+  const context = await openInheriting();
+  const end = "</LifecycleConfiguration>";
+  const rule =
+    "<Rule><ID>deposito-rule-uploads-7d-e3b0c44298fc</ID><Filter></Filter><Status>Enabled</Status>" +
+    "<AbortIncompleteMultipartUpload><DaysAfterInitiation>7</DaysAfterInitiation></AbortIncompleteMultipartUpload></Rule>";
+  for (const [body, expected] of [
+    [lifecycle(noncurrent(5)).replace(end, rule + end), ["logs/ NoncurrentDays 5", "* DaysAfterInitiation 7"]],
+    [lifecycle(noncurrent(5)), ["logs/ NoncurrentDays 5"]],
+    [`<LifecycleConfiguration>${rule}${end}`, ["* DaysAfterInitiation 7"]],
+  ] as const) {
+    await context.requestOk("PUT", "/docs?lifecycle", { body });
+    assert.deepEqual(await reported(context, "docs"), expected);
+  }
+  await context.service.rules.set(context.cluster.grant, "", { endUploadsMs: 9 * dayMs });
+  assert.equal(context.uploadsMs(), 9 * dayMs);
+  await context.requestOk("DELETE", "/docs?lifecycle");
+  assert.equal(await context.status("GET", "/docs?lifecycle"), 404);
+});
+
 test("Own rules: a period from before level 6 stays that of S3 versions only in a bucket that had versioning", async () => {
   const context = await openBuckets(5);
   const { service, cluster, replication, requestOk } = context;
