@@ -8,9 +8,27 @@ import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 
-const limitSeconds = 600;
 const maxOutput = 20_000;
 const endSignals = ["SIGHUP", "SIGINT", "SIGTERM"];
+
+/**
+ * npm passes its settings on to scripts, so `npm ci` inherits those of `npm install --global --omit=dev`, for example.
+ * These options override the settings for what is installed and where. Those for registry, proxy and cache still apply.
+ */
+const completeLocalInstall = [
+  "--global=false",
+  "--location=project",
+  "--include=dev",
+  "--include=optional",
+  "--include=peer",
+  "--dry-run=false",
+  "--package-lock-only=false",
+  "--bin-links=true",
+  "--install-strategy=hoisted",
+  `--os=${process.platform}`,
+  `--cpu=${process.arch}`,
+];
+const briefOutput = ["--no-audit", "--no-fund", "--loglevel=error"];
 
 /** Runs `npm ci` unless node_modules already matches package-lock.json. */
 export async function installIfNeeded(root) {
@@ -47,6 +65,7 @@ function packagesOf(file) {
   }
 }
 
+/** Has no time limit, because a slow line may need any time. npm itself gives up on a stalled download (`fetch-timeout`). */
 function runNpmCi(root) {
   return new Promise((resolve) => {
     // After a gentler signal npm may keep running for minutes, and collide with the next start. That start replaces any
@@ -57,11 +76,11 @@ function runNpmCi(root) {
     };
     // Registered first, because a signal just after the spawn would otherwise leave npm running.
     for (const signal of endSignals) process.once(signal, end);
-    const npm = spawn("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error", "--fetch-retries=1"], {
+    const npm = spawn("npm", ["ci", ...completeLocalInstall, ...briefOutput, "--fetch-retries=1"], {
       cwd: root,
       // npm must not run on the Node binary in node_modules that it is about to replace. Running from source needs no
-      // build.
-      env: { ...process.env, PATH: pathWithoutModules(), DEPOSITO_PREPARE: "off" },
+      // build. Only a global installation accepts `--allow-scripts`.
+      env: { ...process.env, PATH: pathWithoutModules(), DEPOSITO_PREPARE: "off", npm_config_allow_scripts: undefined },
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";
@@ -70,12 +89,7 @@ function runNpmCi(root) {
     };
     npm.stdout.on("data", collect);
     npm.stderr.on("data", collect);
-    const timer = setTimeout(() => {
-      output += `\ngave up after ${limitSeconds} s`;
-      npm.kill("SIGTERM");
-    }, limitSeconds * 1000);
     const finish = (result) => {
-      clearTimeout(timer);
       for (const signal of endSignals) process.off(signal, end); // from here on, signals belong to the script that runs next
       resolve(result);
     };
@@ -106,7 +120,8 @@ function seconds(startedAt) {
 }
 
 function explainFailure(code, output) {
-  const isOffline = /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT|ENETUNREACH|ECONNRESET|gave up after/.test(output);
+  const isOffline =
+    /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT|ENETUNREACH|ECONNRESET|network timeout|E[A-Z]+TIMEOUT/.test(output);
   const advice =
     code === 127
       ? "npm was not found: install Node from https://nodejs.org, which brings npm, and run the command again."
