@@ -22,6 +22,10 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "several disks": ["cluster/growth/several-disks.test.ts"],
   "rolling upgrade": ["cluster/upgrade.test.ts"],
   "released data": ["cluster/released-data.test.ts"],
+  "released programs": [
+    "released/{interfaces,requests,sequences}.long.test.ts",
+    "released/manual/last-release.long.test.ts",
+  ],
   "backup and restore": ["cluster/disaster-recovery.test.ts"],
   remotes: ["cluster/remote-drill.test.ts"],
   lending: ["server/lend/lend.long.test.ts"],

@@ -16,4 +16,75 @@ interface AcceptedDifference {
   readonly matches: readonly RegExp[];
 }
 
-export const acceptedDifferences: readonly AcceptedDifference[] = [];
+export const acceptedDifferences: readonly AcceptedDifference[] = [
+  {
+    from: ["0.5.0"],
+    reason: "It reported what a caller may not see as absent or empty.",
+    changelog: "A listing or an S3 request that is outside the caller's rights gets 403",
+    matches: [
+      /^sequences: \w+ by the key "\w+" outside its folders: 404 NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied$/,
+      /^sequences: [\w -]+ \(refused\): 404 (?:NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied|became 403)$/,
+      /^sequences: [\w -]+ with (?:random rights|a random policy|rights elsewhere) \(open\): 404 (?:NoSuchBucket became 403 AccessDenied|became 403)$/,
+      /^sequences: (?:list|listFolder|search|usage|versions|trash|history|past|pastChanges) by [\w ]+ \(refused\): 200 became 403 forbidden$/,
+      /^sequences: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "A policy that names no action on versions let its user read and destroy old versions.",
+    changelog: "Policies count as written",
+    matches: [
+      /^sequences: (?:\w+OfVersion|getVersion|copyVersion|listVersions|versions|trash|history|past|pastChanges|restore|restoreFrom|planRevert|revert|purge(?:Version|File|Folder)) by a user with the ordinary policy \(\w+\): (?:20[04]|404(?: [\w-]+)?) became 403\b/,
+      /^sequences: deleteManyVersions by a user with the ordinary policy \(allowed\): lost DeleteResult\.Deleted$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "The period of a trash destroyed the versions of a bucket whose versioning was enabled later.",
+    changelog: "A trash expired S3 versions",
+    matches: [
+      /^sequences: after versioning by owner, reading (?:rules: changed folders\[\]\.keepVersionsDays|buckets: changed buckets\[\]\.trashDays)$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "A request for one part replaced or deleted the whole, and one for a version changed the current one.",
+    changelog: "a part without an upload id replaced the whole object",
+    matches: [
+      /^request s3 (?:PUT|DELETE) \/\{bucket\}\/\{key\}(?: \(.*\))?, with query partNumber: 20[04] became 400 InvalidArgument$/,
+      /^request s3 DELETE \/\{bucket\}\/\{key\}\?uploadId, with query partNumber: 204 became 400 InvalidArgument$/,
+      /^request s3 PUT \/\{bucket\}\/\{key\}\?uploadId(?: \(copy\))?, without query uploadId: 200 became 400 InvalidArgument$/,
+      /^request s3 (?:PUT|DELETE) \/\{bucket\}\/\{key\}.*, with query (?:versionId|uploadId) spelled \w+: 20[04] became (?:400 InvalidArgument|501 NotImplemented)$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "A write was acknowledged although its checksum was wrong, or was never verified.",
+    changelog: "S3 ignored parameters and checksum headers that an operation does not read",
+    matches: [
+      /^request s3 (?:PUT|POST) .*, presigned, with query x-amz-checksum-(?:crc32|sha256): 20[04] became 400 BadDigest$/,
+      /^request s3 (?:PUT \S+ \(copy.*\)|POST \S+\?uploads), (?:with header|presigned, with query) x-amz-checksum-(?:crc32|sha256): 200 became 400 InvalidRequest$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "A request outside the key's rights was answered as done, or as if the bucket did not exist.",
+    changelog: "an S3 request that is outside the caller's rights gets 403",
+    matches: [
+      /^request s3 DELETE \/\{bucket\}\?(?:tagging|cors), as folder: 204 became 403 AccessDenied$/,
+      /^request s3 GET \/\{key\} \(website\), as folder: 404 NoSuchKey became 403 AccessDenied$/,
+      /^request s3 (?:DELETE \/\{bucket\}|GET \/minio\/health\/\{check\} \(anonymous\)), as (?:folder|user): 404 NoSuchBucket became 403 AccessDenied$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason:
+      "With a variable that was not set, sync --delete and a rule deleted among all files, and a key opened them all.",
+    changelog: "Empty arguments are refused",
+    matches: [
+      /^manual: deposito sync "" \.\/copy --delete: exit 0, now 2$/,
+      /^manual: deposito rule set "" --after 365d delete: exit 0, now 2$/,
+      /^manual: deposito key add --can read --folder "": exit 0, now 2$/,
+    ],
+  },
+];

@@ -19,6 +19,7 @@ import { join } from "node:path";
 /** The commits of the releases that today's build is compared with, oldest first. */
 export const releases = { "0.5.0": "a96e632a", "0.6.0": "76993308" } as const;
 export type Release = keyof typeof releases;
+export const lastRelease = Object.keys(releases).at(-1) as Release;
 
 export interface Build {
   /** A release's version, a commit, or `today`. */

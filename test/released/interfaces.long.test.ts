@@ -1,5 +1,4 @@
 import { type TestContext, test } from "node:test";
-import { examples } from "../support/long-form.ts";
 import { type Build, buildCandidate, buildRelease, type Release, releases, skipWithout } from "./builds.ts";
 import { assertAllAccepted } from "./differences.ts";
 import { commandBreaks, programOf } from "./interfaces/commands.ts";
@@ -18,7 +17,7 @@ const comparisons: Record<string, (old: Build, now: Build, t: TestContext) => Pr
   library: async (old, now) => libraryBreaks(declarationsOf(old), declarationsOf(now)),
 };
 
-for (const release of (Object.keys(releases) as Release[]).slice(examples(-1, 0)))
+for (const release of Object.keys(releases) as Release[])
   for (const [name, compare] of Object.entries(comparisons))
     test(`Interfaces, ${name}: nothing of ${release} is gone or narrower`, {
       skip: skipWithout(release),
