@@ -22,20 +22,25 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: "It reported what a caller may not see as absent or empty.",
     changelog: "A listing or an S3 request that is outside the caller's rights gets 403",
     matches: [
-      /^sequences: \w+ by the key "\w+" outside its folders: 404 NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied$/,
-      /^sequences: [\w -]+ \(refused\): 404 (?:NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied|became 403)$/,
-      /^sequences: [\w -]+ with (?:random rights|a random policy|rights elsewhere) \(open\): 404 (?:NoSuchBucket became 403 AccessDenied|became 403)$/,
-      /^sequences: (?:list|listFolder|search|usage|versions|trash|history|past|pastChanges) by [\w ]+ \(refused\): 200 became 403 forbidden$/,
-      /^sequences: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
+      /^sequences on [\w ]+: \w+ by the key "\w+" outside its folders: 404 NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied$/,
+      /^sequences on [\w ]+: [\w -]+ \(refused\): 404 (?:NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied|became 403)$/,
+      /^sequences on [\w ]+: [\w -]+ with (?:random rights|a random policy|rights elsewhere) \(open\): 404 (?:NoSuchBucket became 403 AccessDenied|became 403)$/,
+      /^sequences on [\w ]+: (?:list|listFolder|search|usage|versions|trash|history|past|pastChanges) by [\w ]+ \(refused\): 200 became 403 forbidden$/,
+      /^sequences on [\w ]+: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
     ],
   },
   {
     from: ["0.5.0"],
-    reason: "A policy that names no action on versions let its user read and destroy old versions.",
+    reason:
+      "A new policy gave more than it said: old versions, tags, ACLs and settings. A stored one keeps its rights.",
     changelog: "Policies count as written",
     matches: [
-      /^sequences: (?:\w+OfVersion|getVersion|copyVersion|listVersions|versions|trash|history|past|pastChanges|restore|restoreFrom|planRevert|revert|purge(?:Version|File|Folder)) by a user with the ordinary policy \(\w+\): (?:20[04]|404(?: [\w-]+)?) became 403\b/,
-      /^sequences: deleteManyVersions by a user with the ordinary policy \(allowed\): lost DeleteResult\.Deleted$/,
+      /^sequences on a new store: (?:\w+OfVersion|getVersion|copyVersion|listVersions|versions|trash|history|past|pastChanges|restore|restoreFrom|planRevert|revert|purge(?:Version|File|Folder)) by a user with the ordinary policy \(\w+\): (?:20[04]|404(?: [\w-]+)?) became 403\b/,
+      /^sequences on a new store: (?:(?:get|delete) [\w-]+|abortUpload|parts|listUploads|acl|makePrivate|privateBucketAcl|attributes|(?:create|make)\w*Bucket\w*|legalHold|retention|tags|(?:set|remove)Tags) by a user with the ordinary policy \(\w+\): (?:20[04]|404 \w+) became 403\b/,
+      /^sequences on a new store: (?:\w+OfVersion|get [\w-]+) by a (?:user|service account) with a random policy \(open\): (?:200|404 \w+) became 403 AccessDenied$/,
+      // The summary of such a policy also omits a right that lies inside another.
+      /^sequences on a new store: after addServiceAccount by owner, reading keys: changed keys\[\]\.rights$/,
+      /^sequences on a new store: deleteManyVersions by a user with the ordinary policy \(allowed\): lost DeleteResult\.Deleted$/,
     ],
   },
   {
@@ -43,7 +48,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: "The period of a trash destroyed the versions of a bucket whose versioning was enabled later.",
     changelog: "A trash expired S3 versions",
     matches: [
-      /^sequences: after versioning by owner, reading (?:rules: changed folders\[\]\.keepVersionsDays|buckets: changed buckets\[\]\.trashDays)$/,
+      /^sequences on [\w ]+: after versioning by owner, reading (?:rules: changed folders\[\]\.keepVersionsDays|buckets: changed buckets\[\]\.trashDays)$/,
     ],
   },
   {
@@ -71,6 +76,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: "A request outside the key's rights was answered as done, or as if the bucket did not exist.",
     changelog: "an S3 request that is outside the caller's rights gets 403",
     matches: [
+      /^sequences on [\w ]+: delete (?:tagging|cors) by a user with (?:random rights|rights in a subfolder) \(open\): 204 became 403 AccessDenied$/,
       /^request s3 DELETE \/\{bucket\}\?(?:tagging|cors), as folder: 204 became 403 AccessDenied$/,
       /^request s3 GET \/\{key\} \(website\), as folder: 404 NoSuchKey became 403 AccessDenied$/,
       /^request s3 (?:DELETE \/\{bucket\}|GET \/minio\/health\/\{check\} \(anonymous\)), as (?:folder|user): 404 NoSuchBucket became 403 AccessDenied$/,
@@ -85,6 +91,35 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^manual: deposito sync "" \.\/copy --delete: exit 0, now 2$/,
       /^manual: deposito rule set "" --after 365d delete: exit 0, now 2$/,
       /^manual: deposito key add --can read --folder "": exit 0, now 2$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "An empty page of parts named a next one, so the paginator of Amazon's SDK for JavaScript never ended.",
+    changelog: "The last page of ListParts has its marker again, unless it is empty",
+    matches: [/^sequences on [\w ]+: parts by .*: lost ListPartsResult\.NextPartNumberMarker$/],
+  },
+  {
+    from: ["0.5.0"],
+    reason:
+      "A lifecycle configuration left out the periods of folders, although they delete objects, versions or uploads.",
+    changelog: "S3 now reports every period that applies",
+    matches: [
+      /^sequences on [\w ]+: (?:after (?:rule|rename) by owner, reading lifecycle of \w+|get lifecycle by .*): (?:404 NoSuchLifecycleConfiguration became 200|changed LifecycleConfiguration\.Rule)$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "It said that a missing bucket exists, so programs skipped creating it.",
+    changelog: "HeadBucket and listings get 404 for a missing bucket that a key's rights name",
+    matches: [/^sequences on [\w ]+: headBucket by a (?:key|user) with random rights \(refused\): 200 became 404$/],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A configuration read back with a rule that it did not have, and that no request could remove.",
+    changelog: "A lifecycle configuration no longer lists inherited rules that delete no object",
+    matches: [
+      /^sequences on [\w ]+: after rule by owner, reading lifecycle of \w+: 200 became 404 NoSuchLifecycleConfiguration$/,
     ],
   },
 ];

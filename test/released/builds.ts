@@ -82,7 +82,10 @@ function compile(tree: string, root: string): void {
   inScratchFolder((source) => {
     git(["archive", `--output=${join(source, "source.tar")}`, tree]);
     execFileSync("tar", ["-xf", "source.tar"], { cwd: source });
-    symlinkSync(join(repository, "node_modules"), join(source, "node_modules"));
+    // A build writes to node_modules/.cache, which two builds must not share.
+    mkdirSync(join(source, "node_modules"));
+    for (const entry of readdirSync(join(repository, "node_modules")).filter((name) => name !== ".cache"))
+      symlinkSync(join(repository, "node_modules", entry), join(source, "node_modules", entry));
     execFileSync(process.execPath, ["scripts/build.ts"], { cwd: source, encoding: "utf8" });
     mkdirSync(unfinished, { recursive: true });
     for (const path of shipped) cpSync(join(source, path), join(unfinished, path), { recursive: true });

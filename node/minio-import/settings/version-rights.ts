@@ -1,5 +1,6 @@
 /** MinIO lets the plain actions decide about versions too. This names the users and keys that lose something by that. */
 
+import { systemClock } from "../../base/clock.ts";
 import { builtInRights } from "../../catalog/tables/policies.ts";
 import { prefixOf } from "../../service/folders/object-names.ts";
 import { Access } from "../../service/policy/access.ts";
@@ -41,7 +42,7 @@ export function warnOfLostVersions(
 
 /** The actions on versions that the principal lacks somewhere in these buckets, where it has the plain one. */
 function missingActions(principal: Principal, buckets: readonly string[]): readonly (string | undefined)[] {
-  const access = new Access(principal, { nowMs: Date.now(), tagsOf: () => undefined, isHypothetical: true });
+  const access = new Access(principal, { nowMs: systemClock.wallMs(), tagsOf: () => undefined, isHypothetical: true });
   return (["get", "list", "delete"] as const).flatMap((right) => {
     const inside = access.prefixes(right).filter((prefix) => buckets.some((bucket) => prefix.startsWith(bucket)));
     const isLost = [...buckets, ...inside].some((prefix) => {

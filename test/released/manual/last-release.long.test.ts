@@ -1,10 +1,9 @@
 import { test } from "node:test";
 import { runnableBlocksOf } from "../../manual/script.ts";
-import { buildRelease, skipWithout } from "../builds.ts";
+import { buildRelease, lastRelease as release, skipWithout } from "../builds.ts";
 import { compareCommands } from "./compare.ts";
 import { commandsInProse } from "./prose.ts";
 
-const release = "0.6.0";
 /** These need no setup, so they can share one server. */
 const files = ["docs/command-line.md", "docs/rules.md"];
 

@@ -109,9 +109,11 @@ async function* compare(
   if (isUnknownRoute(valid.was)) return;
   let isUsed = !isRead(outline.spec);
   for (const variation of variations) {
-    let result = await send(variation);
+    // After a request that replaced the account's secret, no key can be added.
+    const unlessSpoilt = (error: unknown) => (error instanceof SetUpError ? undefined : Promise.reject(error));
+    let result = await send(variation).catch(unlessSpoilt);
     // An earlier write may be the cause of a difference, or of a refusal that hides one.
-    if (isUsed && (result.found.length > 0 || result.was.status !== valid.was.status)) {
+    if (result === undefined || (isUsed && (result.found.length > 0 || result.was.status !== valid.was.status))) {
       pair = await prepare();
       isUsed = false;
       result = await send(variation);

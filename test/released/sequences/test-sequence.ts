@@ -21,7 +21,10 @@ export function testSequence<Step>(
     };
     const { differences, compared } = await compareSequence(sequence, builds);
     t.diagnostic(`${compared.size} steps succeeded on the release`);
-    assertAllAccepted(release, differences);
+    assertAllAccepted(
+      release,
+      differences.map((each) => ({ ...each, summary: each.summary.replace(":", ` on ${store}:`) })),
+    );
     assert.ok(compared.size > sequence.setUpCount, "too few steps succeeded to prove anything");
   });
 }
