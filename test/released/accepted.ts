@@ -122,4 +122,24 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^sequences on [\w ]+: after rule by owner, reading lifecycle of \w+: 200 became 404 NoSuchLifecycleConfiguration$/,
     ],
   },
+  {
+    from: ["0.5.0"],
+    reason:
+      "A limit or a second operation was ignored, so the answer was about another version, page or action than was asked.",
+    changelog: "S3 ignored parameters and checksum headers that an operation does not read",
+    matches: [
+      /^request s3 (?:GET|HEAD) .*, with query (?:versionId|partNumber|prefix|delimiter|max-\w+|[\w-]*marker|start-after|continuation-token) spelled [\w-]+: 20[06] became 400\b/,
+      /^request s3 GET \/(?:\{bucket\}(?:\?(?:list-type|versions|uploads))?|.*\?uploadId)?, with query (?:[\w-]*marker|start-after|continuation-token): 200 became 400 InvalidArgument$/,
+      /^request s3 (?:PUT|POST|DELETE) .*, with query (?:uploadId|events|list-type|metadata|versionId|version-id-marker): 20[04] became 400 InvalidArgument$/,
+      /^request s3 (?:PUT|POST|DELETE) \/\{bucket\}[^/]*, with query prefix: 20[04] became 400 InvalidArgument$/,
+    ],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "A read with a customer's key succeeded, as if that key protected the object.",
+    changelog: "A read with a customer's key stays refused",
+    matches: [
+      /^request s3 (?:GET|HEAD) .*, with (?:header|query) x-amz-server-side-encryption-customer-[\w-]+: 20[06] became 400\b/,
+    ],
+  },
 ];

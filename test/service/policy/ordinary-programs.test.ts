@@ -37,7 +37,7 @@ await call(s3("PUT", "versioned?versioning", {}, xml("VersioningConfiguration/St
 
 /** Stores a version, and returns the ways to read it by its id. */
 async function readsOfNewVersion(name: string, headers = {}) {
-  const byId = `${name}?versionId=${(await call(s3("PUT", name, headers, "bytes"))).headers["x-amz-version-id"]}`;
+  const byId = `${name}?versionId=${String((await call(s3("PUT", name, headers, "bytes"))).headers["x-amz-version-id"])}`;
   const { version } = JSON.parse((await call(http("GET", `records/${name}`))).text) as { version: number };
   return [
     s3("GET", byId),
@@ -69,7 +69,7 @@ test("Policies: a condition on tags sees those of the current version, also by i
 
 test("Policies: DeleteObject does not delete the current version by its id", async () => {
   const { headers } = await call(s3("PUT", "versioned/kept", {}, "bytes"));
-  const removal = s3("DELETE", `versioned/kept?versionId=${headers["x-amz-version-id"]}`);
+  const removal = s3("DELETE", `versioned/kept?versionId=${String(headers["x-amz-version-id"])}`);
   assert.deepEqual(await statuses(await userWith(usual), [removal]), [403]);
 });
 
