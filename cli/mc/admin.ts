@@ -73,7 +73,7 @@ export const adminCommands: McCommands = {
       const given = policyInfo.TranslatedRights.map(describeRight).join(", ") || "none";
       call.warn(
         `the policy ${name} is built in or was stored before feature level 6, so it gives the rights that it was translated to, which can exceed its document: ${given}. ` +
-          `To apply it as written, reach level 6 (deposito node raise-level), and store it again: mc admin policy create ${shellQuote(alias)} ${shellQuote(name)} FILE`,
+          `To apply it as written, reach level 6 (deposito node raise-level), and store it with any change, such as a new Sid: mc admin policy create ${shellQuote(alias)} ${shellQuote(name)} FILE`,
       );
     },
   },

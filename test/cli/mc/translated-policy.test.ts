@@ -5,7 +5,7 @@ import { startS3Server } from "../../api/s3/support/start-server.ts";
 import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-test("mc: policy info says that a policy has its translated rights, until it is written again", async (t) => {
+test("mc: policy info says that a policy has its translated rights, until its document changes", async (t) => {
   const { cluster, s3 } = await startS3Server();
   // The command signs with the real time.
   t.mock.method(cluster.clock, "wallMs", Date.now);
@@ -26,7 +26,7 @@ test("mc: policy info says that a policy has its translated rights, until it is 
   assert.equal((await can()).statement?.source, "the translated rights of the policy old");
   assert.match((await info("readonly")).stderr, /built in.*translated.*: get /);
   assert.equal((await info("readwrite")).stderr, "");
-  await service.policies.set(grant, { name: "old", document });
+  await service.policies.set(grant, { name: "old", document: document.replace('"Effect"', '"Sid":"New","Effect"') });
   const { code, stderr } = await info();
   assert.deepEqual([code, stderr, (await can()).allows], [0, "", "none"]);
 });

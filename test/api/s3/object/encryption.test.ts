@@ -187,7 +187,7 @@ test("S3 encryption: requests that cannot be honoured are refused", async () => 
     ["GET", "mine?attributes", { "x-amz-object-attributes": "ETag" }, "InvalidRequest"],
     ["GET", "mine?partNumber=2", {}, "InvalidPart"],
     ["GET", "open", key, "InvalidRequest"],
-    ["GET", "open", { [sse]: "AES256" }, "InvalidArgument"],
+    ["GET", "mine", { ...key, [sse]: "AES256" }, "InvalidArgument"],
   ];
   for (const [method, name, headers, code] of cases)
     assert.equal(codeOf(await send(method, `/vault/${name}`, headers)), code, JSON.stringify([name, headers]));
