@@ -5,7 +5,7 @@
  */
 
 import { z } from "zod";
-import { failureCost, writes } from "./failure-cost-wire.ts";
+import { failureCost, healthProblem, writes } from "./health-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
 import { rights } from "./right-wire.ts";
 import { storeSettings } from "./store-settings-wire.ts";
@@ -748,6 +748,10 @@ export const clusterStatus = z
     }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
+    problems: z
+      .array(healthProblem)
+      .optional()
+      .meta({ description: "Everything that is wrong or worth knowing, worst first. Omitted by older nodes" }),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
     }),

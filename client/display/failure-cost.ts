@@ -1,6 +1,6 @@
 /** Says in one line what the loss of one disk or one machine would cost, for the console and the command line. */
 
-import type { DomainCostJson, FailureCostJson } from "../failure-cost-wire.ts";
+import type { DomainCostJson, FailureCostJson } from "../health-wire.ts";
 import type { ClusterStatusJson } from "../wire.ts";
 import { statusSizeText } from "./sizes.ts";
 

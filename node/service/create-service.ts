@@ -57,6 +57,8 @@ import { bucketOperations } from "./folders/buckets.ts";
 import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
+import { gatherFacts } from "./health/gather-facts.ts";
+import { ProblemTracker } from "./health/problem-tracker.ts";
 import { forecastStop } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
 import { verify } from "./health/verify.ts";
@@ -101,7 +103,8 @@ export function createService(node: ServiceOptions): RunningService {
     remotes: () => currentRemotes(replication, gossip),
     throttle: urgentThrottle,
   });
-  const status = () => clusterStatus(options, riskCounter);
+  const tracker = new ProblemTracker();
+  const status = () => clusterStatus(options, gatherFacts(options, riskCounter), tracker);
   registerStatusMetrics(options.metrics, status);
   registerJobMetrics(options.metrics, options.jobs);
   const ledger = new SpaceLedger(options);

@@ -7,26 +7,13 @@ import type { OnAbort } from "../base/flow/semaphore.ts";
 import type { BlobId, NodeId, Version } from "../base/ids.ts";
 import type { Preconditions } from "../catalog/commands/command-types.ts";
 import type { FileName } from "../catalog/model/names.ts";
-import type {
-  CatalogTotals,
-  DeleteMarker,
-  DepositOutcome,
-  FileRecord,
-  Imported,
-  MemberRecord,
-  NodeTotals,
-} from "../catalog/model/types.ts";
-import type { StoreSettings } from "../catalog/tables/store-settings.ts";
+import type { DeleteMarker, DepositOutcome, FileRecord, Imported } from "../catalog/model/types.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { FileKey } from "../encryption/file-key.ts";
 import type { FileState } from "../maintenance/health/file-state.ts";
-import type { UploadCounts } from "../maintenance/health/placement-counts.ts";
 import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
-import type { NodeStatus } from "../peers/streams/node-status.ts";
-import type { ProgressStatus } from "../raft/types.ts";
-import type { RemoteStatus } from "./cluster/remote-status.ts";
-import type { Quorums } from "./health/availability.ts";
-import type { FailureCost } from "./health/failure-cost.ts";
+import type { Facts, Membership, NodeCondition, NodeReplicas, NodeState, ReplicaTotals } from "./health/facts.ts";
+import type { HealthProblem } from "./health/problems/types.ts";
 import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
 import type { RequestIdempotency } from "./request/idempotency.ts";
@@ -138,40 +125,10 @@ export interface PlannedSpace {
   readonly roomAfterBytes: number | undefined;
 }
 
-/**
- * A learner follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up.
- */
-export type Membership = "voter" | "learner" | "leaving";
-/** `unknown`: no contact with the node since this process started. */
-export type NodeState = "up" | "down" | "unknown";
-
 /** The progress of a membership change. */
 export interface NodeMembership {
   readonly node: NodeId;
   readonly membership: Membership | "removed";
-}
-
-/**
- * A node's state in one word. A change that an operator requested takes precedence. Next comes `away`: the node has
- * been silent for so long that its replicas are recreated on other nodes. Otherwise it is the `NodeState`.
- */
-export type NodeCondition = "lost" | "leaving" | "draining" | "away" | NodeState;
-
-/** How many replicas a node has, must still create, and must still delete. */
-export type NodeReplicas = Pick<NodeTotals, "present" | "missing" | "pendingDeletion">;
-
-/** The replicas of all files, counted by state. `present` may exceed `wanted`. */
-export interface ReplicaTotals {
-  readonly wanted: number;
-  readonly present: number;
-  /** Assigned to a node that has yet to create them. */
-  readonly missing: number;
-  /** The missing replicas that their node once had, and found damaged or gone. */
-  readonly damaged: number;
-  /** Stored on unreachable nodes. */
-  readonly away: number;
-  /** Wanted, but no node is available for them. */
-  readonly unplaced: number;
 }
 
 /** A change in the cluster, as this node sees it. */
@@ -200,41 +157,9 @@ export interface ReplicaEvent {
   readonly state: FileState;
 }
 
-/** A follower's replication progress, as its leader sees it. */
-export interface FollowerProgress extends Omit<ProgressStatus, "isCaughtUp"> {
-  /** Entries of the leader's log that the follower has not acknowledged. */
-  readonly lagEntries: number;
-}
-
-export interface ClusterStatus {
-  readonly cluster: string;
-  readonly leader: NodeId | undefined;
-  readonly term: number;
-  readonly commitIndex: number;
-  /** The cluster's level (`catalog/model/level.ts`). */
-  readonly level: number;
-  readonly nodes: readonly {
-    readonly member: MemberRecord;
-    readonly membership: Membership;
-    readonly state: NodeState;
-    readonly condition: NodeCondition;
-    readonly replicas: NodeReplicas;
-    readonly status: NodeStatus | undefined;
-    /** From the leader's last status. Undefined for the leader itself, and if there is no leader. */
-    readonly progress: FollowerProgress | undefined;
-    readonly lastSeenWallMs: number | undefined;
-  }[];
-  readonly totals: CatalogTotals;
-  /** The number of current files. It includes the hidden files of multipart uploads until `uploads` is known. */
-  readonly files: number;
-  readonly uploads: UploadCounts | undefined;
-  readonly settings: StoreSettings;
-  readonly replicas: ReplicaTotals;
-  /** `isExact`: no node has gone away or returned since the files were counted. */
-  readonly risk: FilesAtRisk & { readonly isExact: boolean };
-  readonly quorums: Quorums;
-  readonly failureCost: FailureCost;
-  readonly remotes: readonly RemoteStatus[];
+export interface ClusterStatus extends Facts {
+  /** Worst first. */
+  readonly problems: readonly HealthProblem[];
   /** Describes a known problem that only an operator can fix, and how to fix it. */
   readonly trouble: string | undefined;
 }

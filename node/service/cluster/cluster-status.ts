@@ -1,92 +1,34 @@
-/**
- * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's and remote's condition, replica totals,
- * files at risk and the cost of a failure.
- */
+/** Builds the cluster status behind `GET /v1/cluster`: the facts, and the problems that follow from them. */
 
-import type { NodeId } from "../../base/ids.ts";
-import type { CatalogTotals, CatalogView, MemberRecord } from "../../catalog/model/types.ts";
-import { isStaying, seatOf } from "../../catalog/placement/members.ts";
-import { readRemoteScanDue, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
-import { readMeta } from "../../catalog/tables/meta.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
-import { currentFileTotals, noNodeTotals } from "../../catalog/tables/totals.ts";
-import { lagOf } from "../../consensus/raft-metrics.ts";
+import { noNodeTotals } from "../../catalog/tables/totals.ts";
 import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
-import { type ClusterView, reachabilityOf, reachabilityOfRemote } from "../../maintenance/health/file-state.ts";
-import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
-import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { slowScrubWarning } from "../../maintenance/scrub-progress.ts";
-import type { NodeStatus } from "../../peers/streams/node-status.ts";
-import type { Configuration } from "../../raft/types.ts";
-import { currentQuorums } from "../health/availability.ts";
-import { failureCostOf } from "../health/failure-cost.ts";
-import { currentNodes } from "../health/file-health.ts";
+import type { Facts } from "../health/facts.ts";
+import type { ProblemTracker } from "../health/problem-tracker.ts";
+import { findProblems } from "../health/problems/table.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
+import type { ClusterStatus } from "../types.ts";
 import { listTrouble } from "./list-trouble.ts";
-import { remoteStatus } from "./remote-status.ts";
 
-/** Uses only local state and contacts no other node, so it also works without a majority. */
-export function clusterStatus(
-  options: ServiceOptions,
-  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
-): ClusterStatus {
-  const { replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
-  const { leader, term, commitIndex } = replication.raft();
-  const configuration = replication.configuration();
+export function clusterStatus(options: ServiceOptions, facts: Facts, tracker: ProblemTracker): ClusterStatus {
+  return { ...facts, problems: tracker.date(findProblems(facts), facts.nowMs), trouble: troubleOf(options, facts) };
+}
+
+function troubleOf(options: ServiceOptions, { totals, failureCost }: Facts): string | undefined {
+  const { replication, gossip, limits, peerAddressOf = ({ peer }) => peer } = options;
   const members = replication.members();
-  const leaderStatus = leader === undefined ? undefined : gossip.of(leader)?.status;
-  const totals = replication.totals();
   const disks = members.flatMap(({ id }) => {
     const status = gossip.of(id)?.status;
     return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
   });
   const held = members.map(({ id }) => ({ id, ...(totals.nodes.get(id) ?? noNodeTotals) }));
-  const remotes = currentRemotes(replication, gossip).map((remote) =>
-    remoteStatus(replication.catalog, remote, clock.wallMs()),
+  return (
+    replication.operatorAlert() ??
+    reportedTrouble(options) ??
+    listTrouble(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost) ??
+    lowSpaceWarning(disks, limits) ??
+    slowScrubWarning(held, options.repair)
   );
-  const quorums = currentQuorums(options);
-  const risk = riskCounter.read();
-  const uploads = riskCounter.uploads();
-  const failureCost = failureCostOf(members, quorums, remotes, riskCounter);
-  return {
-    cluster: readMeta(replication.catalog).clusterName,
-    leader,
-    term,
-    commitIndex,
-    level: readLevel(replication.catalog),
-    nodes: members.map((member) => {
-      const report = gossip.of(member.id);
-      const state = quorums.up.includes(member.id) ? "up" : report === undefined ? "unknown" : "down";
-      return {
-        member,
-        membership: membershipOf(member, configuration),
-        state,
-        condition: conditionOf(member, state),
-        replicas: totals.nodes.get(member.id) ?? noNodeTotals,
-        status: report?.status,
-        progress: progressOf(member.id, leaderStatus),
-        lastSeenWallMs: report?.lastSeenWallMs,
-      };
-    }),
-    totals,
-    files: currentFileTotals(totals).files - (uploads === undefined ? 0 : uploads.uploads + uploads.parts),
-    uploads,
-    settings: readStoreSettings(replication.catalog),
-    replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),
-    // Until that scan ends, some files lack a remote replica that no total includes.
-    risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },
-    quorums,
-    failureCost,
-    remotes,
-    trouble:
-      replication.operatorAlert() ??
-      reportedTrouble(options) ??
-      listTrouble(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost) ??
-      lowSpaceWarning(disks, limits) ??
-      slowScrubWarning(held, options.repair),
-  };
 }
 
 function reportedTrouble({ replication, gossip }: ServiceOptions): string | undefined {
@@ -94,42 +36,4 @@ function reportedTrouble({ replication, gossip }: ServiceOptions): string | unde
   const first = reports.find(({ trouble }) => trouble !== undefined)?.trouble;
   const ids = reports.filter(({ trouble }) => trouble === first).map(({ id }) => id);
   return first && `${ids.join(", ")}: ${first}`;
-}
-
-function progressOf(node: NodeId, leader: NodeStatus | undefined): FollowerProgress | undefined {
-  const reported = leader?.consensus.followers.find((follower) => follower.node === node);
-  if (leader === undefined || reported === undefined) return undefined;
-  const { matchIndex, state, isActive } = reported;
-  return {
-    matchIndex,
-    state,
-    isActive,
-    lagEntries: lagOf(reported, { last: leader.match, logEntries: leader.consensus.log.entries }),
-  };
-}
-
-function conditionOf({ state, away }: MemberRecord, liveness: NodeState): NodeCondition {
-  if (state !== "member") return state;
-  return away ? "away" : liveness;
-}
-
-function replicaTotals(
-  totals: CatalogTotals,
-  nodes: ClusterView,
-  catalog: CatalogView,
-  remotes: readonly RemoteView[],
-): ReplicaTotals {
-  const absent = nodes.members.filter(({ id }) => reachabilityOf(nodes, id) !== "here");
-  const onRemotes = remotes
-    .filter((remote) => reachabilityOfRemote(remote) !== "here")
-    .reduce((sum, { record }) => sum + readRemoteTotals(catalog, record.id).presentFiles, 0);
-  const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), onRemotes);
-  const { wanted, present, missing, damaged, unplaced } = totals;
-  return { wanted, present: present - away, missing, damaged, away, unplaced };
-}
-
-/** Returns the member's current role: voter, learner or leaving. */
-export function membershipOf(member: MemberRecord, configuration: Configuration): Membership {
-  if (!isStaying(member)) return "leaving";
-  return seatOf(member.id, configuration) === "voter" ? "voter" : "learner";
 }

@@ -29,6 +29,7 @@ import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
 import type { Hello } from "../../peers/calls/hello.ts";
+import { membershipOf } from "../health/gather-facts.ts";
 import type { ServiceOptions } from "../options.ts";
 import {
   type MemberCommand,
@@ -37,7 +38,6 @@ import {
   proposeOnce,
 } from "../request/propose-once.ts";
 import type { NodeMembership } from "../types.ts";
-import { membershipOf } from "./cluster-status.ts";
 
 const clientsPerRead = 256;
 

@@ -3,7 +3,7 @@
  * and latencies. Both clients and operators may call them.
  */
 
-import type { DomainCostJson, FailureCostJson } from "../../../../../client/failure-cost-wire.ts";
+import type { DomainCostJson, FailureCostJson } from "../../../../../client/health-wire.ts";
 import type { RemoteStatusJson } from "../../../../../client/remote-status-wire.ts";
 import {
   type ClusterNodeJson,
@@ -23,9 +23,10 @@ import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts"
 import type { RemoteStatus } from "../../../../service/cluster/remote-status.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
 import { availabilityOf, type Quorums } from "../../../../service/health/availability.ts";
+import type { FollowerProgress } from "../../../../service/health/facts.ts";
 import type { FailureCost } from "../../../../service/health/failure-cost.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import type { ClusterStatus, FollowerProgress } from "../../../../service/types.ts";
+import type { ClusterStatus } from "../../../../service/types.ts";
 import type { ScrubProgress } from "../../../../storage/types.ts";
 import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -36,6 +37,7 @@ import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
+import { problemsJson } from "./problems-json.ts";
 import { storeSettingsJson } from "./settings.ts";
 import { webhookJson } from "./webhooks.ts";
 
@@ -80,6 +82,7 @@ function clusterStatusJson(
     quorums,
     failureCost,
     remotes,
+    problems,
     trouble,
   }: ClusterStatus,
   endpoints: readonly NodeEndpoint[],
@@ -104,6 +107,7 @@ function clusterStatusJson(
     failureCost: failureCostJson(failureCost, nameOf),
     sizesRounded: false,
     ...(remotes.length > 0 && { remotes: remotes.map((remote) => remoteJson(remote, grant === undefined)) }),
+    problems: problemsJson(problems, grant === undefined),
     trouble: trouble ?? null,
   };
 }

@@ -1,6 +1,39 @@
-/** JSON schemas of the parts of the cluster's status that say whether writes succeed, and what a failure would cost. */
+/** JSON schemas of the cluster's health: its problems, whether writes succeed, and what a failure would cost. */
 
 import { z } from "zod";
+
+const values = z
+  .record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.array(z.string()).readonly()]))
+  .meta({ description: "The names and figures in `message`. The code decides which there are" });
+const message = z.string().meta({ description: "In English. The wording may change" });
+
+const healthStep = z.object({
+  code: z.string().meta({ description: "Stable. A newer node may send new codes", example: "start-nodes" }),
+  values,
+  message,
+  command: z.string().optional().meta({ description: "A shell command that takes the step" }),
+  reversible: z.boolean().meta({ description: "False if the step cannot be undone" }),
+});
+export type HealthStepJson = z.infer<typeof healthStep>;
+
+export const healthProblem = z
+  .object({
+    code: z.string().meta({ description: "Stable. A newer node may send new codes", example: "node-down" }),
+    severity: z.enum(["critical", "warning", "info"]).meta({
+      description:
+        "`critical`: reads or writes fail, data is lost, or there are two stores. `warning`: needs an operator, or is not known to be safe. `info`: chosen by the owner, or under way",
+    }),
+    subject: z.string().meta({
+      description: "`cluster`, or the name of the node, remote or other thing that has the problem",
+      example: "n3",
+    }),
+    since: z.iso.datetime().meta({ description: "When the problem began, or else when this node first saw it" }),
+    values,
+    message,
+    steps: z.array(healthStep).meta({ description: "What an operator can do. Reversible steps come first" }),
+  })
+  .meta({ id: "HealthProblem" });
+export type HealthProblemJson = z.infer<typeof healthProblem>;
 
 const count = z.int().nonnegative();
 

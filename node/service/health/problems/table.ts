@@ -1,0 +1,20 @@
+/** The table of all features that report problems, and the ranking of their findings. */
+
+import type { Facts } from "../facts.ts";
+import { nodeProblems } from "./nodes.ts";
+import { type Finding, type ProblemSource, severities } from "./types.ts";
+
+const sources: readonly ProblemSource[] = [
+  // Problems of the same severity are listed in this order.
+  nodeProblems,
+];
+
+export const healthCodes: readonly string[] = sources.flatMap(({ codes }) => codes);
+
+/** Every problem, worst first, each with its reversible steps first. */
+export function findProblems(facts: Facts): readonly Finding[] {
+  return sources
+    .flatMap(({ find }) => find(facts))
+    .map((found) => ({ ...found, steps: found.steps.toSorted((a, b) => Number(b.reversible) - Number(a.reversible)) }))
+    .sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
+}
