@@ -45,6 +45,10 @@ export const webhookEntry = z
     clientId: z.string(),
     limit: count,
     isByConfig: z.boolean().meta({ description: "Whether a server's variables define it" }),
+    state: z
+      .enum(["ok", "paused", "stopped", "full", "failing", "behind"])
+      .optional()
+      .meta({ description: "`stopped`: paused, but not by an operator. Older nodes omit it" }),
     pausedFor: z.enum(["operator", "restored", "copied"]).nullable().meta({ description: "Null unless it is paused" }),
     backlog: count.meta({ description: "Events that wait" }),
     oldestAgeMs: count.nullable().meta({ description: "How long the oldest of them has waited" }),

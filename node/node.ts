@@ -45,6 +45,7 @@ import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
 import { findInquirer } from "./startup/answer-inquiries.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
+import { featureReport } from "./startup/feature-report.ts";
 import { findOriginal } from "./startup/find-original.ts";
 import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
 import { createJoinServices } from "./startup/join-services.ts";
@@ -497,6 +498,9 @@ async function openApis(
   late.requestStats = latencies;
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
+  const identity = config.openid && new IdentityProvider(config.openid, { clock, logger });
+  const reporters = { certificate: context.carryOver.certificate, audit, identity, jobs: context.jobs };
+  late.featureReport = () => featureReport(reporters);
   const apiOptions = {
     service,
     audit,
@@ -510,7 +514,7 @@ async function openApis(
       random,
     }),
     sessions: new SessionTokens({ ...config, clusterId: replicated.roster().clusterId, random }),
-    identity: config.openid && new IdentityProvider(config.openid, { clock, logger }),
+    identity,
     replication: replicated,
     readiness: () => encryption.readiness(),
     endpoints: () => replicated.members().map((member) => endpointOf(member, nodeConfig.id, gossip)),

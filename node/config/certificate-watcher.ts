@@ -23,7 +23,7 @@ const dayMs = 86_400_000;
 
 /**
  * ACME clients renew when a third or half of the lifetime remains, so a remaining quarter means that renewal has
- * failed. The alert DepositoCertificateEnds has the same threshold.
+ * failed.
  */
 function warnBeforeMs({ lifetimeMs }: Certificate): number {
   return Math.min(14 * dayMs, Math.max(0, lifetimeMs / 4));
@@ -60,6 +60,7 @@ export class CertificateWatcher {
   /** The last invalid pair, remembered so that it is reported only once. */
   #rejectedPair: CertificatePair | undefined;
   #isUnreadable = false;
+  #failure: string | undefined;
   #warnedMs = Number.NEGATIVE_INFINITY;
   readonly #stop: () => void;
 
@@ -73,6 +74,16 @@ export class CertificateWatcher {
 
   get current(): Certificate {
     return this.#current;
+  }
+
+  /** When the current certificate should have been renewed, on the wall clock. */
+  get renewByMs(): number {
+    return this.#current.expiresAt.getTime() - warnBeforeMs(this.#current);
+  }
+
+  /** Why the files cannot be used now. The node would not start with them. */
+  get failure(): string | undefined {
+    return this.#failure;
   }
 
   /** Installs the current certificate in `server`, and every renewed one until the server closes. */
@@ -95,11 +106,13 @@ export class CertificateWatcher {
     try {
       found = readPair(files);
       if (!isSame(found, this.#current) && !isSame(found, this.#rejectedPair)) this.#install(checkPair(found, files));
+      if (isSame(found, this.#current)) [this.#failure, this.#rejectedPair] = [undefined, undefined];
     } catch (error) {
       if (!hasCode(error, "config-invalid")) throw error;
       if (found !== undefined || !this.#isUnreadable)
         logger.warn(`keeping the previous certificate, because the new one is unusable: ${error.message}`);
       this.#rejectedPair = found;
+      this.#failure = error.message;
     }
     this.#isUnreadable = found === undefined;
     this.#warnOfExpiry();
@@ -117,7 +130,7 @@ export class CertificateWatcher {
     const { clock, logger, files } = this.#options;
     const remainingMs = this.#current.expiresAt.getTime() - clock.wallMs();
     const nowMs = clock.monotonicMs();
-    if (remainingMs > warnBeforeMs(this.#current) || nowMs - this.#warnedMs < dayMs) return;
+    if (clock.wallMs() < this.renewByMs || nowMs - this.#warnedMs < dayMs) return;
     this.#warnedMs = nowMs;
     const ends = this.#current.expiresAt.toISOString();
     if (remainingMs > 0) logger.warn(`the certificate in ${files.certificate} expires at ${ends}: renew it`);

@@ -56,6 +56,7 @@ import { allBucketUsage, bucketTotalsFor } from "./folders/bucket-usage.ts";
 import { bucketOperations } from "./folders/buckets.ts";
 import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
+import { FetchedFacts } from "./health/fetched-facts.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
 import { gatherFacts } from "./health/gather-facts.ts";
 import { ProblemTracker } from "./health/problem-tracker.ts";
@@ -103,8 +104,9 @@ export function createService(node: ServiceOptions): RunningService {
     remotes: () => currentRemotes(replication, gossip),
     throttle: urgentThrottle,
   });
+  const fetched = new FetchedFacts(options);
   const tracker = new ProblemTracker();
-  const status = () => clusterStatus(options, gatherFacts(options, riskCounter), tracker);
+  const status = () => clusterStatus(options, gatherFacts(options, riskCounter, fetched.current), tracker);
   registerStatusMetrics(options.metrics, status);
   registerJobMetrics(options.metrics, options.jobs);
   const ledger = new SpaceLedger(options);
@@ -194,6 +196,7 @@ export function createService(node: ServiceOptions): RunningService {
       await riskCounter.waitUntilExact();
       return status();
     },
+    refreshFacts: (clientId) => fetched.refresh(clientId),
     monitoring: monitoring(options, signers),
     clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),

@@ -154,6 +154,8 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   /** The storage used by the files that `list` would return, per folder. @throws as `list` */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
+  /** Call it before showing the problems: see `FetchedFacts.refresh`. */
+  refreshFacts(clientId?: ClientId): Promise<void>;
   readonly monitoring: Monitoring;
   clusterJobs(): Promise<readonly NodeJobs[]>;
   /** Lists the files that are not safe, for one client or for all. @throws as `list` */

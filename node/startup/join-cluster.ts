@@ -261,6 +261,7 @@ function buildLocalStatus(
     api: advertisedAddress(nodeConfig.api),
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
     certificateEndsMs: carryOver.certificate?.current.expiresAt.getTime(),
+    ...late.featureReport?.(),
     wallMs: environment.clock.wallMs(),
     term,
     match: last.index,

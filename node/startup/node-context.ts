@@ -29,6 +29,7 @@ import type { SetAside } from "../storage/set-aside.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { Environment } from "./environment.ts";
+import type { FeatureReport } from "./feature-report.ts";
 import type { CloseServer } from "./network.ts";
 
 export interface NodeOptions {
@@ -127,6 +128,8 @@ export interface LateBindings {
   remotes?: Pick<Remotes, "states">;
   /** Absent until the service exists. */
   trustedPrograms?: () => readonly string[];
+  /** Absent until the service exists. */
+  featureReport?: () => FeatureReport;
   /** The API's request statistics. Undefined until the API opens. */
   requestStats: RequestLatencies | undefined;
   /** Set when the catalog is damaged. Requests in flight are then cut off instead of drained. */

@@ -73,9 +73,11 @@ test("Audit log: lines that cannot be written are counted as lost, and later lin
   log.append({ count: 1 });
   await log.close();
   assert.match(await metrics.metrics(), /deposito_audit_lines_total\{result="lost"\} 1\n/);
+  assert.equal(log.loss?.isFailing, true);
   mkdirSync(folder);
   log.append({ count: 2 });
   await log.close();
+  assert.equal(log.loss?.isFailing, false);
   const [blank, ...texts] = readFileSync(file, "utf8").split("\n");
   assert.deepEqual([blank, texts.length], ["", 2], "a newline ends any truncated line");
   assert.match(texts[0] ?? "", /"count":2\}$/);

@@ -124,8 +124,11 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     certificate.reload();
     assert.match(messages[1] ?? "", /privkey\.pem does not match the certificate in .*fullchain\.pem/);
     assert.equal(await fetchSerial(), first);
+    certificate.reload();
+    assert.match(certificate.failure ?? "", /does not match/);
     copyFileSync(next.key, files.key);
     certificate.reload();
+    assert.equal(certificate.failure, undefined);
     assert.notEqual(await fetchSerial(), first);
     assert.equal(messages.length, 2);
   });

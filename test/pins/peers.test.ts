@@ -13,6 +13,7 @@ import { FrameQueue } from "../../node/peers/transport/frame-queue.ts";
 import { type EncodedFrame, frameTypes } from "../../node/peers/transport/frames.ts";
 import { isUnknownRefusal } from "../../node/peers/transport/refusal.ts";
 import type { RaftMessage } from "../../node/raft/types.ts";
+import type { FeatureReport } from "../../node/startup/feature-report.ts";
 import type { UploadHolder, UploadState } from "../../node/storage/uploads/upload-holder.ts";
 import { ann, id, n1, n2, sha } from "../catalog/support/fixture.ts";
 import { blobInfoOf } from "../peers/support/nodes.ts";
@@ -39,7 +40,7 @@ test("Pins: a hello, with each state of a member", () => {
 test("Pins: a node's status, with each role", () => {
   const states = ["probe", "replicate", "snapshot"] as const;
   for (const role of ["follower", "pre-candidate", "candidate", "leader"] as const) {
-    const status: Required<NodeStatus> = {
+    const status: Required<Omit<NodeStatus, keyof FeatureReport>> = {
       node: n1,
       build: { version: "0.6.0", level: 6 },
       api: address,

@@ -1,12 +1,24 @@
 /** Finds the text of a problem or step by its code, for the server's `message`, the command line and the console. */
 
 import type { HealthProblemJson } from "../../health-wire.ts";
+import { reportedTexts } from "./node-reports.ts";
 import { nodeTexts } from "./nodes.ts";
+import { policyTexts } from "./policies.ts";
+import { remoteTexts } from "./remotes.ts";
+import { restoreTexts } from "./restores.ts";
 import type { FeatureTexts, TextLanguage, Texts } from "./types.ts";
+import { upgradeTexts } from "./upgrades.ts";
+import { webhookTexts } from "./webhooks.ts";
 
 export const featureTexts: readonly FeatureTexts[] = [
   // No two features may use the same code.
   nodeTexts,
+  remoteTexts,
+  webhookTexts,
+  reportedTexts,
+  policyTexts,
+  restoreTexts,
+  upgradeTexts,
 ];
 
 type Coded = Pick<HealthProblemJson, "code" | "values"> & { readonly message?: string };

@@ -6,9 +6,9 @@
 import type { JWTPayload } from "jose";
 import type * as OpenidClient from "openid-client";
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError } from "../../base/errors.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
-import { type Documents, ProviderDocuments } from "./provider-documents.ts";
+import { type Documents, ProviderDocuments, type ProviderFailure } from "./provider-documents.ts";
 import { createProviderFetch, type ProviderFetch, providerUnusable } from "./provider-fetch.ts";
 
 /** The configuration's `openid`. */
@@ -52,6 +52,7 @@ export class IdentityProvider {
   readonly #clock: Clock;
   readonly #fetch: ProviderFetch;
   readonly #documents: ProviderDocuments;
+  #redeemFailure: ProviderFailure | undefined;
 
   constructor(settings: OpenidSettings, options: { readonly clock: Clock; readonly logger: Logger }) {
     this.settings = settings;
@@ -59,6 +60,11 @@ export class IdentityProvider {
     this.#clock = options.clock;
     this.#fetch = createProviderFetch(settings.configUrl, options.clock);
     this.#documents = new ProviderDocuments(settings.configUrl, this.#fetch, options);
+  }
+
+  /** Why the provider did not work when somebody last needed it. A person's refused token or code is no failure. */
+  get failure(): ProviderFailure | undefined {
+    return this.#documents.failure ?? this.#redeemFailure;
   }
 
   /** With `claimUserinfo`, `accessToken` is required, and fetches the claims that the token lacks. */
@@ -108,12 +114,31 @@ export class IdentityProvider {
   /** `callbackUrl` is the `redirectUri` of `beginLogin`, with the query that the browser brought back. */
   async finishLogin(callbackUrl: string | URL, { verifier, state, nonce }: LoginChecks): Promise<Identity> {
     const { client, configuration } = await this.#client();
+    configuration[client.customFetch] = (url, request) => this.#redeemCode(url, request);
     const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce };
     const tokens = await client
       .authorizationCodeGrant(configuration, new URL(callbackUrl), checks)
       .catch(refuse("the sign-in"));
     // The library leaves the signature unchecked, because it trusts the connection.
     return this.verify(tokens.id_token ?? "", tokens.access_token);
+  }
+
+  /** Judges the provider's own response. The library's errors also repeat the callback's query, which anybody can write. */
+  async #redeemCode(...request: Parameters<ProviderFetch>): Promise<Response> {
+    const noteFailure = ({ message }: DepositoError) => {
+      this.#redeemFailure = { at: Math.round(this.#clock.wallMs()), message };
+    };
+    const response = await this.#fetch(...request).catch((error: unknown) => {
+      noteFailure(asExpectedError(error));
+      throw error;
+    });
+    const { ok, status } = response;
+    if (ok) this.#redeemFailure = undefined;
+    else if (status >= 500) noteFailure(providerUnusable(`${request[0]}: it responded with status ${status}`));
+    // RFC 6749 §5.2
+    else if (/"error"\s*:\s*"(?:invalid|unauthorized)_client"/.test(await response.clone().text()))
+      noteFailure(providerUnusable("it refuses this store's client id or client secret"));
+    return response;
   }
 
   async #verifySignedClaims(token: string): Promise<{ readonly payload: JWTPayload; readonly issuer: string }> {

@@ -39,6 +39,12 @@ export interface Documents {
   readonly requestedAtMs: number;
 }
 
+/** `at` is on the wall clock. */
+export interface ProviderFailure {
+  readonly at: number;
+  readonly message: string;
+}
+
 export class ProviderDocuments {
   readonly #configUrl: string;
   readonly #fetch: ProviderFetch;
@@ -48,6 +54,7 @@ export class ProviderDocuments {
   /** Why the latest attempt failed, if it did. */
   #failure: DepositoError | undefined;
   #failedAtMs = -Infinity;
+  #failedAtWallMs = 0;
   #attempt = { startedAtMs: -Infinity, ended: Promise.resolve() };
 
   constructor(configUrl: string, fetch: ProviderFetch, { clock, logger }: { clock: Clock; logger: Logger }) {
@@ -55,6 +62,11 @@ export class ProviderDocuments {
     this.#fetch = fetch;
     this.#clock = clock;
     this.#logger = logger;
+  }
+
+  /** Undefined unless the latest attempt failed. */
+  get failure(): ProviderFailure | undefined {
+    return this.#failure && { at: this.#failedAtWallMs, message: this.#failure.message };
   }
 
   /** @throws {DepositoError} `provider-unusable` */
@@ -91,6 +103,7 @@ export class ProviderDocuments {
       const failure = asExpectedError(error);
       if (failure.message !== this.#failure?.message) this.#logger.warn(failure.message);
       this.#failure = failure;
+      this.#failedAtWallMs = Math.round(this.#clock.wallMs());
       this.#failedAtMs = this.#clock.monotonicMs();
     }
   }

@@ -31,6 +31,7 @@ export class AuditLog {
   #writing: Promise<void> | undefined;
   /** Whether the last write failed and may have left a partial line. */
   #isTorn = false;
+  #lostAtMs: number | undefined;
   /** Lines written and lost since the node started. */
   readonly counts = { written: 0, lost: 0 };
 
@@ -49,11 +50,16 @@ export class AuditLog {
     return log;
   }
 
+  /** When a line was last lost, and whether the last write failed. */
+  get loss(): { readonly at: number; readonly isFailing: boolean } | undefined {
+    return this.#lostAtMs === undefined ? undefined : { at: this.#lostAtMs, isFailing: this.#isTorn };
+  }
+
   append(fields: Readonly<Record<string, unknown>>): void {
     const { clock, node } = this.#options;
     const line = `${JSON.stringify({ time: new Date(clock.wallMs()).toISOString(), node, ...fields })}\n`;
     if (this.#bufferedCharacters + line.length > maxBufferedCharacters) {
-      this.counts.lost += 1;
+      this.#noteLost(1);
       return;
     }
     this.#buffered.push(line);
@@ -69,6 +75,11 @@ export class AuditLog {
     cancel();
   }
 
+  #noteLost(lines: number): void {
+    this.counts.lost += lines;
+    this.#lostAtMs = Math.round(this.#options.clock.wallMs());
+  }
+
   async #write(): Promise<void> {
     const { file, logger } = this.#options;
     while (this.#buffered.length > 0) {
@@ -81,7 +92,7 @@ export class AuditLog {
         this.counts.written += lines.length;
       } catch (error) {
         this.#isTorn = true;
-        this.counts.lost += lines.length;
+        this.#noteLost(lines.length);
         logger.warn({ err: error, lines: lines.length }, "the audit log could not be written");
       }
     }

@@ -39,6 +39,11 @@ export interface JobStatus extends JobDetails {
   readonly lastError?: { readonly at: number; readonly code: string; readonly message: string } | undefined;
 }
 
+/** A job whose steps have all failed since `sinceMs`, on the wall clock. */
+export interface FailingJob extends Pick<JobStatus, "name" | "remote"> {
+  readonly sinceMs: number;
+}
+
 export interface JobDefinition {
   readonly name: string;
   /** The name of the remote that the job works on. */
@@ -79,6 +84,10 @@ export class Jobs {
   list(): readonly JobStatus[] {
     return [...this.#open].map((job) => job.status());
   }
+
+  failing(): readonly FailingJob[] {
+    return [...this.#open].flatMap((job) => job.failing ?? []);
+  }
 }
 
 export class Job {
@@ -88,6 +97,7 @@ export class Job {
   readonly #stopping = new AbortController();
   #state: JobStatus["state"] = "idle";
   #failures = 0;
+  #failing: FailingJob | undefined;
   #lastError: JobStatus["lastError"];
   #isStepping = false;
   #stepEnded: Promise<void> = Promise.resolve();
@@ -105,6 +115,10 @@ export class Job {
   /** Resolves when the step in flight has ended. */
   get stepEnded(): Promise<void> {
     return this.#stepEnded;
+  }
+
+  get failing(): FailingJob | undefined {
+    return this.#failing;
   }
 
   get isStepping(): boolean {
@@ -194,6 +208,7 @@ export class Job {
     const hadFailed = this.#failures > 0;
     this.#state = "idle";
     this.#failures = 0;
+    this.#failing = undefined;
     if (!hadFailed || this.#failingCodes().length > 0) return;
     const { name: job, remote } = this.#definition;
     this.#options.logger.info({ job, remote }, "a background job works again");
@@ -207,6 +222,8 @@ export class Job {
     this.#options.logger[level]({ job, remote, err: error }, "a background job failed; retrying");
     this.#state = "retrying";
     this.#failures += 1;
+    const sinceMs = this.#failing?.sinceMs ?? Math.round(this.#options.clock.wallMs());
+    this.#failing = { name: job, remote, sinceMs };
     this.noteError(error);
     return backoffMs(backoff?.(error) ?? steadyBackoff(1000), this.#failures, (error.retryAfterSeconds ?? 0) * 1000);
   }

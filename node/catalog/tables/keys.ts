@@ -181,6 +181,13 @@ export function bucketPoliciesKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.bucketPolicies, clientId);
 }
 
+export const bucketPoliciesRange: KeyRange = prefixRange(Buffer.of(table.bucketPolicies));
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function parseBucketPoliciesKey(key: Uint8Array): ClientId {
+  return parseUuidKey(table.bucketPolicies, key);
+}
+
 export function keptPeriodsKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.keptPeriods, clientId);
 }

@@ -84,6 +84,15 @@ const remoteReport = z.object({
   lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
 });
 
+/** The latest failure of something that has not worked since. `at` is on the sender's wall clock. */
+const failure = z.object({ at: nonNegativeInt, message: z.string() });
+
+const failingJob = z.object({
+  name: z.string(),
+  remote: z.string().optional(),
+  sinceMs: nonNegativeInt,
+});
+
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
 
 /** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
@@ -96,6 +105,15 @@ const status = z.object({
   s3: lenient(address).optional(),
   /** When the API's TLS certificate expires; omitted if the API serves plain HTTP. */
   certificateEndsMs: lenient(nonNegativeInt).optional(),
+  /** When that certificate should have been renewed. Older nodes omit it, and the next four fields. */
+  certificateRenewByMs: lenient(nonNegativeInt).optional(),
+  /** Why the certificate's files cannot be used, while the node serves an earlier one. */
+  certificateFailure: lenient(z.string()).optional(),
+  /** When the audit log last lost a line, and whether its last write failed. */
+  auditLoss: lenient(z.object({ at: nonNegativeInt, isFailing: z.boolean() })).optional(),
+  /** See `IdentityProvider.failure`. */
+  providerFailure: lenient(failure).optional(),
+  failingJobs: lenient(z.array(failingJob).readonly()).optional(),
   /** The sender's wall clock. Older nodes omit it. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),

@@ -44,6 +44,11 @@ function isBackupOverdue({ record, backupCurrentAt }: RemoteView, at: WallMs | u
   return ageMs > Math.max(2 * backupEveryMs, minOverdueMs);
 }
 
+/** Whether the latest backup is being written, or has failed. */
+export function isBackupUnfinished({ record: { backups } }: RemoteView): boolean {
+  return backups.length > 0 && backups.at(-1)?.sizeBytes === undefined;
+}
+
 export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () => readonly RemoteStatus[]): void {
   const { labeledGauge } = meterOf(metrics);
   const byState = (name: string, help: string, read: (remote: RemoteStatus) => Readonly<Record<string, number>>) =>
@@ -81,6 +86,6 @@ export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () 
   ofBackups(
     "deposito_remote_backup_unfinished",
     "1 while the latest metadata backup to a remote is being written, or has failed",
-    ({ record: { backups } }) => Number(backups.length > 0 && backups.at(-1)?.sizeBytes === undefined),
+    (remote) => Number(isBackupUnfinished(remote)),
   );
 }

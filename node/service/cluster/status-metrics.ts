@@ -1,4 +1,4 @@
-/** Exports the file, replica and node figures of `GET /v1/cluster` as gauges at `/metrics`. */
+/** Exports the problems and the file, replica and node figures of `GET /v1/cluster` as gauges at `/metrics`. */
 
 import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
@@ -10,6 +10,10 @@ import { registerRemoteMetrics } from "./remote-status.ts";
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
   const { labeledGauge } = meterOf(metrics);
   const status = () => unlessClosed(readStatus);
+  labeledGauge("deposito_problems", "The problems that this node lists", ["code", "severity", "subject"], () => {
+    const current = status();
+    return current === undefined ? [] : problemSamples(current);
+  });
   labeledGauge("deposito_cluster_replicas", "Replicas over all files, as GET /v1/cluster counts them", ["state"], () =>
     Object.entries(status()?.replicas ?? {}).map(([state, count]) => [{ state }, count]),
   );
@@ -70,6 +74,25 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
   );
   registerMachineMetrics(metrics, status);
   registerRemoteMetrics(metrics, () => status()?.remotes ?? []);
+}
+
+/**
+ * Only nodes, remotes and webhooks are named, as in other metrics. Buckets have no bound, and their names, like those of
+ * machines, are not for every reader.
+ */
+function problemSamples({ problems, nodes, remotes, webhooks }: ClusterStatus) {
+  const named = new Set([
+    ...nodes.map(({ member }) => member.id),
+    ...remotes.map(({ record }) => record.name),
+    ...webhooks.map(({ name }) => name),
+  ]);
+  const samples = new Map<string, readonly [Record<"code" | "severity" | "subject", string>, number]>();
+  for (const { code, severity, subject } of problems) {
+    const labels = { code, severity, subject: named.has(subject) ? subject : "cluster" };
+    const key = JSON.stringify(labels);
+    samples.set(key, [labels, (samples.get(key)?.[1] ?? 0) + 1]);
+  }
+  return [...samples.values()];
 }
 
 /** No label names a machine, because metrics may be readable without a token. */

@@ -93,7 +93,7 @@ export function webhookOperations(options: ServiceOptions): WebhookOperations {
   };
 }
 
-async function listWebhooks(options: ServiceOptions, mayBeStale: boolean): Promise<readonly WebhookStatus[]> {
+export async function listWebhooks(options: ServiceOptions, mayBeStale: boolean): Promise<readonly WebhookStatus[]> {
   const { replication, clock, region } = options;
   const { catalog } = replication;
   const { leader } = replication.raft();

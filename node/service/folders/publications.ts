@@ -57,6 +57,8 @@ export interface PublicationOperations {
    * that may not change it gets only the part that reaches its own folders.
    */
   access(grant: Grant, publication: Publication): PublicReport | undefined;
+  /** Whether `access` tells this key that everyone may write in the folder. */
+  showsWrites(grant: Grant, folder: string): boolean;
   /** Whether a version's ACL is `public-read`, and was set since its folder was last unpublished. */
   hasPublicAcl(version: FileRecord): boolean;
   /**
@@ -79,6 +81,10 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       if (grant.folders.length === 0) throw missingRight("list", "any folder");
       const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
       return all.filter((publication) => access(grant, publication) !== undefined);
+    },
+    showsWrites(grant, folder) {
+      const publication = publicationOf(readFolder(catalog, grant.clientId, folder));
+      return publication !== undefined && (access(grant, publication)?.writes.length ?? 0) > 0;
     },
     async set(grant, folder, change, context = {}) {
       requireConfigure(grant, folder, "publish folders");

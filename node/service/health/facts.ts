@@ -3,7 +3,7 @@
  * functions of it. A fact that could not be had is undefined, which never counts as good.
  */
 
-import type { NodeId } from "../../base/ids.ts";
+import type { ClientId, NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import type { CatalogTotals, MemberRecord, NodeTotals } from "../../catalog/model/types.ts";
 import type { StoreSettings } from "../../catalog/tables/store-settings.ts";
@@ -12,6 +12,7 @@ import type { FilesAtRisk } from "../../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../../raft/types.ts";
 import type { RemoteStatus } from "../cluster/remote-status.ts";
+import type { WebhookStatus } from "../events/webhooks.ts";
 import type { Quorums } from "./availability.ts";
 import type { FailureCost } from "./failure-cost.ts";
 
@@ -87,4 +88,8 @@ export interface Facts {
   readonly quorums: Quorums;
   readonly failureCost: FailureCost;
   readonly remotes: readonly RemoteStatus[];
+  /** As of the last `FetchedFacts.refresh`, like the next. */
+  readonly webhooks: readonly WebhookStatus[];
+  /** The folders of each client's buckets that everyone may write. */
+  readonly writableBuckets: ReadonlyMap<ClientId, readonly string[]>;
 }

@@ -25,6 +25,7 @@ import { currentNodes } from "./file-health.ts";
 export function gatherFacts(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
+  fetched: Pick<Facts, "webhooks" | "writableBuckets">,
 ): Facts {
   const { self, replication, gossip, limits, clock } = options;
   const { leader, term, commitIndex } = replication.raft();
@@ -72,6 +73,7 @@ export function gatherFacts(
     quorums,
     failureCost,
     remotes,
+    ...fetched,
   };
 }
 

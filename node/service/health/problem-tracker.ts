@@ -16,6 +16,6 @@ export class ProblemTracker {
   }
 }
 
-function keyOf({ code, subject }: Finding): string {
-  return `${code} ${subject}`;
+function keyOf({ code, subject, owner }: Finding): string {
+  return `${code} ${owner ?? ""} ${subject}`;
 }

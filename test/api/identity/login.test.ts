@@ -31,9 +31,24 @@ test("Provider sign-in: another state, verifier, nonce or client secret is refus
     const { identity, url, checks } = await returnFrom(provider);
     const altered = { ...checks, [check]: "a".repeat(43) };
     await assert.rejects(identity.finishLogin(url, altered), { code: "unauthenticated", message });
+    assert.equal(identity.failure, undefined);
   }
   const { identity, url, checks } = await returnFrom(provider, { clientSecret: "wrong" });
   await assert.rejects(identity.finishLogin(url, checks), { code: "unauthenticated", message: /invalid_client/ });
+  assert.match(identity.failure?.message ?? "", /refuses this store's client id or client secret/);
+});
+
+test("Provider sign-in: an error in the callback's query is no failure of the provider", async () => {
+  const { identity, url, checks } = await returnFrom(provider);
+  await assert.rejects(identity.finishLogin(`${url}&error=invalid_client`, checks), { message: /invalid_client/ });
+  assert.equal(identity.failure, undefined);
+});
+
+test("Provider sign-in: a wrong discovery address is a failure once somebody signs in", async () => {
+  const settings = { ...provider.settings, configUrl: `${provider.issuer}/absent` };
+  const identity = new IdentityProvider(settings, { clock: systemClock, logger: createLogger({}, "silent") });
+  await assert.rejects(identity.beginLogin(callback), { code: "provider-unusable" });
+  assert.match(identity.failure?.message ?? "", /status 404/);
 });
 
 test("Provider sign-in: claimUserinfo adds the claims that the token lacks", async () => {

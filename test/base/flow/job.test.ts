@@ -39,7 +39,12 @@ test("Job: failures back off up to a limit, and the outage of a remote takes two
   const shown = () => jobs.list().map(({ state, failures, lastError }) => `${state} ${failures} ${lastError?.code}`)[0];
   await pass(5);
   assert.equal(shown(), "retrying 3 remote-full");
-  await pass(15);
+  const failing = jobs.failing();
+  assert.equal(failing.length, 2);
+  await pass(4);
+  assert.deepEqual(jobs.failing(), failing, "a further failure keeps the start");
+  await pass(11);
+  assert.deepEqual(jobs.failing(), []);
   assert.equal(shown(), "idle 0 remote-full");
   assert.deepEqual([...attempts], [0, 1, 3, 7, 11]);
   assert.deepEqual(lines, ["fails", "works"]);

@@ -74,6 +74,22 @@ test("a failing event holds back only its own name, and a new leader goes on in 
   assert.deepEqual([...target.tokens], ["sesame"]);
 });
 
+test("a follower lists and exports a failing webhook as a problem, until its events are taken", async (t) => {
+  const { cluster, target, put, untilBacklog } = await start(t);
+  const { service, metrics } = cluster.node(1);
+  const samples = async () => {
+    await service.refreshFacts();
+    return (await metrics.metrics()).match(/^deposito_problems\{code="webhook.*/gm)?.join();
+  };
+  target.statusOf = () => 500;
+  await put("a");
+  await cluster.until(async () => (await samples()) !== undefined, "a problem");
+  assert.equal(await samples(), 'deposito_problems{code="webhook-failing",severity="warning",subject="hook"} 1');
+  target.statusOf = () => 200;
+  await untilBacklog(0);
+  assert.equal(await samples(), undefined);
+});
+
 test("the metrics show an event's age also after a clock was ahead", async (t) => {
   const { cluster, target, put, untilBacklog } = await start(t);
   const aheadMs = cluster.clock.wallMs() + 3_600_000;

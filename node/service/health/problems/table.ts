@@ -1,12 +1,24 @@
 /** The table of all features that report problems, and the ranking of their findings. */
 
 import type { Facts } from "../facts.ts";
+import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
+import { policyProblems } from "./policies.ts";
+import { remoteProblems } from "./remotes.ts";
+import { restoreProblems } from "./restores.ts";
 import { type Finding, type ProblemSource, severities } from "./types.ts";
+import { upgradeProblems } from "./upgrades.ts";
+import { webhookProblems } from "./webhooks.ts";
 
 const sources: readonly ProblemSource[] = [
   // Problems of the same severity are listed in this order.
   nodeProblems,
+  remoteProblems,
+  webhookProblems,
+  reportedProblems,
+  policyProblems,
+  restoreProblems,
+  upgradeProblems,
 ];
 
 export const healthCodes: readonly string[] = sources.flatMap(({ codes }) => codes);

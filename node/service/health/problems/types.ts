@@ -1,5 +1,6 @@
 /** A problem is data: a code and its values. Its texts are in `client/display/problems/`. */
 
+import type { ClientId } from "../../../base/ids.ts";
 import type { Facts } from "../facts.ts";
 
 /**
@@ -21,12 +22,14 @@ export interface Step {
   readonly reversible: boolean;
 }
 
-/** A problem as its feature reports it. The code and the subject together identify it. */
+/** A problem as its feature reports it. The code, the subject and its owner identify it. */
 export interface Finding<Code extends string = string> {
   readonly code: Code;
   readonly severity: Severity;
   /** `cluster`, or the name of the node, remote or other thing that has the problem. */
   readonly subject: string;
+  /** Set if the subject is a bucket: the only client that may see the problem. */
+  readonly owner?: ClientId;
   /** Set if a fact says when the problem began. */
   readonly sinceMs?: number | undefined;
   readonly values: Values;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { publicPartOf } from "../../../../client/display/public-parts.ts";
 import type { PublicFolders } from "../../../../client/publish-wire.ts";
+import type { ClusterStatusJson } from "../../../../client/wire.ts";
 import { bucketPoliciesKey } from "../../../../node/catalog/tables/keys.ts";
 import { openBuckets, publicRead, versioning } from "../support/buckets.ts";
 import { elements } from "../support/responses.ts";
@@ -271,6 +272,25 @@ describe("bucket policy: anonymous writes", () => {
     await assert.rejects(owner("DELETE /v1/public-folders/told/in/"), /403.*told\/ lets anyone write/);
     await expect(owner, { "DELETE /v1/public-folders/told/out/": 204, "DELETE /v1/public-folders/told/": 204 });
     await expect(anyone, { "PUT /told/in/a": 403 });
+  });
+
+  test("public writes are a problem that other clients, unconcerned users and metrics do not name", async () => {
+    const isListed = async (response: Promise<{ readonly text: string }>) => {
+      const { problems }: ClusterStatusJson = JSON.parse((await response).text);
+      return problems?.some(({ code, subject }) => code === "public-writes" && subject === "inbox/");
+    };
+    await create("inbox", [], ...dropBox("inbox"));
+    await service.refreshFacts();
+    const metrics = await cluster.node(0).metrics.metrics();
+    assert.match(metrics, /^deposito_problems\{code="public-writes",severity="info",subject="cluster"\} \d+$/m);
+    assert.doesNotMatch(metrics, /inbox/);
+    const { client, secret } = await service.registerClient(undefined);
+    assert.equal(await isListed(owner("GET /v1/cluster")), true);
+    assert.equal(await isListed(owner("GET /v1/cluster", { as: { clientId: client.clientId, secret } })), false);
+    await allow({ "elsewhere/": ["list"] });
+    assert.equal(await isListed(user("GET /v1/cluster")), false);
+    await owner("DELETE /v1/public-folders/inbox/");
+    assert.equal(await isListed(owner("GET /v1/cluster")), false);
   });
 
   test("BlockPublicPolicy refuses such a policy but no Deny, and RestrictPublicBuckets suspends it", async () => {

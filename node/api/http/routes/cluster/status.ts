@@ -53,9 +53,17 @@ export function clusterStatusRoute(options: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const links = linkAddress(options, exchange.request);
-      const webhooks = grant === undefined ? await service.webhooks.list({ mayBeStale: true }) : [];
+      await service.refreshFacts(grant?.clientId);
+      const current = await service.clusterStatus();
+      const webhooks = grant === undefined ? current.webhooks : [];
+      const problems = current.problems.filter(
+        ({ owner, subject }) =>
+          grant === undefined ||
+          owner === undefined ||
+          (owner === grant.clientId && service.publications.showsWrites(grant, subject)),
+      );
       const status = {
-        ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? [], grant),
+        ...clusterStatusJson({ ...current, problems }, endpoints?.() ?? [], grant),
         ...(webhooks.length > 0 && { webhooks: webhooks.map(webhookJson) }),
         s3: s3Url(options, exchange.request.headers.host),
         ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),

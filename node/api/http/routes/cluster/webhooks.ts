@@ -14,6 +14,7 @@ import {
 import { flag } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ClientId } from "../../../../base/ids.ts";
+import { webhookConditions } from "../../../../service/events/webhook-state.ts";
 import type { WebhookStatus } from "../../../../service/events/webhooks.ts";
 import type { AuditChange } from "../../../../service/request/audit-changes.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -121,15 +122,11 @@ function deliveryRoutes({ service }: ApiOptions): readonly Route[] {
   ];
 }
 
-export function webhookJson({
-  pausedFor,
-  oldestAgeMs,
-  lastError,
-  lastDeliveryAt,
-  ...rest
-}: WebhookStatus): WebhookJson {
+export function webhookJson(status: WebhookStatus): WebhookJson {
+  const { pausedFor, oldestAgeMs, lastError, lastDeliveryAt, ...rest } = status;
   return {
     ...rest,
+    state: webhookConditions(status)[0] ?? "ok",
     pausedFor: pausedFor ?? null,
     oldestAgeMs: oldestAgeMs ?? null,
     lastDeliveryAt: lastDeliveryAt === undefined ? null : isoTime(lastDeliveryAt),

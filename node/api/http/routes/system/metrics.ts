@@ -3,6 +3,7 @@
  */
 
 import { z } from "zod";
+import { asExpectedError } from "../../../../base/errors.ts";
 import { clientAddressOf } from "../../../admission/attempt-limit.ts";
 import { usageOfBuckets } from "../../../bucket-listing.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -32,6 +33,7 @@ export function metricsRoute(
     async handle(exchange: Exchange) {
       await queue.acquire(clientAddressOf(exchange.request), exchange.response);
       const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
+      await service?.refreshFacts().catch(asExpectedError);
       const exact = await metrics.metrics();
       const body = (await isOperator(exchange, authenticator))
         ? `${exact}\n${await formatBucketMetrics((service && (await usageOfBuckets(service))) ?? [])}`

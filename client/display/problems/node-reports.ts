@@ -1,0 +1,51 @@
+/** The texts of the problems of a node's certificate, identity provider, audit log and jobs. */
+
+type Node = { readonly node: string };
+type Expiry = Node & { readonly ends: string };
+type Failure = Node & { readonly error: string };
+type Jobs = Node & { readonly jobs: readonly string[] };
+
+const en = {
+  problems: {
+    "certificate-expired": ({ node, ends }: Expiry) =>
+      `The certificate of ${node} expired on ${ends.slice(0, 10)}, so clients refuse this node.`,
+    "certificate-expiring": ({ node, ends }: Expiry) => `The certificate of ${node} expires on ${ends.slice(0, 10)}.`,
+    "certificate-unusable": ({ node, error }: Failure) =>
+      `Node ${node} cannot use its certificate files, and would not start again. Cause: ${error}`,
+    "sign-on-failing": ({ node, error }: Failure) => `Single sign-on has failed on ${node}. Cause: ${error}`,
+    "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
+    "job-failing": ({ node, jobs }: Jobs) => `Background jobs keep failing on ${node}: ${jobs.join(", ")}.`,
+  },
+  steps: {
+    "renew-certificate": () =>
+      "Replace the files with a renewed certificate and its key. The node reloads them by itself.",
+    "check-provider": () => "Check the provider and the node's OpenID settings, then sign in through this node again.",
+    "check-audit-log": () =>
+      "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
+    "list-jobs": () => "Read their last errors.",
+  },
+};
+
+const pt: typeof en = {
+  problems: {
+    "certificate-expired": ({ node, ends }) =>
+      `O certificado de ${node} expirou em ${ends.slice(0, 10)}, então os clientes recusam este nó.`,
+    "certificate-expiring": ({ node, ends }) => `O certificado de ${node} expira em ${ends.slice(0, 10)}.`,
+    "certificate-unusable": ({ node, error }) =>
+      `O nó ${node} não consegue usar os arquivos do certificado, e não iniciaria de novo. Causa: ${error}`,
+    "sign-on-failing": ({ node, error }) => `O login único falhou em ${node}. Causa: ${error}`,
+    "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
+    "job-failing": ({ node, jobs }) =>
+      `Há tarefas em segundo plano falhando repetidamente em ${node}: ${jobs.join(", ")}.`,
+  },
+  steps: {
+    "renew-certificate": () =>
+      "Substitua os arquivos por um certificado renovado e sua chave. O nó os recarrega sozinho.",
+    "check-provider": () => "Verifique o provedor e as configurações OpenID do nó, e entre de novo por este nó.",
+    "check-audit-log": () =>
+      "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
+    "list-jobs": () => "Leia os últimos erros delas.",
+  },
+};
+
+export const reportedTexts = { en, pt };

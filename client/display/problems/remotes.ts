@@ -1,0 +1,72 @@
+/** The texts of the problems of remotes. */
+
+import type { RemoteStatusJson } from "../../remote-status-wire.ts";
+import { remoteStatusLabels as labels } from "../remote-status.ts";
+
+type Remote = { readonly remote: string };
+type Failing = Remote & { readonly state: RemoteStatusJson["state"]; readonly error?: string };
+type Files = Remote & { readonly files: number };
+type Content = Remote & { readonly objects: number; readonly backups: number };
+
+const detail = (label: string, text: string | undefined) => (text === undefined ? "" : ` ${label}: ${text}`);
+
+const en = {
+  problems: {
+    "remote-failing": ({ remote, state, error }: Failing) =>
+      `The remote ${remote} is ${labels.en.states[state]}.${detail("Last error", error)}`,
+    "remote-unknown": ({ remote }: Remote) =>
+      `The state of the remote ${remote} is unknown until a leader has called it.`,
+    "remote-damaged": ({ remote, files }: Files) =>
+      `The remote ${remote} has lost or damaged ${files.toLocaleString("en")} of its replicas.`,
+    "remote-backup-failing": ({ remote }: Remote) =>
+      `The metadata backup on the remote ${remote} is overdue. The latest attempt has not finished.`,
+    "remote-backup-late": ({ remote }: Remote) => `The metadata backup on the remote ${remote} is overdue.`,
+    "remote-contested": ({ remote }: Remote) =>
+      `A copy or the original of this cluster has used the remote ${remote} too, so the objects and backups that it may need are not deleted.`,
+    "remote-unknown-content": ({ remote, objects, backups }: Content) =>
+      `The remote ${remote} has content that this cluster does not know (objects: ${objects.toLocaleString("en")}, backups: ${backups}). It may hold the only copy of files, and stays until an operator prunes it.`,
+    "remote-backlog": ({ remote, files }: Files) =>
+      `${files.toLocaleString("en")} ${files === 1 ? "replica is" : "replicas are"} still to be uploaded to the remote ${remote}.`,
+  },
+  steps: {
+    "reach-remote": () => "Check that the remote runs, and that the leader can reach its address.",
+    "renew-remote-key": () =>
+      "Check the rights of the remote's access key, or set a new key with “deposito remote set”.",
+    "free-remote-space": () => "Give the remote more space, or raise its quota.",
+    "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
+    "verify-remote": () => "Check its other replicas.",
+    "back-up-to-remote": () => "Write a backup now. If that fails, the command names the cause.",
+    "preview-remote-prune": () => "See what pruning would delete.",
+  },
+};
+
+const pt: typeof en = {
+  problems: {
+    "remote-failing": ({ remote, state, error }) =>
+      `O remoto ${remote} está ${labels.pt.states[state]}.${detail("Último erro", error)}`,
+    "remote-unknown": ({ remote }) => `O estado do remoto ${remote} é desconhecido até que um líder o consulte.`,
+    "remote-damaged": ({ remote, files }) =>
+      `O remoto ${remote} perdeu ou danificou ${files.toLocaleString("pt")} de suas réplicas.`,
+    "remote-backup-failing": ({ remote }) =>
+      `O backup dos metadados no remoto ${remote} está atrasado. A última tentativa não terminou.`,
+    "remote-backup-late": ({ remote }) => `O backup dos metadados no remoto ${remote} está atrasado.`,
+    "remote-contested": ({ remote }) =>
+      `Uma cópia ou o original deste cluster também usou o remoto ${remote}, então os objetos e backups de que possa precisar não são apagados.`,
+    "remote-unknown-content": ({ remote, objects, backups }) =>
+      `O remoto ${remote} tem conteúdo que este cluster não conhece (objetos: ${objects.toLocaleString("pt")}, backups: ${backups}). Ele pode conter a única cópia de arquivos, e fica até que um operador o apague.`,
+    "remote-backlog": ({ remote, files }) =>
+      `Falta enviar ${files.toLocaleString("pt")} ${files === 1 ? "réplica" : "réplicas"} ao remoto ${remote}.`,
+  },
+  steps: {
+    "reach-remote": () => "Verifique se o remoto está no ar e se o líder alcança o endereço dele.",
+    "renew-remote-key": () =>
+      "Verifique os direitos da chave de acesso do remoto, ou defina uma nova com “deposito remote set”.",
+    "free-remote-space": () => "Dê mais espaço ao remoto, ou aumente a cota dele.",
+    "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
+    "verify-remote": () => "Verifique as outras réplicas dele.",
+    "back-up-to-remote": () => "Grave um backup agora. Se falhar, o comando indica a causa.",
+    "preview-remote-prune": () => "Veja o que a limpeza apagaria.",
+  },
+};
+
+export const remoteTexts = { en, pt };

@@ -1,0 +1,36 @@
+/** The texts of what a restore leaves to decide. */
+
+import { sizeText } from "../sizes.ts";
+
+type Pause = { readonly until: string };
+type Blobs = { readonly node: string; readonly blobs: number; readonly bytes: number };
+
+const en = {
+  problems: {
+    "rules-paused": ({ until }: Pause) =>
+      `After the restore, expiry and the other folder rules pause until ${until.slice(0, 10)}.`,
+    "blobs-set-aside": ({ node, blobs, bytes }: Blobs) =>
+      `Set aside on ${node}: ${blobs.toLocaleString("en")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "en")}) that the restored backup does not know.`,
+  },
+  steps: {
+    "review-rules": () => "Review the rules.",
+    "restore-newer-backup": () => "Restore a newer backup to get their files back.",
+    "prune-nodes": () => "Delete the blobs that are set aside, and end the pause of the rules.",
+  },
+};
+
+const pt: typeof en = {
+  problems: {
+    "rules-paused": ({ until }) =>
+      `Após a restauração, a expiração e as outras regras das pastas ficam suspensas até ${until.slice(0, 10)}.`,
+    "blobs-set-aside": ({ node, blobs, bytes }) =>
+      `Postos de lado em ${node}: ${blobs.toLocaleString("pt")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "pt")}) que o backup restaurado não conhece.`,
+  },
+  steps: {
+    "review-rules": () => "Revise as regras.",
+    "restore-newer-backup": () => "Restaure um backup mais recente para recuperar seus arquivos.",
+    "prune-nodes": () => "Apague os blobs postos de lado e encerre a pausa das regras.",
+  },
+};
+
+export const restoreTexts = { en, pt };

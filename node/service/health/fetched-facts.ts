@@ -1,0 +1,72 @@
+/**
+ * The facts that take a range of the catalog or a call to the leader. Whoever shows the problems refreshes them first.
+ * The forecast needs none of them, so probes do not wait for them.
+ */
+
+import { asExpectedError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
+import { accessTo } from "../../catalog/folders/public-access.ts";
+import { readFolder } from "../../catalog/folders/read-folders.ts";
+import { bucketPoliciesRange, parseBucketPoliciesKey } from "../../catalog/tables/keys.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
+import { listWebhooks } from "../events/webhooks.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Facts } from "./facts.ts";
+
+/** Small, because each client may have 100 buckets to read. */
+const clientsPerRead = 16;
+
+export class FetchedFacts {
+  readonly #options: ServiceOptions;
+  #webhooks: Facts["webhooks"] = [];
+  readonly #writableBuckets = new Map<ClientId, readonly string[]>();
+  #running: Promise<void> = Promise.resolve();
+  #next: Promise<void> | undefined;
+
+  constructor(options: ServiceOptions) {
+    this.#options = options;
+  }
+
+  get current(): Pick<Facts, "webhooks" | "writableBuckets"> {
+    return { webhooks: this.#webhooks, writableBuckets: this.#writableBuckets };
+  }
+
+  /**
+   * Resolves when the facts are as new as this call. With `clientId`, reads only what that client may see.
+   * @throws {DepositoError} if the catalog cannot be read
+   */
+  async refresh(clientId?: ClientId): Promise<void> {
+    if (clientId !== undefined) return this.#readBucketsOf(clientId);
+    // All who arrive during one fetch share the next.
+    this.#next ??= this.#running.catch(asExpectedError).then(() => {
+      this.#next = undefined;
+      this.#running = this.#fetch();
+      return this.#running;
+    });
+    await this.#next;
+  }
+
+  async #fetch(): Promise<void> {
+    this.#webhooks = await listWebhooks(this.#options, true);
+    const unseen = new Set(this.#writableBuckets.keys());
+    for await (const rows of rangePages(this.#options.replication, bucketPoliciesRange, clientsPerRead))
+      for (const clientId of rows.map(({ key }) => parseBucketPoliciesKey(key))) {
+        unseen.delete(clientId);
+        this.#readBucketsOf(clientId);
+      }
+    for (const clientId of unseen) this.#readBucketsOf(clientId);
+  }
+
+  #readBucketsOf(clientId: ClientId): void {
+    const { catalog } = this.#options.replication;
+    const client = readClient(catalog, clientId);
+    const writable = (client === undefined ? [] : readBucketsWithPolicy(catalog, client)).filter((bucket) => {
+      const folder = readFolder(catalog, clientId, bucket);
+      return folder !== undefined && accessTo(catalog, clientId, folder)?.followsPolicy?.allowsWrites === true;
+    });
+    if (writable.length > 0) this.#writableBuckets.set(clientId, writable);
+    else this.#writableBuckets.delete(clientId);
+  }
+}

@@ -1,0 +1,75 @@
+/** The problems that a running node reports of its own certificate, identity provider, audit log and jobs. */
+
+import type { NodeStatus } from "../../../peers/streams/node-status.ts";
+import { type Finding, problemSource } from "./types.ts";
+
+const codes = [
+  "certificate-expired",
+  "certificate-expiring",
+  "certificate-unusable",
+  "sign-on-failing",
+  "audit-log-failing",
+  "job-failing",
+] as const;
+type Found = Generator<Finding<(typeof codes)[number]>>;
+
+/** Only a sign-in calls the provider, so a node may never learn that a failure has ended. */
+const providerFailureLastsMs = 3_600_000;
+const auditLossLastsMs = 15 * 60_000;
+/** Jobs fail for a moment at every election and restart. */
+const jobGraceMs = 10 * 60_000;
+
+export const reportedProblems = problemSource(codes, ({ nodes, nowMs }) =>
+  nodes.flatMap(({ state, status }) =>
+    // The times of failures are on the sender's clock.
+    state === "up" && status !== undefined
+      ? [...expiryOf(status, nowMs), ...failuresOf(status, status.wallMs ?? nowMs)]
+      : [],
+  ),
+);
+
+function* expiryOf(
+  { node, certificateEndsMs: endsMs, certificateRenewByMs: sinceMs }: NodeStatus,
+  nowMs: number,
+): Found {
+  if (endsMs === undefined) return;
+  const values = { node, ends: new Date(endsMs).toISOString() };
+  const found = { subject: node, values, steps: [step("renew-certificate")], forClients: true };
+  if (nowMs >= endsMs) yield { ...found, code: "certificate-expired", severity: "critical", sinceMs: endsMs };
+  else if (sinceMs !== undefined && nowMs >= sinceMs)
+    yield { ...found, code: "certificate-expiring", severity: "warning", sinceMs };
+}
+
+function* failuresOf(status: NodeStatus, nowMs: number): Found {
+  const { node, certificateFailure, providerFailure, auditLoss, failingJobs = [] } = status;
+  const warning = { severity: "warning", subject: node, forClients: false } as const;
+  if (certificateFailure !== undefined)
+    yield {
+      ...warning,
+      code: "certificate-unusable",
+      values: { node, error: certificateFailure },
+      steps: [step("renew-certificate")],
+    };
+  if (providerFailure !== undefined && nowMs - providerFailure.at < providerFailureLastsMs)
+    yield {
+      ...warning,
+      code: "sign-on-failing",
+      values: { node, error: providerFailure.message },
+      steps: [step("check-provider")],
+    };
+  if (auditLoss !== undefined && (auditLoss.isFailing || nowMs - auditLoss.at < auditLossLastsMs))
+    yield { ...warning, code: "audit-log-failing", values: { node }, steps: [step("check-audit-log")] };
+  const stuck = failingJobs.filter(({ sinceMs }) => nowMs - sinceMs >= jobGraceMs);
+  if (stuck.length > 0)
+    yield {
+      ...warning,
+      code: "job-failing",
+      sinceMs: Math.min(...stuck.map(({ sinceMs }) => sinceMs)),
+      values: { node, jobs: stuck.map(({ name, remote }) => (remote === undefined ? name : `${name} (${remote})`)) },
+      steps: [{ ...step("list-jobs"), command: "deposito status --jobs" }],
+    };
+}
+
+function step(code: string) {
+  return { code, values: {}, reversible: true };
+}

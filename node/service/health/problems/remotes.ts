@@ -1,0 +1,68 @@
+/** The problems of remotes and of their metadata backups. */
+
+import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
+import { type Finding, problemSource, type Step } from "./types.ts";
+
+const codes = [
+  "remote-failing",
+  "remote-unknown",
+  "remote-damaged",
+  "remote-backup-failing",
+  "remote-backup-late",
+  "remote-contested",
+  "remote-unknown-content",
+  "remote-backlog",
+] as const;
+
+export const remoteProblems = problemSource(codes, ({ remotes }) => remotes.flatMap((each) => [...problemsOf(each)]));
+
+const repairs = { unreachable: "reach-remote", refused: "renew-remote-key", full: "free-remote-space" } as const;
+
+function* problemsOf(status: RemoteStatus): Generator<Finding<(typeof codes)[number]>> {
+  const { record, condition: state, lastError, damagedFiles, backlog } = status;
+  const { name: remote, unknown, contestedAt } = record;
+  const warning = { severity: "warning", subject: remote, values: { remote }, steps: [], forClients: true } as const;
+  const info = { ...warning, severity: "info" } as const;
+  const run = (code: string, words: string): Step => ({
+    code,
+    values: {},
+    command: `deposito remote ${words}`,
+    reversible: true,
+  });
+  const takeOver = { ...run("take-over-remote", `set ${remote} --take-over`), reversible: false };
+  // These commands would only fail while the remote does.
+  const ifUp = (step: Step) => (state === "up" ? [step] : []);
+  if (state === "unknown") yield { ...warning, code: "remote-unknown" };
+  else if (state !== "up")
+    yield {
+      ...warning,
+      code: "remote-failing",
+      values: { remote, state, ...(lastError && { error: lastError.message }) },
+      steps: [state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true }],
+      // The error may contain the remote's address.
+      forClients: { values: { remote, state } },
+    };
+  if (damagedFiles > 0)
+    yield {
+      ...warning,
+      code: "remote-damaged",
+      values: { remote, files: damagedFiles },
+      steps: ifUp(run("verify-remote", `verify ${remote}`)),
+    };
+  if (status.isBackupOverdue)
+    yield {
+      ...warning,
+      code: isBackupUnfinished(status) ? "remote-backup-failing" : "remote-backup-late",
+      steps: ifUp(run("back-up-to-remote", `backup ${remote}`)),
+    };
+  if (contestedAt !== undefined) yield { ...info, code: "remote-contested", steps: ifUp(takeOver), forClients: false };
+  if (unknown !== undefined)
+    yield {
+      ...info,
+      code: "remote-unknown-content",
+      values: { remote, objects: unknown.objects, backups: unknown.backups },
+      steps: ifUp(run("preview-remote-prune", `prune ${remote} --dry-run`)),
+      forClients: false,
+    };
+  if (backlog.files > 0) yield { ...info, code: "remote-backlog", values: { remote, files: backlog.files } };
+}

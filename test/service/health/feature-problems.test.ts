@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { problemText, stepText } from "../../../client/display/problems/texts.ts";
+import { problemsJson } from "../../../node/api/http/routes/cluster/problems-json.ts";
+import { decodeStatus, encodeStatus, type NodeStatus } from "../../../node/peers/streams/node-status.ts";
+import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
+import type { Facts } from "../../../node/service/health/facts.ts";
+import { findProblems } from "../../../node/service/health/problems/table.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const cluster = await InProcessCluster.start({ nodes: 2 }, { after });
+const { service } = cluster.node(0);
+await service.webhooks.set({ name: "hook", url: "http://127.0.0.1/", clientId: cluster.client, limit: 10 });
+await service.refreshFacts();
+const [nowMs, minuteMs] = [1e12, 60_000];
+const healthy: Facts = { ...(await service.clusterStatus()), nowMs };
+
+/** The problems that `change` adds. Each must have its texts, and show clients nothing that is marked "secret". */
+function added(change: Partial<Facts>): string {
+  const before = findProblems(healthy).map(({ code }) => code);
+  const found = findProblems({ ...healthy, ...change }).filter(({ code }) => !before.includes(code));
+  for (const language of ["en", "pt"] as const)
+    for (const problem of found)
+      for (const text of [problemText(problem, language), ...problem.steps.map((step) => stepText(step, language))])
+        assert.doesNotMatch(text, /^\S*$|undefined/);
+  const dated = found.map((problem) => ({ ...problem, sinceMs: nowMs }));
+  assert.doesNotMatch(JSON.stringify(problemsJson(dated, false)), /secret|hook|set-aside/);
+  return found.map(({ severity, code }) => `${severity} ${code}`).join(", ");
+}
+
+test("Problems: what a node gossips of itself is listed while it matters", () => {
+  const cases: readonly (readonly [Partial<NodeStatus>, string])[] = [
+    [{ certificateEndsMs: nowMs + 2, certificateRenewByMs: nowMs + 1 }, ""],
+    [{ certificateEndsMs: nowMs + 2, certificateRenewByMs: nowMs }, "warning certificate-expiring"],
+    [
+      { certificateEndsMs: nowMs, certificateFailure: "secret" },
+      "critical certificate-expired, warning certificate-unusable",
+    ],
+    [{ providerFailure: { at: nowMs - 59 * minuteMs, message: "secret" } }, "warning sign-on-failing"],
+    [{ providerFailure: { at: nowMs - 60 * minuteMs, message: "secret" } }, ""],
+    [{ auditLoss: { at: 0, isFailing: true } }, "warning audit-log-failing"],
+    [{ auditLoss: { at: nowMs - 14 * minuteMs, isFailing: false } }, "warning audit-log-failing"],
+    [{ auditLoss: { at: nowMs - 15 * minuteMs, isFailing: false } }, ""],
+    [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 9 * minuteMs }] }, ""],
+    [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 10 * minuteMs }] }, "warning job-failing"],
+    [{ build: { version: "9.0.0", level: healthy.level + 1 } }, "info upgrade-pending"],
+    [{ setAside: { blobs: 0, bytes: 0 } }, ""],
+    [{ setAside: { blobs: 1, bytes: 2 }, rulesResumeAtMs: nowMs + 1 }, "info rules-paused, info blobs-set-aside"],
+  ];
+  const peer = healthy.nodes[1] ?? assert.fail("no peer");
+  for (const [report, expected] of cases) {
+    const status = decodeStatus(encodeStatus(nodeStatus(peer.member.id, { ...peer.status, wallMs: nowMs, ...report })));
+    assert.equal(added({ nodes: healthy.nodes.with(1, { ...peer, status }) }), expected);
+  }
+});
+
+test("Problems: a webhook's old error or an operator's pause is no warning, and a full backlog hides no cause", () => {
+  const lastError = { at: 1, message: "secret" };
+  for (const [change, expected] of [
+    [{ lastError, dropped: 5 }, ""],
+    [{ backlog: 1, lastError, lastDeliveryAt: 2 }, ""],
+    [{ backlog: 10, lastError }, "warning webhook-full, warning webhook-failing"],
+    [{ backlog: 6, oldestAgeMs: 61_000 }, "warning webhook-behind, info webhook-filling"],
+    [{ backlog: 1, lastError, oldestAgeMs: 61_000, pausedFor: "operator" }, "info webhook-paused"],
+    [{ pausedFor: "restored" }, "warning webhook-stopped"],
+  ] as const)
+    assert.equal(added({ webhooks: healthy.webhooks.map((webhook) => ({ ...webhook, ...change })) }), expected);
+});
+
+test("Problems: a remote's faults are warnings, and its backlog and foreign content are not", () => {
+  const none = { files: 0, bytes: 0 };
+  const recordWith = (more: object) =>
+    ({ name: "attic", state: "active", backups: [] as unknown, ...more }) as RemoteStatus["record"];
+  const remote: RemoteStatus = {
+    record: recordWith({}),
+    condition: "up",
+    lastError: undefined,
+    stored: none,
+    backlog: none,
+    damagedFiles: 0,
+    lastBackup: undefined,
+    isBackupOverdue: false,
+  };
+  const lastError = { at: 1, code: "remote-refused", message: "secret" };
+  const cases: readonly (readonly [Partial<RemoteStatus>, string])[] = [
+    [{ lastError }, ""],
+    [{ condition: "unknown" }, "warning remote-unknown"],
+    ...(["unreachable", "refused", "full", "foreign"] as const).map(
+      (condition) =>
+        [
+          { condition, lastError, isBackupOverdue: true },
+          "warning remote-failing, warning remote-backup-late",
+        ] as const,
+    ),
+    [{ isBackupOverdue: true, record: recordWith({ backups: [{ at: 1 }] }) }, "warning remote-backup-failing"],
+    [{ damagedFiles: 1, backlog: { files: 1, bytes: 1 } }, "warning remote-damaged, info remote-backlog"],
+    [
+      { record: recordWith({ contestedAt: 1, unknown: { objects: 1, backups: 0 } }) },
+      "info remote-contested, info remote-unknown-content",
+    ],
+  ];
+  for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
+});
