@@ -25,6 +25,8 @@ import {
   unsortedUploadsFolder,
   uploadName,
   uploadOutcomeOf,
+  uploadStartOf,
+  uploadTargetName,
   withUploadOutcome,
 } from "../../catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
@@ -35,7 +37,7 @@ import { type ObjectName, prefixOf } from "../folders/object-names.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 import type { Service } from "../service.ts";
-import type { RequestContext } from "../types.ts";
+import type { RequestContext, Retrieval } from "../types.ts";
 import type { UploadEntry, UploadListRequest, UploadPage } from "./list-uploads.ts";
 import { NoSuchUploadError } from "./no-such-upload.ts";
 
@@ -58,6 +60,12 @@ export interface Upload extends FileMetadata, ObjectName {
 
 /** An upload with the record of its file. */
 type StoredUpload = Upload & { readonly record: FileRecord };
+
+/** What it takes to list or abort an upload. */
+export interface UploadSummary extends Pick<StoredUpload, "record" | "startedAt" | "replicas"> {
+  /** Undefined if the file cannot be read, and an earlier release did not name the target in the record. */
+  readonly target: string | undefined;
+}
 
 /** The limit on a client's uploads below level 6, where each listing reads them all. */
 const maxUnsortedUploads = 10_000;
@@ -124,35 +132,55 @@ function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Up
   return replicas === total ? onNodes : replicas;
 }
 
-/** @throws {NoSuchUploadError} */
-async function readUpload({ service, context }: ClientUploads, ref: UploadRef): Promise<StoredUpload> {
-  const { id } = ref;
-  if (!isUploadId(id)) throw new NoSuchUploadError(id);
+/** Returns undefined if there is no such upload. */
+async function findUploadFile({ service, context }: ClientUploads, ref: UploadRef): Promise<Retrieval | undefined> {
+  if (!isUploadId(ref.id)) return undefined;
   try {
-    const retrieval = await service.retrieve(context.grant, uploadName(ref));
-    const range = { start: 0, end: retrieval.record.blob.sizeBytes };
-    const cached = retrieval.readCached(range);
-    const chunks = cached === undefined ? [] : [cached];
-    if (cached === undefined)
-      for await (const chunk of retrieval.read(range, new AbortController().signal)) chunks.push(Buffer.from(chunk));
-    return { ...(JSON.parse(Buffer.concat(chunks).toString("utf8")) as Upload), record: retrieval.record };
+    return await service.retrieve(context.grant, uploadName(ref));
   } catch (error) {
-    if (hasCode(error, "file-not-found")) throw new NoSuchUploadError(id);
+    if (hasCode(error, "file-not-found")) return undefined;
     throw error;
   }
 }
 
-/** Returns the upload `id`, which must belong to the requested object. @throws {NoSuchUploadError} */
+/** Returns undefined if the bytes are lost. @throws {DepositoError} `not-enough-nodes` */
+async function readUpload(file: Retrieval): Promise<StoredUpload | undefined> {
+  try {
+    const range = { start: 0, end: file.record.blob.sizeBytes };
+    const cached = file.readCached(range);
+    const chunks = cached === undefined ? [] : [cached];
+    if (cached === undefined)
+      for await (const chunk of file.read(range, new AbortController().signal)) chunks.push(Buffer.from(chunk));
+    return { ...(JSON.parse(Buffer.concat(chunks).toString("utf8")) as Upload), record: file.record };
+  } catch (error) {
+    if (hasCode(error, "file-lost")) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns the upload `id`, which must belong to the requested object.
+ * @throws {NoSuchUploadError} also if the upload's file is lost, so that the program starts a new upload
+ */
 export async function readUploadOf(uploads: ClientUploads, object: ObjectName, id: string): Promise<StoredUpload> {
-  const upload = await readUpload(uploads, { id, target: fullNameOf(object) });
-  if (fullNameOf(upload) === fullNameOf(object)) return upload;
+  const file = await findUploadFile(uploads, { id, target: fullNameOf(object) });
+  const upload = file && (await readUpload(file));
+  if (upload !== undefined && fullNameOf(upload) === fullNameOf(object)) return upload;
+  throw new NoSuchUploadError(id);
+}
+
+/** If the upload's target is unknown, its id alone identifies it. @throws {NoSuchUploadError} */
+async function recordToAbort(uploads: ClientUploads, object: ObjectName, id: string): Promise<FileRecord> {
+  const target = fullNameOf(object);
+  const upload = await findUpload(uploads, { id, target });
+  if (upload !== undefined && (upload.target ?? target) === target) return upload.record;
   throw new NoSuchUploadError(id);
 }
 
 /** Aborts the upload and deletes it. @throws {NoSuchUploadError} also if it has been completed */
 export async function abortAndRemove(uploads: ClientUploads, object: ObjectName, id: string): Promise<void> {
   const { service, context } = uploads;
-  let { record } = await readUploadOf(uploads, object, id);
+  let record = await recordToAbort(uploads, object, id);
   while (uploadOutcomeOf(record) === undefined)
     try {
       record = await service.edit({
@@ -163,7 +191,7 @@ export async function abortAndRemove(uploads: ClientUploads, object: ObjectName,
       });
     } catch (error) {
       if (!hasCode(error, "precondition-failed") && !hasCode(error, "file-not-found")) throw error;
-      ({ record } = await readUploadOf(uploads, object, id));
+      record = await recordToAbort(uploads, object, id);
     }
   await removeUpload(uploads, record.name);
   if (uploadOutcomeOf(record) === "completed") throw new NoSuchUploadError(id);
@@ -182,22 +210,26 @@ export function pageOfUploads(
   uploads: ClientUploads,
   request: Pick<UploadListRequest, "prefix" | "delimiter" | "after" | "limit">,
 ): Promise<UploadPage> {
-  const readTarget = async (id: string) => {
-    const upload = await findUpload(uploads, { id, target: "" });
-    return upload && fullNameOf(upload);
-  };
+  const readTarget = async (id: string) => (await findUpload(uploads, { id, target: "" }))?.target;
   const { grant, isAborted } = uploads.context;
   return uploads.service.multipart.list({ ...request, grant, readTarget, ...(isAborted && { isAborted }) });
 }
 
-/** Returns undefined if the upload has been removed. */
-export async function findUpload(uploads: ClientUploads, ref: UploadRef): Promise<Upload | undefined> {
+/**
+ * Returns undefined if the upload has been removed. If its file cannot be read, the record describes it. For example, a
+ * restored catalog has uploads that ended after the backup, and whose bytes were deleted then.
+ */
+export async function findUpload(uploads: ClientUploads, ref: UploadRef): Promise<UploadSummary | undefined> {
+  const file = await findUploadFile(uploads, ref);
+  if (file === undefined) return undefined;
   try {
-    return await readUpload(uploads, ref);
+    const upload = await readUpload(file);
+    if (upload !== undefined) return { ...upload, target: fullNameOf(upload) };
   } catch (error) {
-    if (error instanceof NoSuchUploadError) return undefined;
-    throw error;
+    if (!hasCode(error, "not-enough-nodes")) throw error;
   }
+  const { record } = file;
+  return { record, target: uploadTargetName(record) || undefined, startedAt: uploadStartOf(record) };
 }
 
 /** Deletes the key's uploads to a bucket. */

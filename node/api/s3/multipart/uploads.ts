@@ -19,6 +19,7 @@ import {
   newUploadId,
   pageOfUploads,
   type Upload,
+  type UploadSummary,
   writeUpload,
 } from "../../../service/multipart/upload-store.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
@@ -171,7 +172,7 @@ function resolvePrefix(options: S3Options, exchange: S3Exchange, prefix: string)
 function describeUpload(
   { defaultReplicas }: S3Options,
   { grant }: S3Exchange,
-  { startedAt, replicas }: Upload,
+  { startedAt, replicas }: UploadSummary,
 ): XmlFields {
   return {
     ...(grant.anonymous === undefined && { Initiator: ownerOf(grant), Owner: ownerOf(grant) }),
