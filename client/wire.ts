@@ -125,10 +125,14 @@ const placedReplica = z.object({
 const unsafeStates = ["short", "at-risk", "unreachable", "lost"] as const;
 const fileState = z.enum(["safe", ...unsafeStates]).meta({
   description:
-    "The file's health. `safe`: the requested number of replicas is readable, on as many machines as possible; `short`: more than one is readable, but too few or on too few machines; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica that it can read",
+    "The file's health. `safe`: the requested number of replicas is readable, on as many machines as possible; `short`: more than one is readable, but too few or on too few machines; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica that it can read. A file that is `undecryptable` is `unreachable` or `lost` too",
 });
 const colocated = z.boolean().optional().meta({
   description: "True if the file is `short` only because replicas share a machine while another machine has none",
+});
+const undecryptable = z.boolean().optional().meta({
+  description:
+    "True if no running node has the file's encryption key. The file is then `unreachable`, or `lost` once the operator has started over with another key. Its replicas are kept and repaired",
 });
 const remedy = z.enum(["wait", "add-node", "return-node", "deposit"]).meta({
   description:
@@ -210,6 +214,7 @@ const recordFields = {
   lockedUntil: lockedUntil.optional(),
   state: fileState,
   colocated,
+  undecryptable,
   remedy: remedy.optional(),
   placement: z.array(placedReplica),
 };
@@ -540,6 +545,7 @@ const unsafeFile = z.object({
   replicas: recordFields.replicas,
   state: fileState,
   colocated,
+  undecryptable,
   remedy: remedy.optional(),
   placement: recordFields.placement,
 });
@@ -731,9 +737,12 @@ export const clusterStatus = z
       }),
       colocated: nonNegativeInt.optional().meta({ description: "The subset of `short` that only lacks machines" }),
       atRisk: nonNegativeInt.meta({ description: "Files with a replica count above 1 and only one readable replica" }),
-      unreadable: nonNegativeInt.meta({ description: "Files with no readable replica" }),
+      unreadable: nonNegativeInt.meta({
+        description: "Files with no readable replica, or that no running node can decrypt",
+      }),
       lost: nonNegativeInt.meta({
-        description: "The subset of `unreadable` that has no replica that any node can read",
+        description:
+          "The subset of `unreadable` that has no replica that any node can read, or whose encryption key was given up",
       }),
       isExact: z.boolean().meta({
         description:

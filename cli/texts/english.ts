@@ -80,6 +80,7 @@ export const english = {
     "add-node": "too few nodes can take replicas: add a node, free some space, or lower the replica count",
     "return-node":
       "start the nodes that are down; deposito status shows them. If all have new addresses, run deposito invite DIR --moved",
+    "return-key": "no running node has the encryption key; deposito status shows what to do",
     "return-remote": "a remote that holds a replica cannot be read; deposito status shows its last error",
     deposit:
       "no node can read the data: upload the file again with deposito put. If deposito status --jobs shows that a disk cannot be read, fix that first, and the file returns",

@@ -77,6 +77,7 @@ export const portuguese: Texts = {
       "não há nós suficientes para receber réplicas: adicione um nó, libere espaço ou reduza o número de réplicas",
     "return-node":
       "inicie os nós parados; deposito status mostra quais são. Se todos têm endereços novos, execute deposito invite DIR --moved",
+    "return-key": "nenhum nó em execução tem a chave de criptografia; deposito status mostra o que fazer",
     "return-remote": "um remoto que guarda uma réplica não pode ser lido; deposito status mostra seu último erro",
     deposit:
       "nenhum nó consegue ler os dados: envie o arquivo novamente com deposito put. Se deposito status --jobs mostrar que um disco não pode ser lido, corrija isso antes, e o arquivo volta",

@@ -11,14 +11,24 @@ import { setAsideLabels } from "./set-aside.ts";
 import { webhookLabels } from "./webhook-status.ts";
 
 /** The key of a file's label in `fileStates`. */
-export function fileLabelKey({ state, colocated }: Pick<FileRecordJson, "state" | "colocated">) {
+export function fileLabelKey({
+  state,
+  colocated,
+  undecryptable,
+}: Pick<FileRecordJson, "state" | "colocated" | "undecryptable">) {
+  if (undecryptable === true) return "undecryptable";
   return colocated === true ? "colocated" : state;
 }
 
-export type RemedyKey = NonNullable<FileRecordJson["remedy"]> | "return-remote";
+export type RemedyKey = NonNullable<FileRecordJson["remedy"]> | "return-remote" | "return-key";
 
-/** The key of a file's remedy in `remedies`. Released programs know no remedy for a remote, so the API has none. */
-export function remedyKey({ remedy, placement }: Pick<FileRecordJson, "remedy" | "placement">): RemedyKey | undefined {
+/** The key of a file's remedy in `remedies`. The API has none for a remote or a key, which released programs lack. */
+export function remedyKey({
+  remedy,
+  placement,
+  undecryptable,
+}: Pick<FileRecordJson, "remedy" | "placement" | "undecryptable">): RemedyKey | undefined {
+  if (undecryptable === true) return "return-key";
   const isRemoteAway = placement.some(({ remote, state }) => remote === true && state === "away");
   return remedy === "return-node" && isRemoteAway ? "return-remote" : remedy;
 }
@@ -35,6 +45,7 @@ export const stateLabels = {
       colocated: "replicas on the same machine",
       short: "short of replicas",
       "at-risk": "at risk with one replica",
+      undecryptable: "without its encryption key",
       unreachable: "unreachable",
       lost: "lost",
     },
@@ -67,6 +78,7 @@ export const stateLabels = {
       colocated: "com réplicas na mesma máquina",
       short: "com réplicas a menos",
       "at-risk": "em risco, com uma só réplica",
+      undecryptable: "sem a chave de criptografia",
       unreachable: "inacessível",
       lost: "perdido",
     },

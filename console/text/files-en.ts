@@ -51,6 +51,7 @@ export const filesEn = {
       "add-node": "Not enough nodes can accept replicas. Add a node, free up space, or lower the replica count.",
       "return-node":
         "The nodes with the other replicas are down. Those replicas will be available when the nodes are back.",
+      "return-key": "No running node has this file's encryption key. The Cluster page shows what to do.",
       "return-remote": "A remote that holds a replica cannot be read. The Cluster page shows its last error.",
       deposit: "All replicas are lost. Upload the file again.",
     },

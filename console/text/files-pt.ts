@@ -50,6 +50,8 @@ export const filesPt: FilesText = {
       "add-node":
         "Não há nós suficientes para receber réplicas. Adicione um nó, libere espaço ou reduza o número de réplicas.",
       "return-node": "Os nós com as outras réplicas estão fora do ar. Elas ficarão disponíveis quando os nós voltarem.",
+      "return-key":
+        "Nenhum nó em execução tem a chave de criptografia deste arquivo. A página do cluster mostra o que fazer.",
       "return-remote":
         "Um remoto que guarda uma réplica não pode ser lido. A página do cluster mostra seu último erro.",
       deposit: "Todas as réplicas foram perdidas. Envie o arquivo novamente.",

@@ -10,6 +10,7 @@ import { readAccessKey } from "../catalog/tables/access-keys.ts";
 import { readMeta } from "../catalog/tables/meta.ts";
 import { readFile, readVersionByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
+import { currentKeys } from "../maintenance/health/key-state.ts";
 import { currentRemotes } from "../maintenance/health/remote-state.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
 import { createReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
@@ -102,6 +103,7 @@ export function createService(node: ServiceOptions): RunningService {
     cluster: options.replication,
     isSilent: (node) => currentNodes(options).isSilent(node),
     remotes: () => currentRemotes(replication, gossip),
+    keys: () => currentKeys(replication, gossip),
     throttle: urgentThrottle,
   });
   const fetched = new FetchedFacts(options);

@@ -22,6 +22,8 @@ const placementSchema = z.object({
   cappedFrom: replicaCount.optional(),
   nodes: z.array(idSchema(parseNodeId)),
   remote: z.custom<RemoteReplica>().optional(),
+  keyId: z.string().optional(),
+  kind: z.enum(["current", "noncurrent", "upload"]).optional(),
   files: count,
   bytes: count,
 });
@@ -34,7 +36,7 @@ const countsSchema = z
     }),
     shards: z.record(z.string(), z.object({ files: count, bytes: count, smallFiles: count })),
     placements: z.object({
-      /** The digest of the catalog that was counted. */
+      /** The digest of the catalog that was counted, and how its files were grouped. */
       digest: z.string(),
       groups: z.array(placementSchema),
       /** Earlier releases did not save these. */

@@ -3,11 +3,12 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { OperatorClient } from "../../client/index.ts";
+import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
+import { versioning } from "../api/s3/support/buckets.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand, runDeposito } from "../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
@@ -97,6 +98,37 @@ test("Encryption key: a wrong or lost key is named and destroys nothing, and new
     assert.ok(!traces.includes(secret), String(secret));
 });
 
+test("Encryption key: a file without it is unreachable, lost after starting over, and safe when it returns", async (t) => {
+  const server = await InProcessServer.create(t);
+  const health = async () => {
+    const client = new DepositoClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
+    await server.until("the files are counted", async () => (await client.cluster()).files.isExact);
+    const { unreadable, lost } = (await client.cluster()).files;
+    const listed = await Array.fromAsync(client.list());
+    const unsafe = await Array.fromAsync(client.unsafeFiles());
+    assert.deepEqual(
+      unsafe.map(({ undecryptable }) => undecryptable),
+      Array(unreadable).fill(true),
+    );
+    return { states: listed.map(({ state }) => state).join(), unreadable, lost };
+  };
+  await server.start({ ...withKeys(oldKey), ...automatic });
+  for (const name of ["kept", "restored"]) await write(server, name);
+  await server.s3("PUT", "/files?versioning", { body: versioning("Enabled") });
+  assert.deepEqual(await health(), { states: "safe,safe", unreadable: 0, lost: 0 });
+
+  await server.start(withKeys(newKey));
+  assert.deepEqual(await health(), { states: "unreachable,unreachable", unreadable: 2, lost: 0 });
+  await operatorOf(server).startEncryptionOver();
+  assert.deepEqual(await health(), { states: "lost,lost", unreadable: 2, lost: 2 });
+
+  await server.start(withKeys(newKey));
+  await write(server, "restored");
+  assert.deepEqual(await health(), { states: "lost,safe", unreadable: 1, lost: 1 });
+  await server.start(withKeys(newKey, oldKey));
+  assert.deepEqual(await health(), { states: "safe,safe", unreadable: 0, lost: 0 });
+});
+
 test("Encryption key: a cluster in use gets it and changes it one machine at a time, and keeps serving", async (t) => {
   const { machines, launch } = await twoMachines(t, withKeys());
   const [one, other] = machines;
@@ -124,6 +156,9 @@ test("Encryption key: a cluster in use gets it and changes it one machine at a t
   await launch(other, withKeys(oldKey));
   await reports(one, /^\S+: this node has the wrong encryption key, old .*: restart it with new /);
   await write(one, "later");
+  const keyed = (await operatorOf(one).encryptionKeys()).nodes.filter(({ opens }) => opens).map(({ id }) => id);
+  const client = new DepositoClient({ endpoints: [one.apiUrl], clientId: root.id, secret: root.secret });
+  for (const viewer of [operatorOf(one), client]) assert.equal((await viewer.whatIf(keyed)).files.unreadable, 2);
   const probes = ({ apiUrl, s3Url }: InProcessServer) =>
     Promise.all([`${apiUrl}/readyz`, `${s3Url}/minio/health/ready`].map((url) => one.statusOf(url)));
   assert.deepEqual([await probes(one), await probes(other)].flat(), [200, 200, 503, 503]);

@@ -32,6 +32,11 @@ export function sizeOf({ blob }: Pick<FileRecord, "blob">): number {
   return contentOf(blob).sizeBytes;
 }
 
+/** The cluster's key that a reader needs. Undefined for a plain file, and for one under a customer's key. */
+export function clusterKeyIdOf({ seal }: { readonly seal?: Seal | undefined }): string | undefined {
+  return seal?.kind === "customer" ? undefined : seal?.keyId;
+}
+
 /** The id of a version's first blob, which identifies the version even after it has been encrypted. */
 export function firstBlobId({ blob }: Pick<FileRecord, "blob">): BlobId {
   return blob.plainId ?? blob.blobId;

@@ -10,6 +10,7 @@ import { uuidSizeBytes, uuidText } from "../codec/uuid-bytes.ts";
 import { fileAttributes, recordAttributes } from "../model/attributes.ts";
 import type { FileName } from "../model/names.ts";
 import type { RemoteReplica } from "../model/remote-types.ts";
+import { clusterKeyIdOf } from "../model/seal.ts";
 import {
   type Checksum,
   type CurrentPeriod,
@@ -250,8 +251,8 @@ export class ListedFile implements FileRecord {
   }
 
   /**
-   * Equal for files with the same replica count and `cappedFrom`, the same holders in the same order and state, and the
-   * same remote in the same state.
+   * Equal for files with the same replica count and `cappedFrom`, the same holders in the same order and state, the
+   * same remote in the same state, and the same encryption key of the cluster.
    */
   get placementKey(): string {
     const row = this.#row;
@@ -270,7 +271,8 @@ export class ListedFile implements FileRecord {
       const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;
       for (let at = from; at < to; at += 1) scratch[length++] = row[at] as number;
     }
-    return `${this.cappedFrom ?? ""} ${this.#optional(readRemoteKey) ?? ""} ${scratch.toString("latin1", 0, length)}`;
+    const holders = scratch.toString("latin1", 0, length);
+    return `${this.cappedFrom ?? ""} ${this.#optional(readRemoteKey) ?? ""} ${clusterKeyIdOf(this) ?? ""} ${holders}`;
   }
 
   /** Reads from the list of optional fields; undefined if there is none. */

@@ -1,6 +1,6 @@
 /**
- * Classifies a file's health by its readable replicas, and names the remedy. Everything that reports file health to a
- * person or a program uses this module.
+ * Classifies a file's health by its readable replicas and its key, and names the remedy. Everything that reports file
+ * health to a person or a program uses this module.
  *
  *   replicas readable now              condition      remedy
  *   as many as the replica count       safe
@@ -10,6 +10,9 @@
  *   none; an unreachable node has one  unreachable    return-node
  *   none that a node can read          lost           deposit
  *
+ * An encrypted file also needs a running node that opens its key. Without one the file is `key-away`, or `key-gone`
+ * once the operator has started over. The key may still return, so repair and deletion never look at a condition.
+ *
  * A file needs as many machines as it has replicas, or all machines that store replicas if those are fewer. A count
  * that was capped for lack of nodes is judged as raised from the moment that nodes join (`dueReplicaCount`).
  *
@@ -17,18 +20,24 @@
  * long as it is readable.
  */
 import type { NodeId } from "../../base/ids.ts";
+import { isUploadFile } from "../../catalog/model/multipart-names.ts";
+import { type FileName, originalName } from "../../catalog/model/names.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { hasRemoteReplica, intactLocation, nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
+import type { KeyView } from "./key-state.ts";
 import { countMachines, machineLayoutOf } from "./machine-layout.ts";
 import { isReadOnly, type RemoteView } from "./remote-state.ts";
 
-/** The states that the API reports. Released programs know no others, so a colocated file is `short`. */
+/** The states that the API reports. Released programs know no others, so `stateOfCondition` maps the rest. */
 export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
-export type FileCondition = FileState | "colocated";
+export type FileCondition = FileState | "colocated" | "key-away" | "key-gone";
+
+/** A current file, a noncurrent version, or a hidden file of a multipart upload. */
+export type FileKind = "current" | "noncurrent" | "upload";
 
 /**
  * What makes a file safe again:
@@ -52,6 +61,8 @@ export interface ClusterView {
   readonly isSilent: Gossip["isSilent"];
   /** Reads the catalog, so it is called only for a file that has a remote. */
   readonly remoteOf: (id: RemoteId) => RemoteView | undefined;
+  /** Reads the catalog, so it is called only for an encrypted file. */
+  readonly keyOf: (id: string) => KeyView | undefined;
 }
 
 /** The fields of a record that its health depends on. */
@@ -82,10 +93,42 @@ export function reachabilityOf(
 }
 
 export function stateOfCondition(condition: FileCondition): FileState {
+  if (condition === "key-gone") return "lost";
+  if (condition === "key-away") return "unreachable";
   return condition === "colocated" ? "short" : condition;
 }
 
+export function lacksKey(condition: FileCondition): boolean {
+  return condition === "key-away" || condition === "key-gone";
+}
+
+export function fileKindOf(name: FileName): FileKind {
+  if (isUploadFile(name)) return "upload";
+  return originalName(name) === undefined ? "current" : "noncurrent";
+}
+
+/**
+ * A leftover is reported apart from the lost files, because no deposit can replace it. It is a lost file of an
+ * unfinished upload, or a noncurrent version whose key was given up. Restoring a file from a backup leaves the latter.
+ */
+export function isLeftover(kind: FileKind, condition: FileCondition): boolean {
+  return kind === "upload" ? stateOfCondition(condition) === "lost" : kind === "noncurrent" && condition === "key-gone";
+}
+
+/** `key` is the cluster's key that the file is encrypted under, if any. */
 export function fileConditionOf(
+  file: FileReplicas,
+  reachability: (holder: HolderId) => Reachability,
+  members: readonly MemberRecord[],
+  key: KeyView | undefined,
+): FileCondition {
+  const condition = replicaConditionOf(file, reachability, members);
+  if (key === undefined || key.openedBy.length > 0 || condition === "lost") return condition;
+  return key.isGivenUp ? "key-gone" : "key-away";
+}
+
+/** The condition of the stored bytes, whether or not anybody can decrypt them. */
+export function replicaConditionOf(
   file: FileReplicas,
   reachability: (holder: HolderId) => Reachability,
   members: readonly MemberRecord[],
@@ -124,8 +167,10 @@ export function remedyOf(file: FileReplicas, condition: FileCondition, nodes: Cl
   switch (condition) {
     case "safe":
       return undefined;
+    case "key-gone":
     case "lost":
       return "deposit";
+    case "key-away":
     case "unreachable":
       return "return-node";
     case "colocated":

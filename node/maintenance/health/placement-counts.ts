@@ -6,6 +6,7 @@
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import { type LogIndex, writeSequence } from "../../base/ids.ts";
 import { allPartsPrefix, allUploadsPrefix } from "../../catalog/model/multipart-names.ts";
+import { clusterKeyIdOf } from "../../catalog/model/seal.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { digestHex } from "../../catalog/tables/digest.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
@@ -17,10 +18,16 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { Counts, SavedCounts } from "../../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
-import type { FileReplicas } from "./file-state.ts";
+import { type FileKind, type FileReplicas, fileKindOf } from "./file-state.ts";
 
-/** The number and size of the files that share a replica count, a set of present holders and the state on a remote. */
-export interface Placement extends FileReplicas {
+/** What a file's health, and how it is counted, depend on. */
+interface FileGroup extends FileReplicas {
+  readonly keyId?: string | undefined;
+  readonly kind: FileKind;
+}
+
+/** The number and size of the files of one group. */
+export interface Placement extends FileGroup {
   readonly files: number;
   readonly bytes: number;
 }
@@ -67,12 +74,12 @@ export class PlacementCounts {
     this.#options = options;
     counts?.provide("placements", () => this.#countsToSave());
     const saved = counts?.previous.placements;
-    if (saved?.uploads === undefined || saved.digest !== digestHex(readMeta(cluster.catalog).digest)) return;
-    for (const { nodes, files, bytes, replicas, cappedFrom, remote } of saved.groups) {
+    if (saved?.uploads === undefined || saved.digest !== this.#digest()) return;
+    for (const { nodes, files, bytes, kind = "current", ...group } of saved.groups) {
       const holders = nodes.map(
         (node) => ({ node, state: "present", writeSequence: writeSequence(0), yielding: false }) as const,
       );
-      Object.assign(this.#counterFor({ replicas, cappedFrom, holders, remote }), { files, bytes });
+      Object.assign(this.#counterFor({ ...group, kind, holders }), { files, bytes });
     }
     this.#uploads = { ...saved.uploads };
     cluster.files.watchAll((rows) => this.#applyChanges(rows));
@@ -125,11 +132,14 @@ export class PlacementCounts {
     this.#isComplete = true;
   }
 
+  /** Earlier releases group without keys and kinds. The suffix makes a node count again after a change of release. */
+  #digest(): string {
+    return `${digestHex(readMeta(this.#options.cluster.catalog).digest)} by key and kind`;
+  }
+
   #countsToSave(): Counts["placements"] {
     const groups = this.all?.map(({ holders, ...group }) => ({ ...group, nodes: holders.map(({ node }) => node) }));
-    return (
-      groups && { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups, uploads: this.uploads }
-    );
+    return groups && { digest: this.#digest(), groups, uploads: this.#uploads };
   }
 
   #applyChanges(rows: readonly ChangedRow[]): void {
@@ -142,11 +152,14 @@ export class PlacementCounts {
   #add(row: Row, files: 1 | -1): void {
     const { clientId, name } = parseFileKey(row.key);
     const file = asListed(listedFile(clientId, row, name));
-    const { placementKey } = file;
+    const kind = fileKindOf(name);
+    const placementKey = kind + file.placementKey;
     let counter = this.#byKey.get(placementKey);
     if (counter === undefined) {
       if (this.#byKey.size === maxCachedKeys) this.#byKey.clear();
-      this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
+      const { replicas, cappedFrom, holders, remote } = file;
+      counter = this.#counterFor({ replicas, cappedFrom, holders, remote, keyId: clusterKeyIdOf(file), kind });
+      this.#byKey.set(placementKey, counter);
     }
     counter.files += files;
     const { sizeBytes } = file.seal ?? file;
@@ -157,11 +170,12 @@ export class PlacementCounts {
     this.#uploads.bytes += files * sizeBytes;
   }
 
-  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas): PlacementCounter {
+  #counterFor(group: FileGroup): PlacementCounter {
+    const { replicas, cappedFrom, holders, remote, keyId, kind } = group;
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
-    const text = `${replicas} ${cappedFrom} ${nodes.join()} ${remote?.id} ${remote?.state} ${intactLocation({ remote }) !== undefined}`;
-    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, remote, files: 0, bytes: 0 };
+    const text = `${kind} ${keyId} ${replicas} ${cappedFrom} ${nodes.join()} ${remote?.id} ${remote?.state} ${intactLocation({ remote }) !== undefined}`;
+    const counter = this.#counters.get(text) ?? { ...group, holders: present, files: 0, bytes: 0 };
     this.#counters.set(text, counter);
     return counter;
   }

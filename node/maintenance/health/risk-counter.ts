@@ -7,18 +7,19 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Job, Jobs } from "../../base/flow/job.ts";
-import type { MemberRecord } from "../../catalog/model/types.ts";
 import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import {
   type FileCondition,
   fileConditionOf,
   type HolderId,
+  isLeftover,
   presentHolders,
   type Reachability,
   reachabilityOf,
   reachabilityOfRemote,
 } from "./file-state.ts";
+import { type KeyView, keysWithout } from "./key-state.ts";
 import { machineLayoutOf } from "./machine-layout.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions, type UploadCounts } from "./placement-counts.ts";
 import type { RemoteView } from "./remote-state.ts";
@@ -31,10 +32,20 @@ export interface FilesAtRisk {
   readonly colocated: number;
   /** Files that should have several replicas and have exactly one reachable. */
   readonly atRisk: number;
-  /** Files with no reachable replica. */
+  /** Files with no reachable replica, or that no running node can decrypt. */
   readonly unreadable: number;
-  /** Unreadable files of which no node is known to have a replica. */
+  /** Unreadable files of which no node is known to have a replica, or whose key was given up. */
   readonly lost: number;
+}
+
+/** What cannot be read for other reasons than the replicas of a file. */
+export interface UnreadableCounts {
+  /** The files in the condition `key-away`, and in `key-gone`. `FilesAtRisk` includes both. */
+  readonly keyAway: number;
+  readonly keyGone: number;
+  /** The leftovers (`isLeftover`), which `FilesAtRisk` omits. */
+  readonly versions: number;
+  readonly uploadFiles: number;
 }
 
 /** Files, and the sum of their sizes. */
@@ -47,6 +58,7 @@ export interface RiskCounterOptions extends PlacementCountsOptions {
   readonly cluster: PlacementCountsOptions["cluster"] & Pick<Replication, "members" | "totals">;
   readonly isSilent: Gossip["isSilent"];
   readonly remotes: () => readonly RemoteView[];
+  readonly keys: () => readonly KeyView[];
   readonly clock: Clock;
   readonly jobs: Jobs;
 }
@@ -79,24 +91,42 @@ export class RiskCounter {
     const unreachable = this.#unreachableHolders();
     const toRaise = countFilesToRaise(totals, members);
     const hasRemotes = this.#options.remotes().length > 0;
+    // The totals know neither the key of a file, nor whether a lost file belongs to an upload.
+    const isAllReadable = totals.none === 0 && this.#options.keys().every(({ openedBy }) => openedBy.length > 0);
     const doTotalsSuffice =
-      !hasRemotes && unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && toRaise === 0;
+      isAllReadable &&
+      !hasRemotes &&
+      unreachable.size === 0 &&
+      !machineLayoutOf(members).allowsColocation &&
+      toRaise === 0;
     const placements = doTotalsSuffice ? undefined : this.#placements.all;
-    if (placements !== undefined) return { ...countAtRisk(unreachable, placements, members), isExact: true };
+    if (placements !== undefined) return { ...countAtRisk(this.#judge(placements)), isExact: true };
     const { single, none } = totals;
     const short = Math.max(totals.short, toRaise);
     return { short, colocated: 0, atRisk: single, unreadable: none, lost: none, isExact: doTotalsSuffice };
   }
 
+  /** All 0 until the initial count has finished. */
+  unreadable(): UnreadableCounts {
+    const counts = { keyAway: 0, keyGone: 0, versions: 0, uploadFiles: 0 };
+    for (const { kind, condition, files } of this.#judge(this.#placements.all ?? [])) {
+      if (isLeftover(kind, condition)) counts[kind === "upload" ? "uploadFiles" : "versions"] += files;
+      else if (condition === "key-away") counts.keyAway += files;
+      else if (condition === "key-gone") counts.keyGone += files;
+    }
+    return counts;
+  }
+
   /**
-   * For each failure domain, the files that have a replica in it and no readable replica outside it. Domains without
-   * such files are omitted. Undefined until the initial count has finished.
+   * For each failure domain, the files that have a replica in it and no readable replica outside it, or that only its
+   * nodes can decrypt. Domains without such files are omitted. Undefined until the initial count has finished.
    */
   filesAtStake(domainOf: (holder: HolderId) => string): ReadonlyMap<string, FilesAtStake> | undefined {
     this.#startCounting();
     const placements = this.#placements.all;
     if (placements === undefined) return undefined;
     const unreachable = this.#unreachableHolders();
+    const keys = this.#options.keys();
     const byDomain = new Map<string, FilesAtStake>();
     for (const { files, bytes, ...placement } of placements) {
       const holders = presentHolders(placement);
@@ -104,7 +134,11 @@ export class RiskCounter {
       const candidates =
         readable.length > 0 ? readable : holders.filter((holder) => unreachable.get(holder) !== "gone");
       const domains = new Set(candidates.map(domainOf));
-      if (readable.length > 0 && domains.size > 1) continue;
+      if (readable.length > 0 && domains.size > 1) domains.clear();
+      const [withKey, ...othersWithKey] = new Set(
+        keys.find(({ id }) => id === placement.keyId)?.openedBy.map(domainOf),
+      );
+      if (candidates.length > 0 && withKey !== undefined && othersWithKey.length === 0) domains.add(withKey);
       for (const domain of domains) {
         const sum = byDomain.get(domain) ?? { files: 0, bytes: 0 };
         byDomain.set(domain, { files: sum.files + files, bytes: sum.bytes + bytes });
@@ -129,11 +163,7 @@ export class RiskCounter {
         "no-quorum",
         "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
       );
-    const unreachable = new Map([
-      ...[...holders].map((holder) => [holder, "away"] as const),
-      ...this.#unreachableHolders(),
-    ]);
-    return countAtRisk(unreachable, placements, this.#options.cluster.members());
+    return countAtRisk(this.#judge(placements, holders));
   }
 
   /** Resolves once the initial count has finished, or after `firstCountTimeoutMs`. */
@@ -148,6 +178,19 @@ export class RiskCounter {
   /** Resolves when counting has stopped. */
   close(): Promise<void> {
     return this.#job.close();
+  }
+
+  /** The condition of each placement if `down` were unreachable too. */
+  #judge(placements: readonly Placement[], down: ReadonlySet<HolderId> = new Set()): readonly JudgedFiles[] {
+    const members = this.#options.cluster.members();
+    const keys = keysWithout(this.#options.keys(), down);
+    const unreachable = this.#unreachableHolders();
+    const reachability = (holder: HolderId) => unreachable.get(holder) ?? (down.has(holder) ? "away" : "here");
+    return placements.map((placement) => {
+      const { kind, files, keyId } = placement;
+      const key = keys.find(({ id }) => id === keyId);
+      return { kind, files, condition: fileConditionOf(placement, reachability, members, key) };
+    });
   }
 
   /** The nodes that hold replicas and are not reachable now, and the remotes that are not. */
@@ -168,15 +211,14 @@ export class RiskCounter {
   }
 }
 
-function countAtRisk(
-  unreachable: ReadonlyMap<HolderId, Reachability>,
-  placements: readonly Placement[],
-  members: readonly MemberRecord[],
-): FilesAtRisk {
-  const reachability = (holder: HolderId) => unreachable.get(holder) ?? "here";
+interface JudgedFiles extends Pick<Placement, "kind" | "files"> {
+  readonly condition: FileCondition;
+}
+
+function countAtRisk(judged: readonly JudgedFiles[]): FilesAtRisk {
   let total = noFilesAtRisk;
-  for (const placement of placements)
-    total = addRisk(total, riskByCondition[fileConditionOf(placement, reachability, members)], placement.files);
+  for (const { kind, condition, files } of judged)
+    if (!isLeftover(kind, condition)) total = addRisk(total, riskByCondition[condition], files);
   return total;
 }
 
@@ -188,6 +230,8 @@ export const riskByCondition: Readonly<Record<FileCondition, FilesAtRisk>> = {
   "at-risk": { ...noFilesAtRisk, short: 1, atRisk: 1 },
   unreachable: { ...noFilesAtRisk, short: 1, unreadable: 1 },
   lost: { ...noFilesAtRisk, short: 1, unreadable: 1, lost: 1 },
+  "key-away": { ...noFilesAtRisk, short: 1, unreadable: 1 },
+  "key-gone": { ...noFilesAtRisk, short: 1, unreadable: 1, lost: 1 },
 };
 
 export function addRisk(one: FilesAtRisk, other: FilesAtRisk, times: number): FilesAtRisk {

@@ -21,6 +21,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Keyring } from "../../encryption/cluster-keys.ts";
 import { FileKey, keyBytes } from "../../encryption/file-key.ts";
 import { labelText, type OperatorKey } from "../../encryption/operator-key.ts";
+import { opensKey } from "../../maintenance/health/key-state.ts";
 import type { ServiceOptions } from "../options.ts";
 import { proposeOnce } from "../request/propose-once.ts";
 
@@ -142,11 +143,11 @@ export async function adoptOperatorKey(options: AdoptionOptions): Promise<void> 
 }
 
 export function nodeKeys({ replication, gossip }: Options): readonly NodeKeys[] {
-  const wraps = readClusterKeys(replication.catalog).keys.at(-1)?.wraps ?? [];
+  const current = readClusterKeys(replication.catalog).keys.at(-1);
   return stayingMembers(replication.members()).map(({ id }) => {
     const report = gossip.of(id);
     const keys = report?.status.encryptionKeys ?? [];
-    const opens = keys.some(({ fingerprint }) => wraps.some((wrap) => wrap.fingerprint === fingerprint));
+    const opens = current !== undefined && opensKey(keys, current);
     return { id, isUp: report?.alive === true, keys, opens };
   });
 }

@@ -6,19 +6,24 @@
 import type { NodeId } from "../../base/ids.ts";
 import { uuidSizeBytes, uuidToBytes } from "../../catalog/codec/uuid-bytes.ts";
 import type { RemoteReplica } from "../../catalog/model/remote-types.ts";
+import { clusterKeyIdOf } from "../../catalog/model/seal.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import {
   type ClusterView,
+  type FileCondition,
   type FileReplicas,
   type FileState,
   fileConditionOf,
   type HolderId,
+  lacksKey,
   type Reachability,
   reachabilityOfHolder,
   remedyOf,
+  replicaConditionOf,
   stateOfCondition,
 } from "../../maintenance/health/file-state.ts";
+import { currentKeys, type KeyView } from "../../maintenance/health/key-state.ts";
 import { currentRemotes } from "../../maintenance/health/remote-state.ts";
 import { verifiedAt } from "../../maintenance/scrub-progress.ts";
 import type { ScrubProgress } from "../../storage/types.ts";
@@ -35,12 +40,24 @@ export function currentNodes({ replication, gossip }: HealthOptions): ClusterVie
     // After a catalog restore, a node's replicas are also unknown until its disk has been compared with the catalog.
     isSilent: (node) => gossip.isSilent(node) || gossip.of(node)?.status.isCompared === false,
     remoteOf: (id) => currentRemotes(replication, gossip).find(({ record }) => record.id === id),
+    keyOf: (id) => currentKeys(replication, gossip).find((key) => key.id === id),
   };
 }
 
-export function currentFileState(options: HealthOptions, file: FileReplicas): FileState {
+export function currentCondition(options: HealthOptions, file: PlacedFile): FileCondition {
   const nodes = currentNodes(options);
-  return stateOfCondition(fileConditionOf(file, (holder) => reachabilityOfHolder(nodes, holder), nodes.members));
+  return fileConditionOf(file, (holder) => reachabilityOfHolder(nodes, holder), nodes.members, keyOfFile(nodes, file));
+}
+
+function keyOfFile({ keyOf }: ClusterView, { blob }: PlacedFile): KeyView | undefined {
+  const id = clusterKeyIdOf(blob);
+  return id === undefined ? undefined : keyOf(id);
+}
+
+/** The state of the stored bytes, whether or not anybody can decrypt them. */
+export function currentReplicaState(options: HealthOptions, file: FileReplicas): FileState {
+  const nodes = currentNodes(options);
+  return stateOfCondition(replicaConditionOf(file, (holder) => reachabilityOfHolder(nodes, holder), nodes.members));
 }
 
 type PlacedFile = FileReplicas & Pick<FileRecord, "blob" | "createdAt">;
@@ -55,15 +72,16 @@ export function currentHealthView(options: HealthOptions): HealthView {
   return healthViewOf(currentNodes(options));
 }
 
-export function healthViewOf({ members, gossipOf, isSilent, remoteOf }: ClusterView): HealthView {
+export function healthViewOf({ members, gossipOf, isSilent, remoteOf, keyOf }: ClusterView): HealthView {
   const ofMembers = (node: NodeId) => (members.some(({ id }) => id === node) ? gossipOf(node) : undefined);
   const nodes: ClusterView = {
     members,
-    gossipOf: memoizeByHolder(ofMembers),
-    isSilent: memoizeByHolder(isSilent),
-    remoteOf: memoizeByHolder(remoteOf),
+    gossipOf: memoizeById(ofMembers),
+    isSilent: memoizeById(isSilent),
+    remoteOf: memoizeById(remoteOf),
+    keyOf: memoizeById(keyOf),
   };
-  const reach = memoizeByHolder((holder: HolderId) => reachabilityOfHolder(nodes, holder));
+  const reach = memoizeById((holder: HolderId) => reachabilityOfHolder(nodes, holder));
   let scrubGroups: ScrubGroups | undefined;
   return {
     of: (file) => computeHealth(nodes, reach, file),
@@ -79,7 +97,7 @@ function computeHealth(nodes: ClusterView, reach: (holder: HolderId) => Reachabi
   const { replicas, cappedFrom, holders, remote, createdAt } = file;
   const { blobId } = file.blob;
   const counted = { replicas, cappedFrom, holders, remote };
-  const condition = fileConditionOf(counted, reach, nodes.members);
+  const condition = fileConditionOf(counted, reach, nodes.members, keyOfFile(nodes, file));
   const placement = holders.map((holder): ReplicaHealth => {
     const { node } = holder;
     if (holder.state === "missing")
@@ -94,6 +112,7 @@ function computeHealth(nodes: ClusterView, reach: (holder: HolderId) => Reachabi
   return {
     state: stateOfCondition(condition),
     ...(condition === "colocated" && { isColocated: true }),
+    ...(lacksKey(condition) && { isUndecryptable: true }),
     remedy,
     placement,
   };
@@ -107,11 +126,11 @@ function remoteHealth(nodes: ClusterView, reachability: Reachability, replica: R
   return { ...holder, state: reachability === "here" ? "present" : "away" };
 }
 
-function memoizeByHolder<Id extends HolderId, T>(compute: (holder: Id) => T): (holder: Id) => T {
+function memoizeById<Id, T>(compute: (id: Id) => T): (id: Id) => T {
   const cache = new Map<Id, T>();
-  return (holder) => {
-    if (!cache.has(holder)) cache.set(holder, compute(holder));
-    return cache.get(holder) as T;
+  return (id) => {
+    if (!cache.has(id)) cache.set(id, compute(id));
+    return cache.get(id) as T;
   };
 }
 

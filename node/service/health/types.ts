@@ -21,6 +21,8 @@ export interface FileHealth {
   readonly state: FileState;
   /** Set if the file is `short` only because its replicas are on too few machines. */
   readonly isColocated?: true;
+  /** Set if the file is `unreachable` or `lost` because no running node has its encryption key. */
+  readonly isUndecryptable?: true;
   /** Undefined if no action is needed. */
   readonly remedy: Remedy | undefined;
   /** One entry per holder, in the record's order; a remote comes last. */

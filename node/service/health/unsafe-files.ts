@@ -11,7 +11,13 @@ import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { allFilesRange, blobRange, fileKey, fileRange, parseBlobKey, parseFileKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { blobOfRow, fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
-import { type ClusterView, remedyForCount } from "../../maintenance/health/file-state.ts";
+import {
+  type ClusterView,
+  fileKindOf,
+  isLeftover,
+  remedyForCount,
+  stateOfCondition,
+} from "../../maintenance/health/file-state.ts";
 import type { FilesAtRisk, RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { ThrottledCatalog } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -24,7 +30,7 @@ import type {
   UnsafeFilesRequest,
   UnsafePage,
 } from "../types.ts";
-import { currentFileState, currentNodes, healthOf } from "./file-health.ts";
+import { currentCondition, currentNodes, currentReplicaState, healthOf } from "./file-health.ts";
 
 export type UnsafeFilesOptions = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
 
@@ -56,7 +62,9 @@ export async function unsafeFiles(
       : fileRange(grant.clientId, scope.prefix, after?.name);
   const inspect = (row: Row): UnsafeFile | undefined => {
     const record = fileOfRow(row);
-    const state = currentFileState(options, record);
+    const condition = currentCondition(options, record);
+    if (isLeftover(fileKindOf(record.name), condition)) return undefined;
+    const state = stateOfCondition(condition);
     if (state === "safe" || (wanted !== undefined && state !== wanted)) return undefined;
     return { record, ...healthOf(options, record) };
   };
@@ -89,7 +97,8 @@ export async function heldFiles(options: UnsafeFilesOptions, request: HeldFilesR
     const record = readFile(catalog, clientId, name);
     if (record?.blob.blobId !== blob.blobId || !record.holders.some((holder) => holder.node === node)) return undefined;
     const health = healthOf(options, record);
-    const remedy = health.state === "unreachable" ? health.remedy : remedyForCount(record, nodesWithout(node, options));
+    const isUnreachable = currentReplicaState(options, record) === "unreachable";
+    const remedy = isUnreachable ? "return-node" : remedyForCount(record, nodesWithout(node, options));
     return remedy === "wait" ? undefined : { record, ...health, remedy };
   };
   return await collectPage(options, blobRange(after), request, inspect, parseBlobKey);

@@ -39,7 +39,7 @@ export async function verify(
   for (let record = requested; ; ) {
     const { health: holderHealth, damagedOn, damagedIn } = await readReplicas(options, localReplicas, record, signal);
     const health =
-      holderHealth.state === "lost"
+      holderHealth.state === "lost" && holderHealth.isUndecryptable !== true
         ? await probeOtherNodes(options, localReplicas, record, holderHealth, signal)
         : holderHealth;
     if (damagedOn.length === 0 && damagedIn === undefined) return { record, health };

@@ -8,6 +8,7 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
+import { clusterKeyIdOf } from "../../catalog/model/seal.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
@@ -18,6 +19,7 @@ import {
   type Reachability,
   reachabilityOfHolder,
 } from "../../maintenance/health/file-state.ts";
+import { currentKeys, keysWithout } from "../../maintenance/health/key-state.ts";
 import {
   addRisk,
   type FilesAtRisk,
@@ -83,6 +85,7 @@ async function clientFiles(
     const now = reachabilityOfHolder(nodes, id);
     reach.set(id, now === "here" && off.has(id) ? "away" : now);
   }
+  const keys = keysWithout(currentKeys(options.replication, options.gossip), off);
   let files = noFilesAtRisk;
   const folders = new Map<string, FilesAtRisk>();
   const names: FileName[] = [];
@@ -93,7 +96,8 @@ async function clientFiles(
   const scan = { range, isAborted, read: (row: Row) => listedFile(clientId, row) };
   for await (const page of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
     for (const file of page) {
-      const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members)];
+      const key = keys.find(({ id }) => id === clusterKeyIdOf(file.blob));
+      const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members, key)];
       if (counted.short === 0) continue;
       const { name } = file;
       files = addRisk(files, counted, 1);

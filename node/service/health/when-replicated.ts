@@ -5,7 +5,7 @@ import { sleep } from "../../base/flow/abort.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { currentFileState } from "./file-health.ts";
+import { currentReplicaState } from "./file-health.ts";
 
 /** Nothing signals that a node is reachable again, so the state is polled. */
 const pollIntervalMs = 500;
@@ -27,7 +27,7 @@ export async function whenReplicated(
     if (current?.blob.blobId !== record.blob.blobId) return last;
     last = current;
     const remainingMs = deadlineMs - clock.monotonicMs();
-    const isSettled = current.version !== record.version || currentFileState(options, current) === "safe";
+    const isSettled = current.version !== record.version || currentReplicaState(options, current) === "safe";
     if (isSettled || remainingMs <= 0 || signal.aborted) return current;
     const woken = new AbortController();
     const wake = () => woken.abort();

@@ -23,7 +23,7 @@ import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "
 import { reportLoss } from "../../peers/rpc/serve-calls.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
-import { currentFileState, currentNodes } from "../health/file-health.ts";
+import { currentNodes, currentReplicaState } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { readRecord } from "../request/read-record.ts";
@@ -241,7 +241,7 @@ function unreadableError(options: ServiceOptions, record: FileRecord, failures: 
   const unknown = tried.map(({ node }) => node).filter((node) => !lostOn.includes(node));
   const holders = current.holders.filter(({ node }) => !lostOn.includes(node));
   const onNodes = { ...current, holders, remote: undefined };
-  if (unknown.length === 0 && currentFileState(options, onNodes) === "lost")
+  if (unknown.length === 0 && currentReplicaState(options, onNodes) === "lost")
     return new DepositoError("file-lost", `every replica is damaged or gone (${reasons}): deposit the file again`, {
       cause,
     });

@@ -79,7 +79,8 @@ function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): 
     condition: id % 2 === 0 ? "up" : "unreachable",
     lastError: undefined,
   });
-  return { members, gossipOf, isSilent: () => false, remoteOf };
+  const keyOf = (id: string) => ({ id, wraps: [], openedBy: [], isGivenUp: id < "8" });
+  return { members, gossipOf, isSilent: () => false, remoteOf, keyOf };
 }
 
 test("Records: a locked file reports when its lock expires", () => {

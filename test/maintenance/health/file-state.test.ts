@@ -7,9 +7,9 @@ import { GossipTable } from "../../../node/consensus/membership/gossip-table.ts"
 import type { Gossip } from "../../../node/consensus/types.ts";
 import {
   type ClusterView,
-  fileConditionOf,
   reachabilityOfHolder,
   remedyOf,
+  replicaConditionOf,
 } from "../../../node/maintenance/health/file-state.ts";
 import type { RemoteCondition } from "../../../node/maintenance/health/remote-state.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -58,6 +58,7 @@ function stateAndRemedy({
       alive: !silent.includes(node),
     }),
     isSilent: (node) => silent.includes(node),
+    keyOf: () => undefined,
     remoteOf: () => ({
       record: { state: condition === "lost" ? "lost" : "active" } as RemoteRecord,
       condition: condition === "lost" ? "up" : condition,
@@ -69,7 +70,7 @@ function stateAndRemedy({
     holders: holders.split(" ").filter(Boolean).map(holderOf),
     remote: remote && onRemote[remote],
   };
-  const state = fileConditionOf(file, (node) => reachabilityOfHolder(nodes, node), nodes.members);
+  const state = replicaConditionOf(file, (node) => reachabilityOfHolder(nodes, node), nodes.members);
   return [state, remedyOf(file, state, nodes)].filter(Boolean).join(": ");
 }
 
@@ -182,12 +183,13 @@ test("File state: a replica on a node that has been down since before this proce
     members: [n1, n2, n3].map((id) => memberOf(id, { away: false, isLost: false })),
     gossipOf: (node) => gossip.of(node),
     isSilent: (node) => gossip.isSilent(node),
+    keyOf: () => undefined,
     remoteOf: () => undefined,
   };
   clock.advance(60_000);
   gossip.markSeen(n2, nodeStatus(n2));
   const state = (holders: string) =>
-    fileConditionOf(
+    replicaConditionOf(
       { replicas: 1 as ReplicaCount, holders: [holderOf(holders)] },
       (node) => reachabilityOfHolder(nodes, node),
       nodes.members,

@@ -40,6 +40,7 @@ async function setUp() {
       snapshotCatalog,
       isSilent: () => false,
       remotes: () => [],
+      keys: () => [],
       clock: new ManualClock(),
       throttle: unthrottled,
       jobs: testJobs(),
@@ -115,7 +116,7 @@ test("Risk: saved counts spare the next start its scan, unless the catalog has c
   const { groups = [] } = counts.placements ?? {};
   assert.deepEqual(
     groups[0],
-    { replicas: 2, nodes: [n2], files: 1, bytes: files.record("f").blob.sizeBytes },
+    { kind: "current", replicas: 2, nodes: [n2], files: 1, bytes: files.record("f").blob.sizeBytes },
     "no name",
   );
   const next = create(counts);

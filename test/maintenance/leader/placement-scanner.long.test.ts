@@ -62,6 +62,7 @@ class PlacementHarness {
       ...options,
       snapshotCatalog,
       remotes: () => [],
+      keys: () => [],
       throttle: unthrottled,
       jobs: new Jobs({ clock: this.clock, logger: silentLogger, onFatal }),
     });
@@ -631,6 +632,7 @@ test("Risk: if the catalog is unavailable, the next read retries the count; any 
     },
     isSilent: () => false,
     remotes: () => [],
+    keys: () => [],
     clock,
     throttle: unthrottled,
     jobs: new Jobs({ clock: cluster.clock, logger: silentLogger, onFatal: (error) => fatal.push(error) }),

@@ -44,12 +44,14 @@ export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecor
 export function healthJson({
   state,
   isColocated,
+  isUndecryptable,
   remedy,
   placement,
-}: FileHealth): Pick<FileRecordJson, "state" | "colocated" | "remedy" | "placement"> {
+}: FileHealth): Pick<FileRecordJson, "state" | "colocated" | "undecryptable" | "remedy" | "placement"> {
   return {
     state,
     ...(isColocated && { colocated: true }),
+    ...(isUndecryptable && { undecryptable: true }),
     ...(remedy === undefined ? {} : { remedy }),
     placement: placement.map(({ node, isRemote, state: replicaState, verifiedAt }) => ({
       node,

@@ -17,6 +17,7 @@ describe("unsafe files", async () => {
     [client, parseFileName("taxes")],
     [other, parseFileName("love letter")],
     [other, hiddenName("s3/parts/upload/00001")],
+    [other, hiddenName("s3/parts/upload/00002")],
   ] as const) {
     const { record } = await service.deposit({
       grant: grantTo({ clientId: clientId as ClientId }),
@@ -29,7 +30,8 @@ describe("unsafe files", async () => {
       expectsContinue: false,
       sendContinue: () => undefined,
     });
-    await cluster.loseReplicas(record);
+    // The first part keeps one replica. The second is lost, and so is not listed.
+    await cluster.loseReplicas({ ...record, holders: record.holders.slice(name.endsWith("00001") ? 1 : 0) });
   }
   const listUnsafe = async (authorization: string, query = "") => {
     const reply = await http.get(`/v1/cluster/unsafe-files${query}`).set("Authorization", authorization);
