@@ -39,8 +39,8 @@ export interface ReplicatedCatalogOptions {
   readonly isAtConfiguredAddress: (node: NodeId) => boolean;
   /** Why the other nodes refuse this node, if they do. */
   readonly refusal: () => string | undefined;
-  /** A problem that the operator should know of, although this node may be ready. */
-  readonly alert: () => string | undefined;
+  /** The members in whose place something runs with an empty disk. */
+  readonly blankNodes: () => readonly NodeId[];
   /** Called when the leader lacks an entry that this node has committed. Nothing has been overwritten. */
   readonly onContradicted: () => void;
   readonly settings: RaftSettings;

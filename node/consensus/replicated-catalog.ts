@@ -18,6 +18,7 @@ import { hasFeature } from "../catalog/model/level.ts";
 import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import type { Roster } from "../peers/calls/hello.ts";
+import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import type { ConsensusReport } from "../peers/streams/node-status.ts";
 import type { PeerFrame } from "../peers/types.ts";
 import { isQuorum } from "../raft/quorum.ts";
@@ -166,6 +167,7 @@ export class ReplicatedCatalog implements Replication {
         stallCause({
           members: this.members(),
           configuration: this.configuration(),
+          blankNodes: options.blankNodes(),
           isUp: (node) => node === options.self || gossipOf(node)?.alive === true,
         }),
       submit: (proposals) => this.#submit(proposals),
@@ -331,8 +333,9 @@ export class ReplicatedCatalog implements Replication {
     return { ready: reasons.length === 0, reasons };
   }
 
-  operatorAlert(): string | undefined {
-    return this.#options.alert() ?? this.#readiness.operatorAlert;
+  /** Why no leader can be elected, if waiting will not help. */
+  quorumAlerts(): readonly NodeAlert[] {
+    return this.#readiness.alerts;
   }
 
   onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void {

@@ -71,8 +71,6 @@ export interface Replication {
   readonly caughtUp: Promise<void>;
   /** Whether this node has caught up and is ready for requests, with the reasons if it is not. */
   readiness(): { readonly ready: boolean; readonly reasons: readonly string[] };
-  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
-  operatorAlert(): string | undefined;
   /** Calls `listener` after each apply that creates tasks for this node. Call the result to unsubscribe. */
   onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void;
 }

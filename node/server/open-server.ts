@@ -7,7 +7,7 @@ import { systemClock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
-import { formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
+import { formerMemberRefusal, foundingRefusal, storedRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { noteMountedState } from "./directory/mounted-state.ts";
@@ -43,7 +43,7 @@ export type AdjustDirectory = (planned: ServerDirectory, network: MachineNetwork
 
 /**
  * Writes nothing unless the settings are valid and `adjust` has succeeded.
- * @throws {DepositoError} `config-invalid`, `data-directory-in-use`
+ * @throws {DepositoError} `config-invalid`, `data-directory-in-use`, `data-directory-foreign`
  */
 export async function openServer(
   settings: ServerSettings,
@@ -63,7 +63,9 @@ export async function openServer(
   if (inspection.minio === "unimported" && directory.manifest.minioImport?.isFinished !== true)
     throw refusal(`${layout.root} holds MinIO's data that has not been imported: restart the server`);
   const refused =
-    formerMemberRefusal(directory, settings) ?? foundingRefusal(directory, settings, stored !== undefined);
+    formerMemberRefusal(directory, settings) ??
+    foundingRefusal(directory, settings, stored !== undefined) ??
+    (await storedRefusal(directory));
   if (refused !== undefined) throw refused;
   if (directory.manifest.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);

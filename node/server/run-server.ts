@@ -26,9 +26,11 @@ import { findServerDirectory } from "./directory/server-directory.ts";
 import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
+import { listedPeers } from "./peer-list/peer-list.ts";
 import { type RootKey, replacementRootUser } from "./settings/root-key.ts";
 
-export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord" | "onCaughtUp"> {
+export interface RunOptions
+  extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord" | "onCaughtUp" | "machineAlerts"> {
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
@@ -52,7 +54,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   try {
     await runUntilStopped({
       ...options,
-      trouble: () => watch?.alert,
+      machineAlerts: () => [watch?.alert ?? [], options.machineAlerts?.() ?? []].flat(),
       config,
       nodeId: self.id,
       ...checks,
@@ -62,7 +64,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
         start.readCatalog(catalog);
       },
       listedHosts: settings.peerList?.machines.map(({ host }) => host),
-      listSecret: settings.peerList?.secret,
+      list: listedPeers(settings.peerList, { host: settings.advertise ?? "", port: settings.s3.port }),
       requestedSettings: { zone: settings.zone, machine: settings.machine },
       prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
       onServing: () => start.announce(),

@@ -1,4 +1,4 @@
-/** How a node that was started with a list of peers answers a blank machine. It never answers that it is blank. */
+/** How a node that was started with a list of peers answers the other machines. It never answers that it is blank. */
 
 import { asExpectedError } from "../base/errors.ts";
 import type { Guest } from "../peers/invitations/guest-messages.ts";
@@ -13,10 +13,13 @@ const newcomerReason =
   "it is joining a store, and has received nothing from it yet. If that store's disks are gone for good, stop that " +
   "machine and run deposito reset DIR on it";
 
-export function findInquirer({ listSecret, late }: NodeContext): (identity: string) => Guest | undefined {
-  if (listSecret === undefined) return () => undefined;
-  return answerInquiries(listSecret.text, () =>
-    answer(listSecret, late).catch((error: unknown) => ({ type: "wait", reason: asExpectedError(error).message })),
+export function findInquirer({ list, late, environment }: NodeContext): (identity: string) => Guest | undefined {
+  if (list === undefined) return () => undefined;
+  return answerInquiries(
+    list.secret.text,
+    () =>
+      answer(list.secret, late).catch((error: unknown) => ({ type: "wait", reason: asExpectedError(error).message })),
+    { clock: environment.clock, greet: (caller) => late.greet?.(caller) },
   );
 }
 
@@ -24,7 +27,7 @@ async function answer({ rootKey }: ListSecret, { inviter, isNewcomer }: NodeCont
   if (inviter === undefined)
     return { type: "wait", reason: isNewcomer ? newcomerReason : "it has a store, and is starting" };
   const { alert } = inviter.meetings;
-  if (alert !== undefined) return { type: "wait", reason: alert };
+  if (alert !== undefined) return { type: "wait", reason: alert.message };
   // A replaced password must admit nobody, even through a machine that has not been restarted since.
   if (rootKey !== undefined && (await inviter.service.signer(rootKey.id))?.secret !== rootKey.secret)
     return { type: "wait", reason: "its root key and this machine's are not the cluster's present one" };

@@ -22,11 +22,13 @@ import { TwinWatch } from "../consensus/membership/twin-watch.ts";
 import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import { findReplacements, type ListView } from "../maintenance/health/listed-members.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
+import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
 import { isSoleVoter } from "../raft/configuration.ts";
 import type { BlobStore, DataDirectory } from "../storage/types.ts";
+import { ListWatch } from "./list-watch.ts";
 import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } from "./node-context.ts";
 import { StoreMeetings } from "./store-meetings.ts";
 
@@ -78,7 +80,16 @@ export async function joinCluster(
   const { clock, random, network, tuning, observer } = environment;
   const { directory, self, stores, members, peers, disk } = parts;
   const startedAtMs = Math.round(clock.wallMs());
-  const currentStatus = () => buildLocalStatus(context, replicated, disk, startedAtMs);
+  const alerts = (): readonly NodeAlert[] =>
+    [
+      copies.alert,
+      twins.alerts,
+      meetings.alert,
+      listed?.survey.alerts,
+      replicated.quorumAlerts(),
+      context.machineAlerts?.(),
+    ].flatMap((found) => found ?? []);
+  const currentStatus = () => buildLocalStatus(context, replicated, disk, startedAtMs, alerts());
   const twins = new TwinWatch(clock, logger);
   const replicated: ReplicatedCatalog = await openReplicatedCatalog({
     self: nodeConfig.id,
@@ -92,7 +103,7 @@ export async function joinCluster(
     gossipOf: (node) => gossip.of(node),
     isAtConfiguredAddress: (node) => members.isAtConfiguredAddress(node),
     refusal: () => rosters.refusal,
-    alert: () => copies.alert ?? twins.alert ?? meetings.alert,
+    blankNodes: () => [...rosters.blankNodes, ...(listed?.blankNodes() ?? [])],
     onContradicted: () => copies.contradicted(),
     settings: config.raft,
     clock,
@@ -128,6 +139,9 @@ export async function joinCluster(
     gossipOf: (node) => gossip.of(node),
     peerAddressOf: (member) => members.withLastKnownAddress(member).peer,
   };
+  const { list } = context;
+  const listed: ListWatch | undefined = list && new ListWatch(context, { ...listView, list, self, replicated, peers });
+  if (listed !== undefined) late.greet = (caller) => listed.greet(caller);
   const isReplaced = (node: NodeId) =>
     findReplacements(replicated.members(), listView).some(({ replaced }) => replaced.id === node);
   const streams = network.peerStreams({
@@ -197,7 +211,7 @@ export async function joinCluster(
     localRoster: () => replicated.roster(),
     membersByLog: (roster) => replicated.membersByLog(roster),
     hasLeader: () => replicated.raft().leader !== undefined,
-    addresses: () => members.addresses(),
+    addresses: () => [...members.addresses(), ...(listed?.survey.contacts ?? [])],
     contacts: context.contacts,
     hello: (address) => peers.hello(address),
     clock,
@@ -243,10 +257,11 @@ export async function joinCluster(
 
 /** Builds the status that this node gossips to its peers. */
 function buildLocalStatus(
-  { nodeConfig, config, environment, late, carryOver, trouble, listedHosts, operatorKeys }: NodeContext,
+  { nodeConfig, config, environment, late, carryOver, listedHosts, operatorKeys }: NodeContext,
   replicated: ReplicatedCatalog,
   disk: LocalDisk,
   startedAtMs: number,
+  alerts: readonly NodeAlert[],
 ): NodeStatus {
   const { term, last, applied, lostAcks } = replicated.raft();
   const { meta } = replicated;
@@ -284,7 +299,8 @@ function buildLocalStatus(
     door: late.requestStats?.report(),
     ...(remotes.length > 0 && { remotes }),
     ...(trustedPrograms.length > 0 && { trustedPrograms }),
-    ...troubleOf([late.encryptionTrouble?.(), trouble?.()]),
+    alerts,
+    ...troubleOf([late.encryptionTrouble?.(), alerts.find(({ code }) => code === "minio-still-writes")?.message]),
     ...(operatorKeys.length > 0 && {
       encryptionKeys: operatorKeys.map(({ name, fingerprint }) => ({ name, fingerprint })),
     }),

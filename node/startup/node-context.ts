@@ -15,7 +15,9 @@ import type { OperatorKey } from "../encryption/operator-key.ts";
 import type { ClientTraffic } from "../maintenance/client-traffic.ts";
 import type { BlobHolder } from "../maintenance/disk/blob-holder.ts";
 import type { Hello } from "../peers/calls/hello.ts";
+import type { MemberIntroduction } from "../peers/invitations/inquiry.ts";
 import type { PeerPortOptions } from "../peers/peer-port.ts";
+import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
 import type { Remotes } from "../remote/remotes.ts";
 import type { Invitations } from "../service/cluster/invitations.ts";
@@ -47,8 +49,8 @@ export interface NodeOptions {
   readonly onServing?: (() => void) | undefined;
   /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
   readonly onOwnRecord?: ((record: MemberInfo) => void) | undefined;
-  /** A problem of this machine that only its operator can fix. Every node's status shows it, and the node stays ready. */
-  readonly trouble?: (() => string | undefined) | undefined;
+  /** The faults of this machine that lie outside the node. The node stays ready. */
+  readonly machineAlerts?: (() => readonly NodeAlert[]) | undefined;
   /** The role, zone and machine that the operator gave, if `config` has values that nobody asked for. */
   readonly requestedSettings?: RequestedSettings | undefined;
   /** Called before the node takes part in its cluster. The node exits with the error that it throws. */
@@ -60,10 +62,23 @@ export interface NodeOptions {
   readonly succession?: SuccessionOptions | undefined;
   /** The hosts of all machines, if the server was started with a list of its peers. */
   readonly listedHosts?: readonly string[] | undefined;
-  /** With it, the node invites the blank machines that have it too. */
-  readonly listSecret?: ListSecret | undefined;
+  /** With it, the node invites blank machines, and watches the listed ones. */
+  readonly list?: ListedPeers | undefined;
   /** Called when the node has caught up with the cluster, unless it is being removed then. */
   readonly onCaughtUp?: (() => void) | undefined;
+}
+
+export interface ListedPeer {
+  /** `host:port`, as in the machine's URLs. */
+  readonly name: string;
+  readonly peer: Address;
+}
+
+export interface ListedPeers {
+  readonly machines: readonly ListedPeer[];
+  /** The name of this node's machine. */
+  readonly own: string;
+  readonly secret: ListSecret;
 }
 
 /** What the machines of a list share before they have a cluster secret (`peers/invitations/inquiry.ts`). */
@@ -118,11 +133,13 @@ export interface LateBindings {
   scrub: (() => ScrubProgress) | undefined;
   /** Absent while this node has no catalog. */
   findCaller?: PeerPortOptions["findGuest"];
+  /** Absent while this node has no catalog, and without a list of peers. */
+  greet?: (caller: MemberIntroduction) => MemberIntroduction;
   /** Absent until the node serves. */
   inviter?: {
     readonly service: Pick<Service, "signer">;
     readonly invitations: Pick<Invitations, "issue">;
-    readonly meetings: { readonly alert: string | undefined };
+    readonly meetings: { readonly alert: NodeAlert | undefined };
   };
   /** Absent until the service exists. */
   remotes?: Pick<Remotes, "states">;

@@ -26,7 +26,7 @@ export class EncryptionSetup {
   /** The setting is made once per start, so that an operator can change it afterwards. */
   #wantsSetting: boolean;
   #nextHandOverMs = Number.NEGATIVE_INFINITY;
-  /** See `NodeOptions.trouble`. Stored, because it is read from the gossip and is also a part of it. */
+  /** See `NodeStatus.trouble`. Stored, because it is read from the gossip and is also a part of it. */
   trouble: string | undefined;
 
   constructor(context: NodeContext, replication: Replication, gossip: Gossip) {

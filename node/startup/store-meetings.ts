@@ -30,6 +30,7 @@ import {
   type Standing,
   sendNotice,
 } from "../peers/invitations/member-notice.ts";
+import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import { isQuorum } from "../raft/quorum.ts";
 import type { NodeContext } from "./node-context.ts";
 import { RootKeyNotices } from "./root-key-notices.ts";
@@ -75,7 +76,7 @@ export class StoreMeetings {
   #isClosed = false;
   #hasWarnedOfOriginal = false;
   #quietTicks = 0;
-  #rival: { readonly alert: string; readonly isSameStore: boolean; readonly atMs: number } | undefined;
+  #rival: { readonly alert: NodeAlert; readonly isSameStore: boolean; readonly atMs: number } | undefined;
 
   constructor(context: NodeContext, { replicated, gossipOf, self, isRestored }: Parts) {
     this.#context = context;
@@ -88,7 +89,7 @@ export class StoreMeetings {
   }
 
   /** What the operator must do about a rival; undefined if none has been met lately. */
-  get alert(): string | undefined {
+  get alert(): NodeAlert | undefined {
     const rival = this.#rival;
     return rival && this.#context.environment.clock.monotonicMs() - rival.atMs < alertMs ? rival.alert : undefined;
   }
@@ -208,14 +209,15 @@ export class StoreMeetings {
       role === "caller"
         ? `another store answers at the address of node ${node}`
         : `another store, ${cluster}, expects its node ${node} at the address of node ${this.#self.id}`;
-    const alert = `${place}, and the two share no new changes. Stop the one that you do not want. ${manual}`;
-    if (this.alert === undefined) logger.error(alert);
+    const message = `${place}, and the two share no new changes. Stop the one that you do not want. ${manual}`;
+    const alert = { code: "rival-store", node: role === "caller" ? node : this.#self.id, message } as const;
+    if (this.alert === undefined) logger.error(message);
     const atMs = environment.clock.monotonicMs();
     // Only a node that has the proof itself passes it on. Otherwise two nodes would keep each other's alert alive.
     this.#rival = { alert, isSameStore: role === "caller" && isSameStore(mine, theirs), atMs };
     if (mine.origin !== "restored" || theirs.isSeparate) return;
     this.#quietTicks = 0;
-    late.waitReason = alert;
+    late.waitReason = message;
   }
 
   #standing(): Standing {

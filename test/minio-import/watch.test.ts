@@ -80,8 +80,8 @@ test("Import watch: a write to an object, a bucket's settings or a user is logge
   for (const folder of ["photos/a/b", ".minio.sys/buckets/photos/.metadata.bin", ".minio.sys/config/iam/users/anna"]) {
     const { watch, write, logged } = await watched(t);
     for (let times = 0; times < 2; times++) await write(folder);
-    assert.deepEqual(logged, [watch.alert]);
-    assert.match(watch.alert ?? "", new RegExp(`"${folder}".* --import-skip changes`));
+    assert.deepEqual(logged, [watch.alert?.message]);
+    assert.match(watch.alert?.message ?? "", new RegExp(`"${folder}".* --import-skip changes`));
   }
 });
 
@@ -90,7 +90,7 @@ test("Import watch: it notices a MinIO that starts on buckets which were importe
   await write();
   writeFileSync(join(root, ".minio.sys/format.json"), "");
   await write("photos");
-  assert.match(watch.alert ?? "", /"photos"/);
+  assert.match(watch.alert?.message ?? "", /"photos"/);
 });
 
 test("Import watch: the removal of MinIO's files ends the alert", async (t) => {

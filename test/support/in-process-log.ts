@@ -164,9 +164,6 @@ export class InProcessReplication implements Replication {
       progress: new Map(),
     };
   }
-  operatorAlert(): string | undefined {
-    return undefined;
-  }
 
   readiness() {
     return { ready: true, reasons: [] };

@@ -1,6 +1,7 @@
 /** Finds the text of a problem or step by its code, for the server's `message`, the command line and the console. */
 
 import type { HealthProblemJson } from "../../health-wire.ts";
+import { alertTexts } from "./alerts.ts";
 import { reportedTexts } from "./node-reports.ts";
 import { nodeTexts } from "./nodes.ts";
 import { policyTexts } from "./policies.ts";
@@ -12,6 +13,7 @@ import { webhookTexts } from "./webhooks.ts";
 
 export const featureTexts: readonly FeatureTexts[] = [
   // No two features may use the same code.
+  alertTexts,
   nodeTexts,
   remoteTexts,
   webhookTexts,

@@ -13,6 +13,7 @@
 
 import type { NodeId, Term } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import { isSoleVoter } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
@@ -64,14 +65,14 @@ export class CopyDetector {
   }
 
   /** What the operator must do after this node has refuted a leader; undefined once it follows another. */
-  get alert(): string | undefined {
+  get alert(): NodeAlert | undefined {
     const { term, leader } = this.#options.replicated.raft();
     const fork = this.#fork;
     if (fork?.isRefuted !== true || (leader !== undefined && term > fork.term)) return undefined;
-    return (
+    const message =
       `node ${fork.peer} runs on an older copy of its directory, which lacks changes that node ${this.#options.self} ` +
-      `holds. Put its newest directory back. If that is gone, ${restoreAdvice}`
-    );
+      `holds. Put its newest directory back. If that is gone, ${restoreAdvice}`;
+    return { code: "node-rolled-back", node: fork.peer, message };
   }
 
   /** The fields of a status that concern its receiver. */
@@ -134,7 +135,7 @@ export class CopyDetector {
     if (replicated.applied < replicated.raft().commitIndex || status.applied < status.consensus.commitIndex) return;
     if ((status.changes ?? 0) > (replicated.meta.changes ?? 0)) return onOutdated("forked");
     fork.isRefuted = true;
-    logger.error(this.alert);
+    logger.error(this.alert?.message);
     onRefuted();
   }
 }

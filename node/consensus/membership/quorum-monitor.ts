@@ -1,11 +1,12 @@
 /**
- * Alerts the operator when there is no leader and waiting will not help: either the other nodes refuse this node, or
- * too many voters have lost log entries to elect a leader.
+ * Alerts the operator when there is no leader and waiting will not help: the other nodes refuse this node, or too
+ * many voters have lost their disks or log entries to elect a leader.
  */
 
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import { votersOf } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { RaftStatus } from "../../raft/types.ts";
@@ -20,6 +21,8 @@ export interface QuorumMonitorOptions {
   readonly gossipOf: Gossip["of"];
   /** Why the other nodes refuse this node, if they do. */
   readonly refusal: () => string | undefined;
+  /** The members in whose place something runs with an empty disk. */
+  readonly blankNodes: () => readonly NodeId[];
 }
 
 const pollIntervalMs = 1000;
@@ -36,15 +39,14 @@ export class QuorumMonitor {
   #stop: (() => void) | undefined;
   #stuckSinceMs: number | undefined;
   #lastLoggedMs: number | undefined;
-  #operatorAlert: string | undefined;
+  #alerts: readonly NodeAlert[] = [];
 
   constructor(options: QuorumMonitorOptions) {
     this.#options = options;
   }
 
-  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
-  get operatorAlert(): string | undefined {
-    return this.#operatorAlert;
+  get alerts(): readonly NodeAlert[] {
+    return this.#alerts;
   }
 
   start(): void {
@@ -56,41 +58,57 @@ export class QuorumMonitor {
   }
 
   #check(): void {
-    const problem = this.#diagnose();
+    const alerts = this.#diagnose();
     const nowMs = this.#options.clock.monotonicMs();
-    if (problem === undefined) {
+    if (alerts.length === 0) {
       this.#stuckSinceMs = undefined;
-      this.#operatorAlert = undefined;
+      this.#alerts = [];
       return;
     }
     this.#stuckSinceMs ??= nowMs;
     if (nowMs - this.#stuckSinceMs < leaderlessGraceMs) return;
-    this.#operatorAlert = problem;
+    this.#alerts = alerts;
     if (this.#lastLoggedMs !== undefined && nowMs - this.#lastLoggedMs < logIntervalMs) return;
     this.#lastLoggedMs = nowMs;
-    this.#options.logger.error(this.#operatorAlert);
+    for (const { message } of alerts) this.#options.logger.error(message);
   }
 
-  #diagnose(): string | undefined {
-    const { raft, refusal } = this.#options;
-    if (raft().leader !== undefined) return undefined;
-    const refused = refusal();
-    if (refused !== undefined) return `no leader is known, because the other nodes refuse this node: ${refused}`;
-    const damagedVoters = this.#votersBlockingQuorum();
-    return (
-      damagedVoters &&
-      `no node can be elected: ${damagedVoters.join(", ")} lost log entries that they had acknowledged, and ` +
-        `too few other voters remain to recover them. ${disasterRecoveryHint}`
-    );
+  #diagnose(): readonly NodeAlert[] {
+    if (this.#options.raft().leader !== undefined) return [];
+    // A blank machine lacks the cluster's secret, so its refusal is no fault of this node.
+    return [this.#blankVoters() ?? this.#refusal(), this.#damagedVoters()].filter((alert) => alert !== undefined);
   }
 
-  /** The voters that lost acknowledged entries, if the remaining voters are not a quorum. */
-  #votersBlockingQuorum(): readonly NodeId[] | undefined {
+  #refusal(): NodeAlert | undefined {
+    const reason = this.#options.refusal();
+    if (reason === undefined) return undefined;
+    const message = `no leader is known, because the other nodes refuse this node: ${reason}`;
+    return { code: "node-refused", reason, message };
+  }
+
+  #blankVoters(): NodeAlert | undefined {
+    const { raft, blankNodes, gossipOf } = this.#options;
+    const { configuration } = raft();
+    const nodes = votersOf(configuration).filter((id) => blankNodes().includes(id) && gossipOf(id)?.alive !== true);
+    if (nodes.length === 0) return undefined;
+    const isMajorityGone = !isQuorum(configuration, (voter) => !nodes.includes(voter));
+    const message =
+      `no leader is known: ${nodes.join(", ")} came back empty, so the voters lack a majority. Mount the previous ` +
+      `disks. If those are gone, ${isMajorityGone ? restoreAdvice : "start the other voters"}`;
+    return { code: "voters-blank", nodes, isMajorityGone, message };
+  }
+
+  /** Names the voters that lost acknowledged entries, if the remaining voters are not a quorum. */
+  #damagedVoters(): NodeAlert | undefined {
     const { self, raft, gossipOf } = this.#options;
     const { configuration, lostAcks } = raft();
     const hasLostAcks = (node: NodeId) => (node === self ? lostAcks : gossipOf(node)?.status.lostPromises === true);
     if (isQuorum(configuration, (voter) => !hasLostAcks(voter))) return undefined;
-    return votersOf(configuration).filter(hasLostAcks);
+    const nodes = votersOf(configuration).filter(hasLostAcks);
+    const message =
+      `no node can be elected: ${nodes.join(", ")} lost log entries that they had acknowledged, and ` +
+      `too few other voters remain to recover them. ${disasterRecoveryHint}`;
+    return { code: "voters-damaged", nodes, message };
   }
 }
 

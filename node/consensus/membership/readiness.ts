@@ -6,6 +6,7 @@
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import { QuorumMonitor, type QuorumMonitorOptions } from "./quorum-monitor.ts";
 
 export interface ReadinessOptions extends QuorumMonitorOptions {
@@ -35,9 +36,8 @@ export class Readiness {
     this.#leaderSeenMs = options.clock.monotonicMs();
   }
 
-  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
-  get operatorAlert(): string | undefined {
-    return this.#quorumMonitor.operatorAlert;
+  get alerts(): readonly NodeAlert[] {
+    return this.#quorumMonitor.alerts;
   }
 
   /** Resolves once the node has caught up. Never resolves if the node stops first. */
@@ -71,7 +71,7 @@ export class Readiness {
 
   /** Why the node is not ready; empty if it is. */
   get reasons(): readonly string[] {
-    if (this.operatorAlert !== undefined) return [this.operatorAlert];
+    if (this.alerts.length > 0) return this.alerts.map(({ message }) => message);
     const reasons: string[] = [];
     const { self, gossipOf, isInstalling } = this.#options;
     if (isInstalling()) reasons.push("the catalog is being installed from a peer");

@@ -42,6 +42,7 @@ export class RosterWatch {
   readonly #options: RosterWatchOptions;
   #newerRoster: Roster | undefined;
   #refusal: string | undefined;
+  #blankNodes: readonly NodeId[] = [];
   #cancel: () => void = () => undefined;
   #isPolling = false;
   #stopped = false;
@@ -77,6 +78,11 @@ export class RosterWatch {
     return this.#options.hasLeader() ? undefined : this.#refusal;
   }
 
+  /** The nodes that answer from an empty directory, while no leader is known. */
+  get blankNodes(): readonly NodeId[] {
+    return this.#options.hasLeader() ? [] : this.#blankNodes;
+  }
+
   #poll(): void {
     const { hasLeader, onFatal } = this.#options;
     if (this.#isPolling || this.#stopped || (hasLeader() && this.#silentContacts.size === 0)) return;
@@ -94,6 +100,7 @@ export class RosterWatch {
 
   async #queryPeers(): Promise<void> {
     const refusals: string[] = [];
+    const blankNodes: NodeId[] = [];
     let isAccepted = false;
     // Handle each response as it arrives, so that a paused node does not delay the others.
     const queries = [...this.#silentContacts, ...this.#options.addresses()].map(async (address) => {
@@ -105,9 +112,17 @@ export class RosterWatch {
       isAccepted = true;
       this.#silentContacts.delete(address);
       if (response.roster !== undefined) this.#acceptRoster(response.roster);
+      else if (response.restored === undefined && this.#hasLostIdentity(response.self))
+        blankNodes.push(response.self.id);
     });
     await Promise.all(queries);
     this.#refusal = isAccepted ? undefined : refusals[0];
+    this.#blankNodes = blankNodes;
+  }
+
+  /** A member that is still founding or joining has no roster either, but has the incarnation that the cluster knows. */
+  #hasLostIdentity({ id, incarnation }: Hello["self"]): boolean {
+    return this.members().some((member) => member.id === id && member.incarnation !== incarnation);
   }
 
   async #sendHello(address: Address): Promise<Hello | DepositoError> {

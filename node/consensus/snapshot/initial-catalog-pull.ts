@@ -1,6 +1,6 @@
 /**
  * Pulls a catalog from a peer at startup, for a node that has no usable one and so cannot take part in Raft yet. It
- * keeps trying while any peer may have a catalog, and alerts the operator if all peers report that they have none.
+ * keeps trying while any peer may have a catalog, and alerts the operator if none has one that is recent enough.
  */
 
 import type { DepositoError } from "../../base/errors.ts";
@@ -8,18 +8,22 @@ import type { NodeId } from "../../base/ids.ts";
 import type { MemberInfo } from "../../catalog/model/types.ts";
 import { addNodeHint } from "../membership/founding.ts";
 import { disasterRecoveryHint } from "../membership/quorum-monitor.ts";
-import { type PulledSnapshot, pullSnapshot, type SnapshotPullOptions } from "./pull-snapshot.ts";
+import { type PulledSnapshot, pullSnapshot, type SnapshotPullOptions, SourceBehindError } from "./pull-snapshot.ts";
 
 export interface InitialCatalogPullOptions extends Omit<SnapshotPullOptions, "onRefusal" | "onTransfer"> {
   readonly self: MemberInfo;
 }
 
 const logIntervalMs = 60_000;
+/** A source that has just started catches up by itself. One that stays at its index has no leader that could help it. */
+const behindGraceMs = 15_000;
 
 export class InitialCatalogPull {
   readonly #options: InitialCatalogPullOptions;
   /** The last refusal of each source. */
   readonly #refusals = new Map<NodeId, DepositoError>();
+  /** For each source that was behind at its last answer: its index, and when it first and last had that one. */
+  readonly #behind = new Map<NodeId, { readonly applied: number; readonly sinceMs: number; readonly atMs: number }>();
   #lastLoggedMs: number | undefined;
 
   constructor(options: InitialCatalogPullOptions) {
@@ -32,6 +36,7 @@ export class InitialCatalogPull {
       ...this.#options,
       onRefusal: (source, error) => {
         this.#refusals.set(source, error);
+        this.#noteProgress(source, error);
         this.#logIfStuck();
       },
     });
@@ -46,8 +51,19 @@ export class InitialCatalogPull {
     return ["this node has no usable catalog and is waiting for one from a peer", ...answers];
   }
 
+  #noteProgress(source: NodeId, error: DepositoError): void {
+    if (!(error instanceof SourceBehindError)) return void this.#behind.delete(source);
+    const atMs = this.#options.clock.monotonicMs();
+    const before = this.#behind.get(source);
+    const sinceMs = before?.applied === error.applied ? before.sinceMs : atMs;
+    this.#behind.set(source, { applied: error.applied, sinceMs, atMs });
+  }
+
   get #noPeerHasCatalog(): boolean {
-    return this.#options.sources().every((source) => this.#refusals.get(source)?.code === "no-catalog");
+    return this.#options.sources().every((source) => {
+      const behind = this.#behind.get(source);
+      return behind ? behind.atMs - behind.sinceMs >= behindGraceMs : this.#refusals.get(source)?.code === "no-catalog";
+    });
   }
 
   /**

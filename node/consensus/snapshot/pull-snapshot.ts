@@ -72,6 +72,16 @@ export interface PulledSnapshot {
   cancel(): Promise<void>;
 }
 
+/** The source has not applied a command that this node knows to be committed. */
+export class SourceBehindError extends DepositoError {
+  readonly applied: LogIndex;
+
+  constructor(source: NodeId, applied: LogIndex, needed: LogIndex) {
+    super("peer-refused", `the catalog of ${source} is at index ${applied}, but ${needed} is needed`);
+    this.applied = applied;
+  }
+}
+
 const retryMs = 200;
 const maxRetryMs = 5000;
 /** A source is abandoned after this many consecutive disconnects, once `reconnectTimeoutMs` has also passed. */
@@ -248,11 +258,7 @@ class Transfer {
     if (lastCommand === undefined || applied - lastCommand.from >= lastCommand.windowEntries) return;
     const { from, through } = lastCommand;
     // A source that has just started may not have applied the command yet.
-    if (applied < through)
-      throw new DepositoError(
-        "peer-refused",
-        `the catalog of ${this.#source} is at index ${applied}, but ${through} is needed`,
-      );
+    if (applied < through) throw new SourceBehindError(this.#source, applied, through);
     const index = await fetchIndexOfCommand(lastCommand, async (wanted) => {
       const { rows } = await this.#fetchChunk({ session, after: keyBefore(wanted) });
       return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;

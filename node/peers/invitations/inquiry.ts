@@ -8,6 +8,8 @@
  *     │  TLS with scrypt(secret, salt)       ────►
  *     │  ◄────  answer: blank, or a member's invitation
  *
+ * A member asks in the same way, but sends an introduction and gets one back, so that both sides learn of a second store.
+ *
  * In TLS the caller proves the key first. So a stranger who calls gets nothing that depends on the secret, and pays a
  * slow hash for each guess, which no table can spare it.
  */
@@ -33,8 +35,28 @@ const answerSchema = z.discriminatedUnion("type", [
 ]);
 export type InquiryAnswer = z.output<typeof answerSchema>;
 
+/** `machine` is the sender's own entry in its list. */
+const memberSchema = z.object({
+  type: z.literal("member"),
+  machine: z.string().max(300),
+  clusterId: z.string(),
+  node: z.string(),
+  incarnation: z.string(),
+});
+const introductionSchema = z.union([memberSchema, z.object({ type: z.literal("blank"), machine: z.string() })]);
+export type MemberIntroduction = z.output<typeof memberSchema>;
+export type Introduction = z.output<typeof introductionSchema>;
+
+/** Answers members. Without an introduction of its own, as during a start, a machine hangs up. */
+interface Greeter {
+  readonly clock: Clock;
+  readonly greet: (caller: MemberIntroduction) => Introduction | undefined;
+}
+
 const saltKey: PresharedKey = { identity: "inquiry-salt", psk: Buffer.alloc(32) };
 const identity = "inquiry";
+/** Release 0.6 refuses it. */
+const introductionIdentity = "introduction";
 const cost = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
 /** Leaves a member the time to wait for a leader. */
 const answerMs = 15_000;
@@ -48,6 +70,7 @@ async function keyOf(secret: string, salt: string): Promise<PresharedKey> {
 export function answerInquiries(
   secret: string,
   answer: () => Promise<InquiryAnswer>,
+  greeter?: Greeter,
 ): (identity: string) => Guest | undefined {
   const salt = randomBytes(16).toString("hex");
   let deriving: Promise<unknown> | undefined;
@@ -66,8 +89,24 @@ export function answerInquiries(
   });
   return (offered) => {
     if (offered === saltKey.identity) return saltGuest;
-    return offered === identity && key !== undefined ? guest(key, answer) : undefined;
+    if (key === undefined) return undefined;
+    if (offered === introductionIdentity)
+      return greeter && { psk: key.psk, serve: (socket) => serveIntroduction(socket, greeter) };
+    return offered === identity ? guest(key, answer) : undefined;
   };
+}
+
+async function serveIntroduction(socket: Socket, { clock, greet }: Greeter): Promise<void> {
+  socket
+    .on("error", () => undefined)
+    .once(
+      "close",
+      clock.after(answerMs, () => socket.destroy()),
+    );
+  const caller = memberSchema.safeParse(await receive(socket).catch(() => undefined)).data;
+  const own = caller && greet(caller);
+  if (own === undefined) socket.destroy();
+  else socket.end(encode(own), () => socket.destroy());
 }
 
 /** The asking side, for one peer. */
@@ -85,15 +124,25 @@ export class Inquiry {
 
   /** @throws {DepositoError} `not-a-member` if the peer has another secret, or no list; `peer-unreachable` */
   async ask(): Promise<InquiryAnswer> {
-    const { salt } = await this.#read(saltKey, saltSchema);
-    if (this.#known?.salt !== salt) this.#known = { salt, key: await keyOf(this.#secret, salt) };
-    return await this.#read(this.#known.key, answerSchema);
+    return await this.#read(await this.#key(), answerSchema);
   }
 
-  async #read<T>(key: PresharedKey, schema: z.ZodType<T>): Promise<T> {
+  /** Unlike a handshake between members, it tells the peer no address to call. @throws like `ask` */
+  async introduce(self: MemberIntroduction): Promise<Introduction> {
+    return await this.#read({ ...(await this.#key()), identity: introductionIdentity }, introductionSchema, self);
+  }
+
+  async #key(): Promise<PresharedKey> {
+    const { salt } = await this.#read(saltKey, saltSchema);
+    if (this.#known?.salt !== salt) this.#known = { salt, key: await keyOf(this.#secret, salt) };
+    return this.#known.key;
+  }
+
+  async #read<T>(key: PresharedKey, schema: z.ZodType<T>, request?: object): Promise<T> {
     const socket = await connect(this.#peer, key, this.#clock);
     const cancel = this.#clock.after(answerMs, () => socket.destroy(new Error("no answer in time")));
     try {
+      if (request !== undefined) socket.write(encode(request));
       return schema.parse(await receive(socket));
     } catch (error) {
       throw unreachableError(formatAddress(this.#peer), error);

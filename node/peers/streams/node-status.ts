@@ -9,6 +9,7 @@ import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBlobId, parseIncarnation, parseNodeId, term } from "../../base/ids.ts";
 import { blobTally } from "../../storage/set-aside.ts";
 import { unpack } from "../rpc/exchange.ts";
+import { nodeAlert } from "./node-alert.ts";
 
 const nonNegativeInt = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const index = nonNegativeInt.transform(logIndex);
@@ -22,6 +23,11 @@ const latencyCounts = z.custom<readonly number[]>(
 
 /** Treats a value that only a newer release understands as absent, so that the rest of the status stays usable. */
 const lenient = <T extends z.ZodType>(schema: T) => schema.or(z.undefined()).catch(undefined);
+
+const alerts = z
+  .array(lenient(nodeAlert))
+  .transform((all) => all.filter((each) => each !== undefined))
+  .readonly();
 
 const states = z.enum(["probe", "replicate", "snapshot"]);
 const follower = z.object({ node, matchIndex: index, state: states, isActive: z.boolean() });
@@ -182,7 +188,9 @@ const status = z.object({
   remotes: lenient(z.array(remoteReport).readonly()).optional(),
   /** See `GuessLimit.trustedPrograms`. Omitted if there are none, and by older nodes. */
   trustedPrograms: lenient(z.array(z.string()).readonly()).optional(),
-  /** See `NodeOptions.trouble`. Omitted if there is none, and by older nodes. */
+  /** Omitted by older nodes. An alert that only a newer release knows is dropped. */
+  alerts: lenient(alerts).optional(),
+  /** What older nodes show of the sender's key and of a MinIO that still writes. Omitted if there is none. */
   trouble: lenient(z.string()).optional(),
   /** Names the operator's keys that the sender has, its own first. Omitted without a key, and by older nodes. */
   encryptionKeys: lenient(z.array(z.object({ name: z.string(), fingerprint: z.string() })).readonly()).optional(),

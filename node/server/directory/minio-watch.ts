@@ -10,6 +10,7 @@ import { join, relative } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import { minioFolder, minioStamp } from "./minio-state.ts";
 
 const pollMs = 2000;
@@ -31,7 +32,7 @@ export class MinioWatch implements AsyncDisposable {
   readonly #sinceMs: number;
   readonly #stop = new AbortController();
   readonly #running: Promise<unknown>;
-  #alert: string | undefined;
+  #alert: NodeAlert | undefined;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -46,7 +47,7 @@ export class MinioWatch implements AsyncDisposable {
   }
 
   /** Stays until the next start, which compares MinIO's content, or until its files are removed. */
-  get alert(): string | undefined {
+  get alert(): NodeAlert | undefined {
     return this.#alert;
   }
 
@@ -66,7 +67,7 @@ export class MinioWatch implements AsyncDisposable {
       // A finding counts only after this look at the stamp, because the removal of MinIO's files changes them too.
       if (written !== undefined && this.#alert === undefined) {
         this.#alert = alertOf(root, written);
-        logger.error(this.#alert);
+        logger.error(this.#alert.message);
       }
       if (stamp !== undefined && stamp !== searched && this.#alert === undefined) written = await this.#search(depth);
       searched = stamp;
@@ -93,12 +94,13 @@ export class MinioWatch implements AsyncDisposable {
   }
 }
 
-function alertOf(root: string, written: string): string {
-  return (
-    `MinIO has written to ${root} since the import, in ${JSON.stringify(relative(root, written).slice(0, 200))}, and ` +
+function alertOf(root: string, written: string): NodeAlert {
+  const folder = relative(root, written).slice(0, 200);
+  const message =
+    `MinIO has written to ${root} since the import, in ${JSON.stringify(folder)}, and ` +
     "deposito does not serve that. Stop MinIO. deposito import --remove-minio --dry-run with this server's directories " +
-    "names what only MinIO has. Then start the server once with --import-skip changes"
-  );
+    "names what only MinIO has. Then start the server once with --import-skip changes";
+  return { code: "minio-still-writes", path: root, folder, message };
 }
 
 function* topFolders(root: string): Generator<string> {

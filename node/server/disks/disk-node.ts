@@ -11,6 +11,7 @@ import { sleep } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { version } from "../../base/version.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
@@ -82,6 +83,7 @@ class DiskNode {
   #domains: NodeStatus["domains"];
   #lacksTrash: boolean | undefined;
   #reported = "";
+  #alerts: readonly NodeAlert[] = [];
 
   constructor(path: string) {
     this.#path = path;
@@ -105,6 +107,9 @@ class DiskNode {
         void send({ type: "offer-answered", isTaken });
         return isTaken ? this.#ports.accept(message.port, socket) : void socket?.destroy();
       }
+      case "alerts":
+        this.#alerts = message.alerts;
+        return;
       case "shed":
         return this.#ports.shed(message.isShedding);
       case "collect-metrics":
@@ -140,6 +145,7 @@ class DiskNode {
     };
     await runWithPeers(open, {
       ...options,
+      machineAlerts: () => this.#alerts,
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { version } from "../../base/version.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import type { ClientPort } from "../../startup/listen.ts";
 import { type Exit, exitText, NodeProcess } from "../node-process.ts";
 import type { Receiver } from "./dispatcher.ts";
@@ -25,6 +26,7 @@ export class DiskProcess implements Receiver {
   readonly child: NodeProcess;
   #hasStarted = false;
   #isShedding = false;
+  #hasAlerts = false;
   #failure: string | undefined;
   readonly #awaited = new Map<FromDisk["type"], PromiseWithResolvers<FromDisk | undefined>>();
 
@@ -103,6 +105,12 @@ export class DiskProcess implements Receiver {
   setShedding(isShedding: boolean): void {
     if (isShedding || this.#isShedding) this.send({ type: "shed", isShedding });
     this.#isShedding = isShedding;
+  }
+
+  /** Call it once per heartbeat interval. */
+  setAlerts(alerts: readonly NodeAlert[]): void {
+    if (alerts.length > 0 || this.#hasAlerts) this.send({ type: "alerts", alerts });
+    this.#hasAlerts = alerts.length > 0;
   }
 
   kill(reason: string): void {

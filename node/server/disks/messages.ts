@@ -8,6 +8,7 @@
  *   drain ────────────────────────► drained
  */
 
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import type { ClientPort } from "../../startup/listen.ts";
 import type { ServerDirectory, ServerManifest } from "../directory/server-directory.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
@@ -41,6 +42,7 @@ export type ToDisk =
   | RunMessage
   | { readonly type: "remember"; readonly disks: readonly KnownDisk[] }
   | { readonly type: "connection"; readonly port: ClientPort }
+  | { readonly type: "alerts"; readonly alerts: readonly NodeAlert[] }
   | { readonly type: "shed"; readonly isShedding: boolean }
   | { readonly type: "collect-metrics" }
   | { readonly type: "machine-metrics"; readonly text: string }

@@ -2,6 +2,7 @@
 
 import { systemClock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { NodeAlert } from "../../peers/streams/node-alert.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { type DiskExit, DiskProcess } from "./disk-process.ts";
@@ -55,6 +56,12 @@ export class SupervisedDisk implements InspectedDisk {
   /** Whether the directory holds a node that the cluster has removed. */
   get isRemoved(): boolean {
     return this.#removedNodeId !== undefined && this.#removedNodeId === manifestOf(this)?.nodeId;
+  }
+
+  /** The machine's other nodes report it. A removal is the operator's own choice, and raises none. */
+  get alert(): NodeAlert | undefined {
+    if (this.problem === undefined || this.isRemoved || this.process.isServing) return undefined;
+    return { code: "disk-unused", path: this.path, message: this.problem };
   }
 
   run(message: Omit<RunMessage, "type" | "nodeId">): void {

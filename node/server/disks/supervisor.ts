@@ -173,10 +173,12 @@ class Supervisor {
     if (this.#isStopping) return;
     const isAnyHealthy = this.#machine.readyDirectory !== undefined;
     if (this.#hasServingNode) this.#servingTicks++;
+    const alerts = this.#disks.flatMap(({ alert }) => alert ?? []);
     for (const disk of this.#disks) {
       disk.tick();
       const { process, phase } = disk;
       if (phase === "running") process.setShedding(isAnyHealthy && !process.isHealthy);
+      if (phase === "running") process.setAlerts(alerts);
       // If no node responds, the machine is more likely overloaded than all its disks hung.
       const isReplaceable = isAnyHealthy || phase !== "running";
       if (phase !== "exited" && isReplaceable && process.silentTicks % abandonTicks === 0 && process.silentTicks > 0)

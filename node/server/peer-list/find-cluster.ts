@@ -52,7 +52,8 @@ export async function openWithPeers(
   const inquiries = machines
     .filter((machine) => machine !== own)
     .map((machine) => [nameOf(machine), new Inquiry(peerAddressOf(machine), secret.text, clock)] as const);
-  const findGuest = answerInquiries(secret.text, async () => ({ type: "blank", machine: self, list }));
+  const blank = { type: "blank", machine: self, list } as const;
+  const findGuest = answerInquiries(secret.text, async () => blank, { clock, greet: () => blank });
   const waiting = new WaitReason(logger, () => clock.monotonicMs());
   // Also open while an invitation is redeemed, which may time out again and again.
   await using _port = await openWaitingPort(planned, () => waiting.text, options);

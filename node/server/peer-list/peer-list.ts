@@ -2,7 +2,7 @@
 
 import { formatAddress } from "../../base/addresses.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import type { ListSecret } from "../../startup/node-context.ts";
+import type { ListedPeers, ListSecret } from "../../startup/node-context.ts";
 import { expandDirectories } from "../disks/ellipsis.ts";
 import { refusal } from "../refusal.ts";
 import { type BindAddress, parseBindAddress, peerPortOffset } from "../settings/addresses.ts";
@@ -42,6 +42,13 @@ export function nameOf(machine: ListedMachine): string {
 
 export function peerAddressOf({ host, peerPort }: ListedMachine): Address {
   return { host, port: peerPort };
+}
+
+/** The list as the node of the machine `own` needs it. */
+export function listedPeers(list: PeerList | undefined, own: Address): ListedPeers | undefined {
+  if (list?.secret === undefined) return undefined;
+  const machines = list.machines.map((machine) => ({ name: nameOf(machine), peer: peerAddressOf(machine) }));
+  return { machines, own: formatAddress(own), secret: list.secret };
 }
 
 /** Returns undefined if the operands are directories. @throws {DepositoError} `config-invalid` */

@@ -23,12 +23,18 @@ function troubleOf(options: ServiceOptions, { totals, failureCost }: Facts): str
   });
   const held = members.map(({ id }) => ({ id, ...(totals.nodes.get(id) ?? noNodeTotals) }));
   return (
-    replication.operatorAlert() ??
+    ownTrouble(options) ??
     reportedTrouble(options) ??
     listTrouble(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost) ??
     lowSpaceWarning(disks, limits) ??
     slowScrubWarning(held, options.repair)
   );
+}
+
+/** MinIO's writes are in the gossiped text, and the path of an unused disk is only for operators. */
+function ownTrouble({ self, gossip }: ServiceOptions): string | undefined {
+  const alerts = gossip.of(self)?.status.alerts;
+  return alerts?.find(({ code }) => code !== "minio-still-writes" && code !== "disk-unused")?.message;
 }
 
 function reportedTrouble({ replication, gossip }: ServiceOptions): string | undefined {

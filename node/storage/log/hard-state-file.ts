@@ -97,7 +97,7 @@ export async function loadHardState(layout: Layout, options: HardStateOptions): 
   const { disk, failStop } = options;
   const slots = await readSlots(layout, options);
   if (slots === undefined) return undefined;
-  const [newest] = slots.filter((slot) => slot !== undefined).sort((one, other) => other.sequence - one.sequence);
+  const newest = newestOf(slots);
   if (newest === undefined) {
     throw new DepositoError(
       "data-directory-foreign",
@@ -114,6 +114,15 @@ export async function loadHardState(layout: Layout, options: HardStateOptions): 
   // The damaged slot may have held the newest write.
   const writesAtOpen = newest.sequence + (slotDamaged ? 1 : 0);
   return { file: new HardStateFile(fd, { sequence, state, writesAtOpen }, options), slotDamaged };
+}
+
+/** Reads the state without the directory's lock; undefined if there is none. @throws {DepositoError} `storage-failed` */
+export async function peekHardState(layout: Layout, options: HardStateOptions): Promise<StoredHardState | undefined> {
+  return newestOf((await readSlots(layout, options)) ?? [])?.state;
+}
+
+function newestOf(slots: readonly (FoundSlot | undefined)[]): FoundSlot | undefined {
+  return slots.filter((slot) => slot !== undefined).sort((one, other) => other.sequence - one.sequence)[0];
 }
 
 /** Returns both slots in page order, or undefined if the file does not exist. */

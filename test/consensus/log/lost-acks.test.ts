@@ -65,7 +65,7 @@ describe("a voter whose log lost acknowledged entries", () => {
         damaged.every(({ replicated }) => advice.test(replicated.readiness().reasons.join())),
       );
       for (const { replicated } of damaged) {
-        assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);
+        assert.equal(replicated.quorumAlerts()[0]?.message, replicated.readiness().reasons[0]);
         assert.equal(replicated.raft().leader, undefined);
       }
 

@@ -15,6 +15,7 @@ function buildMonitor(configuration: Partial<Configuration>, lost: readonly Node
   const clock = new ManualClock();
   const { logger, messages } = recordingLogger("error");
   const group = {
+    blank: [] as NodeId[],
     lost: new Set(lost),
     leader: undefined as NodeId | undefined,
     refusal: undefined as string | undefined,
@@ -33,11 +34,12 @@ function buildMonitor(configuration: Partial<Configuration>, lost: readonly Node
   const health = new QuorumMonitor({
     self: n1,
     refusal: () => group.refusal,
+    blankNodes: () => group.blank,
     clock,
     logger,
     raft,
     gossipOf: (node) => {
-      if (node === n5) return undefined;
+      if (node === n5 || group.blank.includes(node)) return undefined;
       return { status: nodeStatus(node, { lostPromises: group.lost.has(node) }), lastSeenWallMs: 0, alive: true };
     },
   });
@@ -48,10 +50,10 @@ function buildMonitor(configuration: Partial<Configuration>, lost: readonly Node
 test("Quorum monitor: if a majority lost acknowledged entries, it reports that no node can be elected and what to do", () => {
   const { clock, said, health } = buildMonitor({}, [n1, n3]);
   clock.advance(5000);
-  assert.equal(health.operatorAlert, undefined, "a leader may exist that this node has not seen yet");
+  assert.equal(health.alerts[0]?.message, undefined, "a leader may exist that this node has not seen yet");
   clock.advance(1000);
-  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/recovery\.md/);
-  assert.deepEqual(said, [health.operatorAlert]);
+  assert.match(health.alerts[0]?.message ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/recovery\.md/);
+  assert.deepEqual(said, [health.alerts[0]?.message]);
   clock.advance(60_000);
   assert.equal(said.length, 2, "once a minute");
   health.stop();
@@ -63,40 +65,60 @@ test("Quorum monitor: a node that all others refuse reports the reason until a l
   const { clock, said, group, health } = buildMonitor({}, []);
   group.refusal = "n2 did not prove to be it (is the cluster secret the same on both nodes?)";
   clock.advance(6000);
-  assert.match(health.operatorAlert ?? "", /refuse this node: n2 .*is the cluster secret the same on both nodes/);
-  assert.deepEqual(said, [health.operatorAlert]);
+  assert.match(health.alerts[0]?.message ?? "", /refuse this node: n2 .*is the cluster secret the same on both nodes/);
+  assert.deepEqual(said, [health.alerts[0]?.message]);
   group.leader = n2;
   clock.advance(1000);
-  assert.equal(health.operatorAlert, undefined);
+  assert.equal(health.alerts[0]?.message, undefined);
   health.stop();
 });
 
 test("Quorum monitor: a voter that was never seen may be intact, and learners do not count", () => {
   const five = buildMonitor({ voters: ids }, [n2, n3]);
   five.clock.advance(60_000);
-  assert.equal(five.health.operatorAlert, undefined);
+  assert.equal(five.health.alerts[0]?.message, undefined);
   const learners = buildMonitor({ learners: [n4] }, [n2, n4]);
   learners.clock.advance(60_000);
-  assert.equal(learners.health.operatorAlert, undefined);
+  assert.equal(learners.health.alerts[0]?.message, undefined);
 });
 
 test("Quorum monitor: in a joint configuration both majorities must be intact", () => {
   const { clock, health } = buildMonitor({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
   clock.advance(60_000);
-  assert.match(health.operatorAlert ?? "", /n1, n2/);
+  assert.match(health.alerts[0]?.message ?? "", /n1, n2/);
 });
 
 test("Quorum monitor: the alert clears once a leader is known, however many nodes lost entries", () => {
   const { clock, group, health } = buildMonitor({}, [n1, n2, n3]);
   clock.advance(10_000);
-  assert.ok(health.operatorAlert !== undefined);
+  assert.ok(health.alerts[0]?.message !== undefined);
   group.leader = n2;
   clock.advance(1000);
-  assert.equal(health.operatorAlert, undefined);
+  assert.equal(health.alerts[0]?.message, undefined);
 });
 
 test("Quorum monitor: a single node that lost acknowledged entries has no peer to recover them from", () => {
   const { clock, health } = buildMonitor({ voters: [n1] }, [n1]);
   clock.advance(10_000);
-  assert.match(health.operatorAlert ?? "", /n1 lost log entries/);
+  assert.match(health.alerts[0]?.message ?? "", /n1 lost log entries/);
+});
+
+test("Quorum monitor: a refusal does not hide damaged voters", () => {
+  const { clock, group, health } = buildMonitor({}, [n1, n3]);
+  group.refusal = "another secret";
+  clock.advance(6000);
+  assert.deepEqual(
+    health.alerts.map(({ code }) => code),
+    ["node-refused", "voters-damaged"],
+  );
+});
+
+test("Quorum monitor: blank voters are named, and a restore is advised only if the others are no majority", () => {
+  const { clock, group, health } = buildMonitor({}, []);
+  Object.assign(group, { refusal: "another secret", blank: [n2] });
+  clock.advance(6000);
+  assert.match(health.alerts.map(({ message }) => message).join(), /n2 came back empty.*start the other voters$/);
+  group.blank.push(n3);
+  clock.advance(1000);
+  assert.match(health.alerts[0]?.message ?? "", /n2, n3 came back empty.*Restore the cluster/);
 });

@@ -26,6 +26,7 @@ function readinessOf(
     barrier: async () => undefined,
     hasMajority: () => known.hasMajority !== false,
     isInstalling: () => false,
+    blankNodes: () => [],
     refusal: () => undefined,
     gossipOf: (node) => ({
       status: nodeStatus(node, known),

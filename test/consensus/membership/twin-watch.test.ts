@@ -11,11 +11,11 @@ test("Twins: restarts are no news, but a process that is heard after its success
   const twins = new TwinWatch(clock, logger);
 
   for (const startedAtMs of [10, 10, 30, 20, 20]) twins.note(node("n2"), startedAtMs);
-  assert.equal(twins.alert, undefined);
+  assert.equal(twins.alerts[0]?.message, undefined);
   for (const startedAtMs of [30, 20, 30]) twins.note(node("n2"), startedAtMs);
 
-  assert.match(twins.alert ?? "", /two processes run as node n2/);
+  assert.match(twins.alerts[0]?.message ?? "", /two processes run as node n2/);
   assert.equal(messages.length, 1);
   clock.advance(10_000);
-  assert.equal(twins.alert, undefined);
+  assert.equal(twins.alerts[0]?.message, undefined);
 });

@@ -11,7 +11,7 @@ function causeOf(machines: readonly string[], down: readonly string[] = []): str
     peer: { host: "h", port: 1 },
   }));
   const configuration = { voters: members.map(({ id }) => id), outgoing: [], learners: [], learnersNext: [] };
-  return stallCause({ members, configuration, isUp: (node) => !down.includes(node) });
+  return stallCause({ members, configuration, blankNodes: [], isUp: (node) => !down.includes(node) });
 }
 
 test("Stall cause: a lone node or machine is told of its load or its disks, and never of voters", () => {

@@ -122,19 +122,21 @@ test("Initial catalog pull: a node without peers reports that there is no usable
   await ended();
 });
 
-/** Pulls the catalog of a cluster that has applied `applied`, for a node whose log holds `logged`, all committed. */
-async function pullWith(
+const pullWith = async (...args: Parameters<typeof pullOf>) => (await pullOf(...args)).pull();
+
+/** A pull of the catalog of a cluster that has applied `applied`, for a node whose log holds `logged`, all committed. */
+async function pullOf(
   logged: readonly Entry[],
   applied: readonly Entry[],
   { signal } = new AbortController(),
-): Promise<unknown> {
+  clock = new ManualClock(),
+): Promise<InitialCatalogPull> {
   const founding = foundingOf("n1", "n2");
   const [self] = founding.members;
   assert.ok(self);
   const catalog = new MapCatalog();
   catalog.write(foundingWrites(founding).writes);
   catalog.write(applyEntries(catalog, readMeta(catalog), applied).writes);
-  const clock = new ManualClock();
   const source = new SnapshotServer({
     store: () => ({ snapshot: async () => catalog.snapshot() }) as Partial<CatalogStore> as CatalogStore,
     term: () => term(1),
@@ -154,7 +156,7 @@ async function pullWith(
     clock,
     logger: silentLogger,
     signal,
-  }).pull();
+  });
 }
 
 test("Initial catalog pull: a catalog that lacks the last command in this node's log is refused", async () => {
@@ -180,4 +182,22 @@ test("Initial catalog pull: a command that is in the log twice counts at the ind
   const entries = commandEntries(2, 9);
   const last = { ...(entries[7] as Entry), index: logIndex(10) };
   await assert.rejects(pullWith([...entries, last], [...entries, last]), /the install started/);
+});
+
+test("Initial catalog pull: a restore is advised once every source has stayed behind this node's log", async () => {
+  const clock = new ManualClock();
+  const stop = new AbortController();
+  const entries = commandEntries(2, 9);
+  const first = await pullOf([...entries, commandEntry(10)], entries, stop, clock);
+  const ended = assert.rejects(first.pull(), /enough/);
+  const seen: string[] = [];
+  for (let round = 0; round < 5; round += 1) {
+    for (let ticks = 0; ticks < 20; ticks += 1) await turn();
+    seen.push(first.reasons.join("; "));
+    clock.advance(5000);
+  }
+  stop.abort(new Error("enough"));
+  await ended;
+  assert.match(seen[0] ?? "", /waiting for one from a peer; the catalog of n2 is at index 9/);
+  assert.match(seen[4] ?? "", /Restore the cluster/);
 });

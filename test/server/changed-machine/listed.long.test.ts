@@ -29,6 +29,16 @@ async function waitsWith(site: Site, server: InProcessServer, reason: RegExp): P
   assert.equal((await site.send("GET", server, "/livez")).status, 200);
 }
 
+/** Waits until the server lists `count` problems with this code, and returns all its problems. */
+async function reports(site: Site, server: InProcessServer, code: string, count = 1) {
+  const problems = async () => (await site.status(server)).problems ?? [];
+  await until(
+    `it reports ${code}`,
+    async () => (await problems()).filter((each) => each.code === code).length === count,
+  );
+  return await problems();
+}
+
 const isBlank = (server: InProcessServer) => readdirSync(server.directory).length === 0;
 
 /** Asserts that the server waits for this reason, instead of joining. */
@@ -141,6 +151,9 @@ describe("List of peers", { concurrency: 2 }, () => {
     await site.launch(kept);
     await waitsWith(site, first, /waiting for the other machines \([^;]*(?:leader|majority)[^;]*/);
     assert.deepEqual([readdirSync(first.directory), readdirSync(second.directory)], [[], []]);
+    const steps = (await reports(site, kept, "voters-blank")).flatMap(({ steps }) => steps.map(({ code }) => code));
+    assert.deepEqual([...new Set(steps)], ["mount-disks", "restore-cluster"]);
+    assert.match(await (await site.send("GET", kept, "/v1/files/docs/0")).text(), /came back empty/);
     for (const server of [first, second]) await mount(server);
     for (const server of [first, second]) await site.launch(server);
     await site.healthy();
@@ -228,6 +241,43 @@ describe("List of peers", { concurrency: 2 }, () => {
     await staysBlank(site, blank, /has a store, and is starting/);
     await old.stop();
     await until("it joins the restored store", () => !isBlank(blank));
+  });
+
+  test("machines that each ran alone report each other, and merge into the store that is kept", async (t) => {
+    const site = new Site(t);
+    for (const _ of [1, 2, 3]) site.machines.push(await site.newServer());
+    const [kept, other, third] = site.servers as unknown as Three;
+    for (const server of site.servers) await site.start(server);
+    await site.deposit(kept);
+    for (const server of [kept, other]) await site.launch(server);
+    await reports(site, kept, "listed-machine-refuses");
+    // This machine asks nobody, and learns from being asked.
+    await third.launch([third]);
+    for (const server of site.servers) await reports(site, server, "other-store", 2);
+
+    for (const server of [other, third]) await unmount(server);
+    for (const server of [other, third]) await site.launch(server);
+    await site.healthy();
+  });
+
+  test("machines that all have new addresses meet by themselves, and leave out a node that runs twice", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const [original, second] = servers;
+    for (const server of servers) await server.stop();
+    for (const server of servers) await server.changePorts();
+    const copy = await site.newServer();
+    replaceDirectory(copy.directory, original.directory);
+    site.machines.push(copy);
+    for (const server of [copy, original]) await site.launch(server);
+    for (const server of [copy, original]) await reports(site, server, "node-duplicated");
+    for (const server of servers.slice(1)) await site.launch(server);
+    await site.deposit(second);
+    await reports(site, second, "node-duplicated");
+    assert.equal((await site.status(copy)).leader, null);
+
+    await copy.stop();
+    site.machines.pop();
+    await site.healthy();
   });
 
   test("with a shared secret, the root key admits no machine", async (t) => {

@@ -7,7 +7,6 @@ import type { TestContext } from "node:test";
 import { OperatorClient } from "../../../client/index.ts";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
 import type { ServerFlags } from "../../../node/server/flags.ts";
-import { hangTimeoutMs } from "../../support/cluster-options.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
 
@@ -213,23 +212,8 @@ export class Site {
       } else if (verb === "invite") {
         if (machine instanceof InProcessServer)
           await this.start(machine, { join: await this.token(others[0] as Endpoint) });
-      } else if (verb === "reset") await this.#reset(machine, command);
+      } else if (verb === "reset") await this.run(machine, [...command.split(" "), "--force"]);
       else await this.run(others[0] ?? machine, command.split(" "));
-    }
-  }
-
-  /** A running server tries a refused disk again with back-off. It holds the lock for each try, and a reset is refused. */
-  async #reset(machine: Endpoint, command: string): Promise<void> {
-    const isBeingTried = (error: unknown) =>
-      !(machine instanceof InProcessServer) && /is in use by another process/.test(String(error));
-    const deadline = AbortSignal.timeout(hangTimeoutMs);
-    for (;;) {
-      try {
-        await this.run(machine, [...command.split(" "), "--force"]);
-        return;
-      } catch (error) {
-        if (!isBeingTried(error) || deadline.aborted) throw error;
-      }
     }
   }
 

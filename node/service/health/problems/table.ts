@@ -1,6 +1,7 @@
 /** The table of all features that report problems, and the ranking of their findings. */
 
 import type { Facts } from "../facts.ts";
+import { alertProblems } from "./alerts.ts";
 import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
 import { policyProblems } from "./policies.ts";
@@ -12,6 +13,7 @@ import { webhookProblems } from "./webhooks.ts";
 
 const sources: readonly ProblemSource[] = [
   // Problems of the same severity are listed in this order.
+  alertProblems,
   nodeProblems,
   remoteProblems,
   webhookProblems,
