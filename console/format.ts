@@ -84,10 +84,13 @@ export function dateTime(value: string | number): string {
   return time(value, { dateStyle: "medium", timeStyle: "medium" });
 }
 
+export function isToday(value: string | number, now = Date.now()): boolean {
+  return new Date(value).toDateString() === new Date(now).toDateString();
+}
+
 /** Returns the time of day for today's timestamps, and the date for all others. */
 export function shortTime(value: string | number, now = Date.now()): string {
-  const isToday = new Date(value).toDateString() === new Date(now).toDateString();
-  return time(value, isToday ? { timeStyle: "short" } : { dateStyle: "medium" });
+  return time(value, isToday(value, now) ? { timeStyle: "short" } : { dateStyle: "medium" });
 }
 
 export function clockTime(value: string | number): string {

@@ -1,18 +1,17 @@
 /**
- * Formats the output of `deposito status`: leader, quorum, replica health, the cost of a failure, certificate expiry
- * and tables of the nodes, remotes and webhooks.
+ * Formats the output of `deposito status`: a summary, the problems, and tables of the nodes, remotes and webhooks.
+ * The server judges the cluster's health, and this file only shows the result.
  */
 
-import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { ageText, timeText } from "../../client/display/format.ts";
-import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
-import { backlogFiles, isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
-import { setAsideLines } from "../../client/display/set-aside.ts";
+import { problemsOf } from "../../client/display/problem-list.ts";
+import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import type { Output } from "./output.ts";
+import { problemLines } from "./problem-lines.ts";
 import { webhookTable } from "./webhook-table.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */
@@ -28,20 +27,13 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     replicasText(status, output),
     ...uploadsLines(status, output),
   ];
-  const failingWrites = failingWritesText(status, texts.failingWrites);
-  if (failingWrites !== undefined) lines.push(output.styled("red", failingWrites));
-  const backlog = backlogFiles(status);
-  if (backlog > 0) lines.push(output.styled("yellow", texts.remoteStatus.uploading(backlog)));
   if (failureCost !== undefined) {
     const text = failureCostText(failureCost, status, texts.failureCost, texts.locale);
     lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   }
-  if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
-  lines.push(...setAsideLines(nodes, texts.setAside, texts.locale).map((line) => output.styled("yellow", line)));
-  const outdated = outdatedNodes(status);
-  if (outdated.length > 0) lines.push(output.styled("yellow", texts.cluster.upgradePending(outdated.join(", "))));
   const certificateLine = certificateText(nodes, output);
   if (certificateLine !== undefined) lines.push(certificateLine);
+  lines.push(...problemsOf(status).flatMap((problem) => ["", ...problemLines(problem, output)]));
   const { columns } = texts;
   const head = [columns.node, columns.role, columns.zone, columns.machine, columns.state, columns.lag];
   const more = [columns.replicas, columns.used, columns.free, columns.address];
@@ -52,7 +44,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   const { remotes = [], webhooks = [] } = status;
   const remoteLines = remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))];
   const webhookLines = webhooks.length === 0 ? [] : ["", ...(await webhookTable(webhooks, output))];
-  return [...lines, "", ...table, ...remoteLines, ...unknownContentLines(remotes, texts.remoteStatus), ...webhookLines];
+  return [...lines, "", ...table, ...remoteLines, ...webhookLines];
 }
 
 function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
@@ -77,41 +69,26 @@ function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonl
   );
 }
 
-function quorumText({ nodes, failureCost }: ClusterStatusJson, output: Output): string {
+function quorumText({ leader, nodes, failureCost }: ClusterStatusJson, output: Output): string {
   const { cluster } = output.texts;
   const voters = nodes.filter(({ membership }) => membership === "voter");
   const up = voters.filter(({ state }) => state === "up").length;
-  const needed = Math.floor(voters.length / 2) + 1;
-  if (up < needed) return output.styled("red", cluster.noQuorum(up, voters.length, needed));
   const machines = new Set(voters.map(({ machine }) => machine)).size;
-  if (failureCost !== undefined && machines < voters.length) {
-    const critical = failureCost.machines.filter(({ stopsCluster }) => stopsCluster).map(({ name }) => name);
-    const head = cluster.votersOnMachines(up, voters.length, machines);
-    if (critical.length > 0) return output.styled("yellow", `${head}; ${cluster.quorumDependsOn(critical)}`);
-    return `${head}; ${cluster.spareMachines(failureCost.spareMachines)}`;
-  }
-  const text = cluster.quorum(up, voters.length, up - needed);
-  return up === needed && voters.length > 1 ? output.styled("yellow", text) : text;
+  const head = cluster.votersUp(up, voters.length);
+  if (leader === null || failureCost === undefined) return head;
+  const spare = cluster.spareMachines(failureCost.spareMachines);
+  return machines < voters.length ? `${head}, ${cluster.onMachines(machines)}; ${spare}` : `${head}; ${spare}`;
 }
 
 function replicasText(status: ClusterStatusJson, output: Output): string {
   const { replicas, files, formerVersions: versions } = status;
   const { cluster, locale } = output.texts;
-  // The versions come before the other counts, because those include them.
+  // The versions come before the count of replicas, which includes them.
   const stored =
     versions === undefined || versions.count === 0
       ? cluster.files(files.total)
       : `${cluster.files(files.total)} ${cluster.andVersions(versions.count, statusSizeText(versions.bytes, status, locale))}`;
-  const { short, colocated = 0 } = files;
-  const parts = [stored, cluster.replicas(replicas.present, replicas.wanted)];
-  if (short > colocated) parts.push(output.styled("yellow", cluster.short(short - colocated)));
-  if (colocated > 0) parts.push(output.styled("yellow", cluster.colocated(colocated)));
-  if (files.atRisk > 0) parts.push(output.styled("red", cluster.atRisk(files.atRisk)));
-  const unreachable = files.unreadable - files.lost;
-  if (unreachable > 0) parts.push(output.styled("red", cluster.unreadable(unreachable)));
-  if (files.lost > 0) parts.push(output.styled("red", cluster.lost(files.lost)));
-  if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
-  return parts.join(", ");
+  return `${stored}, ${cluster.replicas(replicas.present, replicas.wanted)}`;
 }
 
 function uploadsLines(status: ClusterStatusJson, { texts }: Output): readonly string[] {
@@ -126,16 +103,11 @@ export function idleUploadsText({ idleUploadsDays: days }: StoreSettingsJson, { 
   return days === 0 ? cluster.keepsIdleUploads : cluster.abortsIdleUploads(ageText(days * 86_400));
 }
 
-const expiryWarningMs = 14 * 86_400_000;
-
 /** Describes the node certificate that expires first. */
 function certificateText(nodes: readonly ClusterNodeJson[], output: Output): string | undefined {
   const expiries = nodes.flatMap(({ id, certificateEnds }) => (certificateEnds ? [{ id, ends: certificateEnds }] : []));
   const [first] = expiries.sort((one, other) => Date.parse(one.ends) - Date.parse(other.ends));
-  if (first === undefined) return undefined;
-  const remainingMs = Date.parse(first.ends) - Date.now();
-  const text = output.texts.cluster.certificate(first.ends.slice(0, 10), first.id);
-  return remainingMs > expiryWarningMs ? text : output.styled(remainingMs > 0 ? "yellow" : "red", text);
+  return first && output.texts.cluster.certificate(first.ends.slice(0, 10), first.id);
 }
 
 function nodeRow(node: ClusterNodeJson, status: ClusterStatusJson, output: Output): (string | number)[] {

@@ -63,10 +63,13 @@ export class Output {
     this.#print(process.stderr, this.styled("dim", text, process.stderr));
   }
 
-  /** Prints a side effect that the user must know of to standard error, also with `--json` or `--quiet`. */
-  warning(json: { readonly warning: string; readonly [field: string]: unknown }, message: string): void {
+  /**
+   * Prints something that the user must know of to standard error, also with `--json` or `--quiet`. Without `--json`,
+   * `lines` replace the labelled message.
+   */
+  warning(json: { readonly warning: string; readonly [field: string]: unknown }, message: string, lines?: readonly string[]): void {
     const label = this.styled("bold", this.texts.labels.warning, process.stderr);
-    this.#print(process.stderr, this.isJson ? JSON.stringify({ ...json, message }) : `${label} ${message}`);
+    this.#print(process.stderr, this.isJson ? JSON.stringify({ ...json, message }) : (lines ?? `${label} ${message}`));
   }
 
   /** Prints `error:` (what failed), `hint:` (what to do) and `request-id:` (what to search for in the nodes' logs). */

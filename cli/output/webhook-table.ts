@@ -1,11 +1,10 @@
 /** The table of webhooks in `deposito status` and `deposito webhook ls`. */
 
 import { timeText } from "../../client/display/format.ts";
-import { oldestText, webhookFindings, webhookState } from "../../client/display/webhook-status.ts";
+import { oldestText, webhookState } from "../../client/display/webhook-status.ts";
 import type { WebhookJson } from "../../client/index.ts";
 import type { Output } from "./output.ts";
 
-/** Returns the table, and a line for each webhook that needs attention. */
 export async function webhookTable(webhooks: readonly WebhookJson[], output: Output): Promise<readonly string[]> {
   const labels = output.texts.webhookStatus;
   const lost = (events: number) => (events === 0 ? 0 : output.styled("red", String(events)));
@@ -23,6 +22,5 @@ export async function webhookTable(webhooks: readonly WebhookJson[], output: Out
     ];
   });
   const head = Object.values(labels.columns).map((title) => title.toLowerCase());
-  const findings = webhookFindings(webhooks, labels).map((line) => output.styled("red", line));
-  return [...(await output.table(head, rows)), ...findings];
+  return await output.table(head, rows);
 }

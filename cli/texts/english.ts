@@ -324,8 +324,6 @@ export const english = {
     list: "the list of names",
     exceptions: "with exceptions",
     write: "anyone may write",
-    writeWarning: (bucket: string, command: string) =>
-      `anyone can upload, replace or delete files in ${bucket} without a key, because its bucket policy allows it. To end all public access to it: ${command}`,
   },
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
@@ -343,21 +341,14 @@ export const english = {
   machineIsUpHint: (name: string) =>
     `to give up its data anyway: deposito node remove machine:${name} --accept-data-loss`,
   drainBlocked: (node: string) => `${node} holds replicas that no other node can take:`,
-  listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",
   cluster: {
     withLeader: (name: string, leader: string) => `${name}: ${leader} is the leader`,
     leaderless: (name: string) => `${name}: no leader`,
-    quorum: (up: number, voters: number, spare: number) =>
-      `${up} of ${voters} voters up; ${spare === 0 ? "no more may fail" : `${spare} more may fail`}`,
-    votersOnMachines: (up: number, voters: number, machines: number) =>
-      `${up} of ${voters} voters up, on ${machines === 1 ? "1 machine" : `${machines} machines`}`,
-    quorumDependsOn: (machines: readonly string[]) =>
-      `the quorum depends on the ${machines.length === 1 ? "machine" : "machines"} ${machines.join(", ")}`,
-    spareMachines: (count: number) => `${count === 1 ? "1 more machine" : `${count} more machines`} may fail`,
-    colocated: (count: number) => `${count} with replicas on the same machine`,
-    noQuorum: (up: number, voters: number, needed: number) =>
-      `${up} of ${voters} voters up, but ${needed} are needed: no file can be deposited or retrieved`,
+    votersUp: (up: number, voters: number) => `${up} of ${voters} voters up`,
+    onMachines: (count: number) => (count === 1 ? "on 1 machine" : `on ${count} machines`),
+    spareMachines: (count: number) =>
+      `the quorum has ${count === 0 ? "no machine" : count === 1 ? "1 machine" : `${count} machines`} to spare`,
     files: (count: number) => (count === 1 ? "1 file" : `${count} files`),
     replicas: (present: number, wanted: number) => `${present} of ${wanted} replicas present`,
     andVersions: (count: number, size: string) =>
@@ -370,13 +361,7 @@ export const english = {
     encryptsByRule: "new files are encrypted only if a folder's rule or their request asks for it",
     keepsIdleUploads:
       "idle multipart uploads are kept, unless their bucket has a period; to abort them: deposito settings --idle-uploads 7d",
-    short: (count: number) => `${count} under-replicated`,
-    atRisk: (count: number) => `${count} at risk with one replica left`,
-    unreadable: (count: number) => `${count} currently unreadable`,
-    lost: (count: number) => `${count} lost`,
-    counting: "files are still being counted",
     certificate: (day: string, node: string) => `the next node certificate to expire is that of ${node}, on ${day}`,
-    upgradePending: (nodes: string) => `upgrade in progress: the new feature level is not yet supported by ${nodes}`,
   },
   noLeader: "there is currently no leader",
 

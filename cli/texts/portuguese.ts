@@ -321,8 +321,6 @@ export const portuguese: Texts = {
     list: "a lista de nomes",
     exceptions: "com exceções",
     write: "qualquer pessoa pode gravar",
-    writeWarning: (bucket, command) =>
-      `qualquer pessoa pode enviar, substituir ou apagar arquivos em ${bucket} sem chave, porque a política do bucket permite. Para encerrar todo o acesso público a ele: ${command}`,
   },
   notVerifiedYet: "na criação",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },
@@ -340,21 +338,14 @@ export const portuguese: Texts = {
   machineIsUpHint: (name) =>
     `para abrir mão dos dados dela mesmo assim: deposito node remove machine:${name} --accept-data-loss`,
   drainBlocked: (node) => `${node} tem réplicas que nenhum outro nó pode receber:`,
-  listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",
   cluster: {
     withLeader: (name, leader) => `${name}: ${leader} é o líder`,
     leaderless: (name) => `${name}: sem líder`,
-    quorum: (up, voters, spare) =>
-      `${up} de ${voters} votantes ativos; ${spare === 0 ? "nenhum outro pode falhar" : `mais ${spare} ${spare === 1 ? "pode" : "podem"} falhar`}`,
-    votersOnMachines: (up, voters, machines) =>
-      `${up} de ${voters} votantes ativos, em ${machines === 1 ? "1 máquina" : `${machines} máquinas`}`,
-    quorumDependsOn: (machines) =>
-      `o quórum depende ${machines.length === 1 ? "da máquina" : "das máquinas"} ${machines.join(", ")}`,
-    spareMachines: (count) => (count === 1 ? "mais 1 máquina pode falhar" : `mais ${count} máquinas podem falhar`),
-    colocated: (count) => `${count} com réplicas na mesma máquina`,
-    noQuorum: (up, voters, needed) =>
-      `${up} de ${voters} votantes ativos, mas são necessários ${needed}: nenhum arquivo pode ser depositado ou recuperado`,
+    votersUp: (up, voters) => `${up} de ${voters} votantes ativos`,
+    onMachines: (count) => (count === 1 ? "em 1 máquina" : `em ${count} máquinas`),
+    spareMachines: (count) =>
+      `o quórum ${count === 0 ? "não tem máquina" : count === 1 ? "tem 1 máquina" : `tem ${count} máquinas`} de reserva`,
     files: (count) => (count === 1 ? "1 arquivo" : `${count} arquivos`),
     replicas: (present, wanted) => `${present} de ${wanted} réplicas presentes`,
     andVersions: (count, size) => `e ${count === 1 ? "1 versão não atual" : `${count} versões não atuais`} (${size})`,
@@ -366,13 +357,7 @@ export const portuguese: Texts = {
     encryptsByRule: "arquivos novos só são criptografados se a regra da pasta ou a requisição pedir",
     keepsIdleUploads:
       "uploads em partes parados são mantidos, a menos que o bucket tenha um prazo; para cancelá-los: deposito settings --idle-uploads 7d",
-    short: (count) => `${count} com réplicas faltando`,
-    atRisk: (count) => `${count} em risco, com apenas uma réplica`,
-    unreadable: (count) => `${count} sem acesso no momento`,
-    lost: (count) => (count === 1 ? "1 perdido" : `${count} perdidos`),
-    counting: "os arquivos ainda estão sendo contados",
     certificate: (day, node) => `o próximo certificado a expirar é o do nó ${node}, em ${day}`,
-    upgradePending: (nodes) => `atualização em andamento: ainda não há suporte ao novo nível de recursos em ${nodes}`,
   },
   noLeader: "não há líder no momento",
 

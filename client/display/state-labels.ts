@@ -4,10 +4,9 @@
  */
 
 import type { FileRecordJson } from "../wire.ts";
-import { failingWritesLabels } from "./failing-writes.ts";
 import { failureCostLabels } from "./failure-cost.ts";
+import { problemListLabels } from "./problem-list.ts";
 import { remoteStatusLabels } from "./remote-status.ts";
-import { setAsideLabels } from "./set-aside.ts";
 import { webhookLabels } from "./webhook-status.ts";
 
 /** The key of a file's label in `fileStates`. */
@@ -35,11 +34,10 @@ export function remedyKey({
 
 export const stateLabels = {
   en: {
-    failingWrites: failingWritesLabels.en,
+    problemList: problemListLabels.en,
     failureCost: failureCostLabels.en,
     remoteStatus: remoteStatusLabels.en,
     webhookStatus: webhookLabels.en,
-    setAside: setAsideLabels.en,
     fileStates: {
       safe: "safe",
       colocated: "replicas on the same machine",
@@ -68,11 +66,10 @@ export const stateLabels = {
     },
   },
   pt: {
-    failingWrites: failingWritesLabels.pt,
+    problemList: problemListLabels.pt,
     failureCost: failureCostLabels.pt,
     remoteStatus: remoteStatusLabels.pt,
     webhookStatus: webhookLabels.pt,
-    setAside: setAsideLabels.pt,
     fileStates: {
       safe: "seguro",
       colocated: "com réplicas na mesma máquina",

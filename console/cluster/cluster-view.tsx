@@ -1,5 +1,5 @@
 /**
- * The console's Cluster page: a health summary, followed by totals, nodes, under-replicated files, traffic and events.
+ * The console's Cluster page: a summary and the problems, then totals, nodes, under-replicated files, traffic and events.
  */
 
 import type { ComponentChildren } from "preact";
@@ -13,6 +13,7 @@ import { text } from "../text/text.ts";
 import { Events } from "./events.tsx";
 import { healthOf, isSingleServer } from "./health.ts";
 import { Nodes } from "./nodes.tsx";
+import { Problems } from "./problems.tsx";
 import { Remotes } from "./remotes.tsx";
 import { Traffic } from "./traffic.tsx";
 import { DrainBlockers, UnsafeFiles } from "./unsafe-files.tsx";
@@ -29,10 +30,10 @@ export function ClusterView() {
     document.title = title === undefined ? "deposito" : `${title} · deposito`;
   }, [title]);
   if (status === undefined) return connection.value === "connecting" && <p class="loading">{text.value.loading}</p>;
-  const { tone, headline, details } = healthOf(status, text.value);
+  const { severity = "", headline, details } = healthOf(status, text.value);
   return (
     <div class="cluster">
-      <section class={`health ${tone}`}>
+      <section class={`health ${severity}`}>
         <h1>{headline}</h1>
         <p>
           {details.map((detail) => (
@@ -40,6 +41,7 @@ export function ClusterView() {
           ))}
         </p>
       </section>
+      <Problems status={status} />
       <Totals status={status} />
       <Nodes status={status} />
       <Remotes status={status} />
@@ -55,7 +57,7 @@ export function ClusterView() {
   );
 }
 
-/** The cluster totals. The health summary above them reports files that lack replicas. */
+/** The cluster totals. The problems above them report files that lack replicas. */
 function Totals({ status }: { readonly status: ClusterStatusJson }) {
   const { files, replicas, nodes, formerVersions: versions = { count: 0, bytes: 0 } } = status;
   const { unfinishedUploads: uploads = { count: 0, bytes: 0 } } = status;

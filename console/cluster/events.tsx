@@ -1,8 +1,8 @@
-/** The event log on the Cluster page: cluster changes since the page was opened, newest first. */
+/** The event log on the Cluster page: the nodes that were down when it was opened, and changes since, newest first. */
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterEvent } from "../../client/index.ts";
-import { clockTime } from "../format.ts";
+import { clockTime, isToday, shortTime } from "../format.ts";
 import { type EventLogEntry, eventLog } from "../state/events.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
@@ -33,7 +33,7 @@ export function Events() {
 function EventRow({ entry: { at, event, files } }: { readonly entry: EventLogEntry }) {
   return (
     <li class={isBad(event) ? "bad" : undefined}>
-      <time dateTime={new Date(at).toISOString()}>{clockTime(at)}</time>
+      <time dateTime={new Date(at).toISOString()}>{isToday(at) ? clockTime(at) : shortTime(at)}</time>
       <span>
         {files !== undefined && files.size > 1 ? text.value.events.files(files.size) : describeEvent(event, text.value)}
       </span>

@@ -92,6 +92,8 @@ function Disk({ node, status }: NodeRowProps) {
   const free = node.freeBytes ?? 0;
   const usedLabel = strings.stored(usedText([node], status, locale.value));
   const isFull = node.takesBytes === false;
+  // Other programs' files can fill a disk on which the node stores almost nothing.
+  const fraction = isFull ? 1 : used / Math.max(used + free, 1);
   return (
     <td class={isFull ? "disk full" : "disk"}>
       <span class="disk-words">
@@ -100,7 +102,7 @@ function Disk({ node, status }: NodeRowProps) {
           {isFull ? <em>{strings.full}</em> : strings.free(statusSizeText(free, status, locale.value))}
         </span>
       </span>
-      <meter min={0} max={Math.max(used + free, 1)} value={used} aria-label={usedLabel} />
+      <meter value={fraction} aria-label={isFull ? strings.full : usedLabel} />
     </td>
   );
 }

@@ -1,6 +1,6 @@
 /** The table of remotes on the Cluster page. It is absent if the cluster has none. */
 
-import { isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
+import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
 import { ago, count } from "../format.ts";
@@ -19,11 +19,6 @@ export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
           <RemoteRow key={remote.name} remote={remote} status={status} />
         ))}
       </StatusTable>
-      {unknownContentLines(remotes, text.value.remoteStatus).map((line) => (
-        <p key={line} class="dim">
-          {line}
-        </p>
-      ))}
     </section>
   );
 }

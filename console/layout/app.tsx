@@ -6,6 +6,7 @@ import type { RegisteredClient } from "../../client/index.ts";
 import { AccessView } from "../access/access-view.tsx";
 import { NoRights } from "../access/rights-note.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
+import { ProblemBanner } from "../cluster/problems.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { BatchTray } from "../files/actions/batch-tray.tsx";
 import { DepositTray } from "../files/actions/deposit-tray.tsx";
@@ -54,6 +55,7 @@ export function App() {
       <Header />
       <div class="contact-note">
         <ConnectionBanner />
+        {view !== "cluster" && <ProblemBanner />}
         <DropTarget />
       </div>
       {/* Displayed at the bottom, but placed before the long file list in tab order. */}

@@ -6,7 +6,7 @@
 import { computed, effect, signal } from "@preact/signals";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
-import { clearEvents, connectedTo, followEvents } from "./events.ts";
+import { clearEvents, connectedTo, followEvents, logEarlierFailures } from "./events.ts";
 import { acceptsSessions, endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
 /**
@@ -86,6 +86,7 @@ async function fetchStatus(): Promise<void> {
     if (statusClient.value !== requester) return;
     cluster.value = status;
     connection.value = "live";
+    logEarlierFailures(status.nodes);
     const others = status.nodes.filter(({ id }) => localNode.value !== undefined && id !== localNode.value.id);
     const origins = [baseUrl, ...others.filter(({ level }) => acceptsSessions(level ?? status.level)).map(originOf)];
     if (origins.join() !== endpoints.value.join()) endpoints.value = origins;

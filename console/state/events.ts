@@ -4,7 +4,7 @@
  */
 
 import { signal } from "@preact/signals";
-import { type ClusterEvent, type DepositoClient, DepositoProblem, type WatchEvent } from "../../client/index.ts";
+import { type ClusterEvent, type ClusterNodeJson, type DepositoClient, DepositoProblem, type WatchEvent } from "../../client/index.ts";
 import { client, operator, refreshAccount, session, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event with its arrival time. */
@@ -49,12 +49,25 @@ export function onFileChange(listener: (name: string) => void): () => void {
  * change.
  */
 const lastEventByKey = new Map<string, string>();
+/** The nodes that were down when the stream first reported them, and that the log does not have yet. */
+const downAtStart = new Set<string>();
 let lastId = 0;
 
 /** Clears the log, so that the next user does not see it. */
 export function clearEvents(): void {
   lastEventByKey.clear();
+  downAtStart.clear();
   eventLog.value = [];
+}
+
+/** Logs the nodes that failed before the page was opened. An event has no time, so the cluster's status supplies it. */
+export function logEarlierFailures(nodes: readonly ClusterNodeJson[]): void {
+  for (const { id, state, lastSeen } of nodes) {
+    if (!downAtStart.delete(id) || state !== "down") continue;
+    const at = lastSeen === null ? Date.now() : Date.parse(lastSeen);
+    const entry: EventLogEntry = { id: ++lastId, at, event: { type: "node", id, state } };
+    eventLog.value = [...eventLog.value, entry].sort((one, other) => other.at - one.at);
+  }
 }
 
 /**
@@ -74,6 +87,7 @@ export function followEvents(onChange: () => void): () => void {
       // A node closes the stream when the user's rights change.
       void refreshAccount().catch(() => undefined); // the header reports connection errors
     }
+    if (event.type === "node" && event.state === "down" && !lastEventByKey.has(keyOf(event))) downAtStart.add(event.id);
     if (!isChange(event)) return;
     eventLog.value = prependEvent(event).slice(0, maxLogEntries);
     onChange();

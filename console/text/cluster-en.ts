@@ -4,32 +4,16 @@ import { count } from "../format.ts";
 
 export const clusterEn = {
   health: {
+    problems: "Problems",
+    needAttention: (problems: number) =>
+      problems > 1 ? `${count(problems)} problems need attention.` : `${problems === 0 ? "Nothing" : "1 problem"} needs attention.`,
+    seeProblems: (problems: number) => (problems === 1 ? "See what to do" : `See the ${count(problems)} problems`),
     empty: "No files stored yet.",
     fullyReplicated: (files: number) =>
       files === 1 ? "1 file is fully replicated." : `All ${count(files)} files are fully replicated.`,
-    replicating: (replicas: number) =>
-      replicas === 1 ? "Creating 1 replica." : `Creating ${count(replicas)} replicas.`,
-    short: (files: number) =>
-      files === 1 ? "1 file is under-replicated." : `${count(files)} files are under-replicated.`,
-    atRisk: (files: number) =>
-      files === 1 ? "1 file has only one replica left." : `${count(files)} files have only one replica left.`,
-    lost: (files: number) =>
-      files === 1 ? "1 file is lost. Upload it again." : `${count(files)} files are lost. Upload them again.`,
-    unreadable: (files: number) =>
-      files === 1 ? "1 file is currently unreachable." : `${count(files)} files are currently unreachable.`,
-    down: (nodes: string, howMany: number) => (howMany === 1 ? `${nodes} is down.` : `${nodes} are down.`),
-    noLeader: "The cluster has no leader. Uploads and downloads are unavailable.",
-    noLeaderDetail: "Electing a leader requires a majority of voters. Start the nodes that are down.",
     storedOnce: (files: number) =>
       files === 1 ? "1 file is stored, with one replica." : `${count(files)} files are stored, with one replica each.`,
-    includesVersions: "These counts include earlier versions.",
     nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes are up.`,
-    upgradePending: (nodes: string) => `Upgrade in progress: waiting for ${nodes} to be upgraded.`,
-    counting: "Counting files.",
-    colocated: (files: number) =>
-      `${files === 1 ? "1 file has" : `${count(files)} files have`} replicas on the same machine.`,
-    unplaced: (replicas: number) =>
-      `No node available for ${count(replicas)} ${replicas === 1 ? "replica" : "replicas"}.`,
   },
   unsafe: {
     title: "Files that need attention",

@@ -5,38 +5,20 @@ import type { clusterEn } from "./cluster-en.ts";
 
 export const clusterPt: typeof clusterEn = {
   health: {
+    problems: "Problemas",
+    needAttention: (problems) =>
+      problems > 1 ? `${count(problems)} problemas exigem atenção.` : `${problems === 0 ? "Nada" : "1 problema"} exige atenção.`,
+    seeProblems: (problems) => (problems === 1 ? "Ver o que fazer" : `Ver os ${count(problems)} problemas`),
     empty: "Nenhum arquivo armazenado ainda.",
     fullyReplicated: (files) =>
       files === 1
         ? "1 arquivo está totalmente replicado."
         : `Todos os ${count(files)} arquivos estão totalmente replicados.`,
-    replicating: (replicas) => (replicas === 1 ? "Criando 1 réplica." : `Criando ${count(replicas)} réplicas.`),
-    short: (files) =>
-      files === 1 ? "1 arquivo tem réplicas faltando." : `${count(files)} arquivos têm réplicas faltando.`,
-    atRisk: (files) =>
-      files === 1 ? "1 arquivo está com apenas uma réplica." : `${count(files)} arquivos estão com apenas uma réplica.`,
-    lost: (files) =>
-      files === 1
-        ? "1 arquivo foi perdido. Envie-o novamente."
-        : `${count(files)} arquivos foram perdidos. Envie-os novamente.`,
-    unreadable: (files) =>
-      files === 1
-        ? "1 arquivo está inacessível no momento."
-        : `${count(files)} arquivos estão inacessíveis no momento.`,
-    down: (nodes, howMany) => (howMany === 1 ? `${nodes} está fora do ar.` : `${nodes} estão fora do ar.`),
-    noLeader: "O cluster está sem líder. Uploads e downloads estão indisponíveis.",
-    noLeaderDetail: "A eleição de um líder exige a maioria dos votantes. Inicie os nós que estão fora do ar.",
     storedOnce: (files) =>
       files === 1
         ? "1 arquivo está armazenado, com uma réplica."
         : `${count(files)} arquivos estão armazenados, com uma réplica cada.`,
-    includesVersions: "Estes números incluem versões anteriores.",
     nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar.`,
-    upgradePending: (nodes) => `Atualização em andamento: falta atualizar ${nodes}.`,
-    counting: "Contando os arquivos.",
-    colocated: (files) =>
-      `${files === 1 ? "1 arquivo tem" : `${count(files)} arquivos têm`} réplicas na mesma máquina.`,
-    unplaced: (replicas) => `Nenhum nó disponível para ${count(replicas)} ${replicas === 1 ? "réplica" : "réplicas"}.`,
   },
   unsafe: {
     title: "Arquivos que precisam de atenção",

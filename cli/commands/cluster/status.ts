@@ -6,16 +6,15 @@
 import { once } from "node:events";
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
-import { isFailing } from "../../../client/display/remote-status.ts";
-import { shellQuote } from "../../../client/display/shell-quote.ts";
+import { needsAttention, problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
-import { webhookProblem } from "../../../client/display/webhook-status.ts";
 import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toFailure } from "../../errors/failure.ts";
 import { integerParser } from "../../options/common-options.ts";
 import { describeCluster } from "../../output/cluster-status.ts";
+import { problemLines } from "../../output/problem-lines.ts";
 import { sanitize } from "../../output/terminal-text.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { resolveProfile } from "../../profile/resolve-profile.ts";
@@ -35,15 +34,15 @@ export function addStatus(program: Command): void {
   clusterCommand(
     program
       .command("status")
-      .summary("show nodes, quorum, replicas, and files at risk")
+      .summary("show problems and what to do, nodes, quorum and replicas")
       .description(
-        "Shows the leader, the quorum, each node's role and usage, each remote's and webhook's state and backlog, how many files lack replicas, whether writes fail, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
+        "Shows the leader, the quorum, what the loss of one disk or machine would cost, and every problem with its next steps, most severe first. Then lists each node's role and usage, and each remote's and webhook's state and backlog. Exits with 6 if there is no leader.",
       )
-      .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
+      .option("--files", "show the problems, and list your unsafe files by name; operators also see those of other clients, without names")
       .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
       .option(
         "--check",
-        "exit with 8 if a file is lost, or with 6 if a file lacks replicas, writes fail or anything else needs attention",
+        "exit with 8 if a file is lost, or with 6 if any other problem is critical or a warning",
       )
       .option("-w, --watch", "keep running and refresh on every change")
       .option("--interval <seconds>", "with --watch: the maximum time between refreshes", integerParser(1, 3600), 2),
@@ -57,60 +56,34 @@ export function addStatus(program: Command): void {
   ).run(async (session, options: StatusOptions) => {
     if (options.watch === true) return await watch(session, options.interval);
     if (options.jobs === true) return await listJobs(session);
-    if (options.files !== true) return await show(session, options);
-    await listUnsafe(session, options);
-    if (options.check === true)
-      session.setExitReason(exitReasonForStatus(await session.clusterView().cluster({ signal: session.signal })));
+    const status = await session.clusterView().cluster({ signal: session.signal });
+    const problems = problemsOf(status).filter(needsAttention);
+    if (options.files === true) {
+      // Standard output lists only files. The problems come first, because they may make the listing fail.
+      for (const problem of problems) warnOf(problem, session);
+      await listUnsafe(session, options);
+    } else await show(session, status);
+    if (options.check === true) session.setExitReason(exitReasonFor(problems));
   });
 }
 
-async function show(session: Session, options: StatusOptions): Promise<void> {
-  const status = await session.clusterView().cluster({ signal: session.signal });
-  session.output.result(status, await describeCluster(status, session.output));
-  for (const hint of hintsFor(status, session.output.texts))
-    session.output.note(`${session.output.texts.labels.hint} ${hint}`);
-  if (status.leader === null)
-    session.setExitReason("unavailable"); // monitoring scripts read the exit code
-  else await warnOfPublicWrites(session, options);
-  if (options.check === true) session.setExitReason(exitReasonForStatus(status));
+async function show(session: Session, status: ClusterStatusJson): Promise<void> {
+  const { output } = session;
+  output.result(status, await describeCluster(status, output));
+  if (status.leader === null) session.setExitReason("unavailable"); // monitoring scripts read the exit code
+  if (!output.isJson) return;
+  // Programs written for 0.6.0 read this problem from standard error.
+  for (const { code, subject, message } of problemsOf(status))
+    if (code === "public-writes") output.warning({ warning: code, folder: `${subject}/` }, message);
 }
 
-/** The owner has asked for such a policy, so it changes no exit code. An operator's token sees no client's buckets. */
-async function warnOfPublicWrites(session: Session, options: StatusOptions): Promise<void> {
-  const { output, signal } = session;
-  if (resolveProfile(options, process.env, session.profiles, output.texts).clientId === undefined) return;
-  // A user without rights may not ask, and the status is valid without the answer.
-  const ask = async () => await session.client().publicFolders({ signal });
-  for (const { folder, writePatterns } of await ask().catch(() => [])) {
-    if (writePatterns === undefined) continue;
-    const message = output.texts.publicAccess.writeWarning(folder, `deposito unpublish ${shellQuote(folder)}`);
-    output.warning({ warning: "public-writes", folder }, message);
-  }
+function warnOf(problem: ShownProblem, { output }: Session): void {
+  output.warning({ warning: problem.code, ...problem }, problem.message, problemLines(problem, output, process.stderr));
 }
 
-function hasUnsafeFiles({ files }: ClusterStatusJson): boolean {
-  return files.short + files.atRisk + files.unreadable > 0;
-}
-
-function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts): readonly string[] {
-  const { lost, unreadable } = status.files;
-  const isRemoteAway = status.remotes?.some(({ state }) => state === "unreachable" || state === "refused") === true;
-  const isNodeAway = !isRemoteAway || status.nodes.some(({ state }) => state !== "up");
-  return [
-    ...(lost > 0 ? [remedies.deposit] : []),
-    ...(unreadable > lost && isNodeAway ? [remedies["return-node"]] : []),
-    ...(unreadable > lost && isRemoteAway ? [remedies["return-remote"]] : []),
-    ...(hasUnsafeFiles(status) ? [listUnsafeHint] : []),
-  ];
-}
-
-/** The exit reason for `--check`. Files that are still being counted are not known to be safe. */
-function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
-  if (status.files.lost > 0) return "unsafe";
-  const doWritesFail = (status.writes?.blockedBy ?? null) !== null;
-  const { trouble, remotes = [], webhooks = [] } = status;
-  const needsAttention = doWritesFail || trouble !== null || remotes.some(isFailing) || webhooks.some(webhookProblem);
-  return hasUnsafeFiles(status) || !status.files.isExact || needsAttention ? "unavailable" : "done";
+function exitReasonFor(problems: readonly ShownProblem[]): ExitReason {
+  if (problems.some(({ code }) => code === "files-lost")) return "unsafe";
+  return problems.length > 0 ? "unavailable" : "done";
 }
 
 /** Lists the client's own unsafe files by name and, for an operator, those of other clients without names. */

@@ -1,0 +1,31 @@
+/** The list of problems that the command line and the console show, and the labels around each problem. */
+
+import type { HealthProblemJson } from "../health-wire.ts";
+import type { ClusterStatusJson } from "../wire.ts";
+import { olderNodeProblems } from "./older-node-problems.ts";
+
+/** An older node does not say when a problem began. */
+export type ShownProblem = Omit<HealthProblemJson, "since"> & { readonly since?: string };
+
+/** The problems, most severe first. */
+export function problemsOf(status: ClusterStatusJson): readonly ShownProblem[] {
+  return status.problems ?? olderNodeProblems(status);
+}
+
+export function needsAttention({ severity }: ShownProblem): boolean {
+  return severity !== "info";
+}
+
+const en = {
+  severities: { critical: "critical", warning: "warning", info: "info" },
+  since: "since",
+  irreversible: "This cannot be undone.",
+};
+
+const pt: typeof en = {
+  severities: { critical: "crítico", warning: "aviso", info: "informação" },
+  since: "desde",
+  irreversible: "Isso não pode ser desfeito.",
+};
+
+export const problemListLabels = { en, pt };

@@ -1,0 +1,67 @@
+/** Shows the cluster's problems: all of them on the Cluster page, and the critical ones above every other page. */
+
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
+import { problemText, stepText } from "../../client/display/problems/texts.ts";
+import type { ClusterStatusJson } from "../../client/index.ts";
+import { ShellCommands } from "../access/shell-commands.tsx";
+import { Time } from "../components/time.tsx";
+import { cluster, connection } from "../state/cluster.ts";
+import { language } from "../state/preferences.ts";
+import { clusterLink } from "../state/route.ts";
+import { text } from "../text/text.ts";
+
+export function Problems({ status }: { readonly status: ClusterStatusJson }) {
+  const problems = problemsOf(status);
+  if (problems.length === 0) return null;
+  return (
+    <ol class="problems" aria-label={text.value.health.problems}>
+      {problems.map((problem) => (
+        <Problem key={`${problem.code} ${problem.subject}`} problem={problem} />
+      ))}
+    </ol>
+  );
+}
+
+function Problem({ problem }: { readonly problem: ShownProblem }) {
+  const { code, severity, since, steps } = problem;
+  const labels = text.value.problemList;
+  return (
+    <li class={severity} data-problem={code}>
+      <p class="problem-facts">
+        <strong>{labels.severities[severity]}</strong>
+        {since !== undefined && (
+          <span>
+            {labels.since} <Time at={since} />
+          </span>
+        )}
+        <code>{code}</code>
+      </p>
+      <div class="problem-body">
+        <h2>{escapeUnprintable(problemText(problem, language.value))}</h2>
+        {steps.map((step) => (
+          <div key={`${step.message} ${step.command}`}>
+            <p>
+              {escapeUnprintable(stepText(step, language.value))}{" "}
+              {!step.reversible && <strong>{labels.irreversible}</strong>}
+            </p>
+            {step.command !== undefined && <ShellCommands commands={step.command} label={step.command} />}
+          </div>
+        ))}
+      </div>
+    </li>
+  );
+}
+
+/** Without a connection the list is stale, and the connection's own banner takes this place. */
+export function ProblemBanner() {
+  if (cluster.value === undefined || connection.value !== "live") return null;
+  const [worst, ...others] = problemsOf(cluster.value).filter(needsAttention);
+  if (worst?.severity !== "critical") return null;
+  return (
+    <p class="problem" role="alert">
+      <strong>{escapeUnprintable(problemText(worst, language.value))}</strong>{" "}
+      <a href={clusterLink}>{text.value.health.seeProblems(others.length + 1)}</a>
+    </p>
+  );
+}
