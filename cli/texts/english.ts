@@ -3,6 +3,7 @@
  * translation implements. The `--help` texts are declared with each command instead.
  */
 
+import type { TextLanguage } from "../../client/display/problems/types.ts";
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishBuckets } from "./buckets.ts";
 import { englishEncryptionKeys } from "./encryption-keys.ts";
@@ -19,7 +20,7 @@ import { englishWebhooks } from "./webhooks.ts";
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
 
 export const english = {
-  locale: "en",
+  locale: "en" as TextLanguage,
   ...stateLabels.en,
   prompts: () => import("@inquirer/i18n/en"),
   labels: { error: "error:", hint: "hint:", warning: "warning:" },

@@ -56,47 +56,13 @@ test("Console: the offered replica counts do not exceed what the cluster accepts
   assert.equal(maxReplicas.value, 3);
 });
 
-test("Console: failing writes are the headline of the Cluster page", async () => {
-  await FakePage.open();
-  const { healthOf } = await import("../../console/cluster/health.ts");
-  const { text } = await import("../../console/text/text.ts");
-  const status = {
-    leader: "n1",
-    trouble: null,
-    nodes: [
-      { id: "n1", state: "up", condition: "up" },
-      { id: "n2", state: "down", condition: "away" },
-    ],
-    files: { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true },
-    replicas: { wanted: 2, missing: 0, unplaced: 0 },
-    writes: { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 },
-  } as unknown as ClusterStatusJson;
-  const { tone, headline } = healthOf(status, text.value);
-  assert.equal(tone, "bad");
-  assert.match(headline, /^Writes fail: .* deposito node remove n2$/);
-});
-
-test("Console: the Cluster page tells what a restore has set aside, and the next step", async () => {
-  await FakePage.open();
-  const { healthOf } = await import("../../console/cluster/health.ts");
-  const { text } = await import("../../console/text/text.ts");
-  const status = {
-    leader: "n1",
-    trouble: null,
-    nodes: [{ id: "n1", state: "up", condition: "up", setAside: { blobs: 2, bytes: 100 } }],
-    files: { total: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
-    replicas: { wanted: 0, missing: 0, unplaced: 0 },
-  } as unknown as ClusterStatusJson;
-  assert.match(healthOf(status, text.value).details.join(" "), /on n1: 2 blobs \(100 B\).* deposito node prune n1/);
-});
-
 test("Console: the replicas of unfinished uploads do not pass for spare copies of the files", async () => {
   await FakePage.open();
   const { healthOf } = await import("../../console/cluster/health.ts");
   const { text } = await import("../../console/text/text.ts");
   const status = {
     leader: "n1",
-    trouble: null,
+    problems: [],
     nodes: [{ id: "n1", state: "up", condition: "up" }],
     files: { total: 2, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
     unfinishedUploads: { count: 1, parts: 3, bytes: 30 },

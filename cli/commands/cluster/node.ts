@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, Option } from "commander";
-import { setAsideLines } from "../../../client/display/set-aside.ts";
+import { problemsOf } from "../../../client/display/problem-list.ts";
 import {
   type AddNodeRequest,
   type ClusterNodeJson,
@@ -17,6 +17,7 @@ import {
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { type WaitOptions, withWait } from "../../options/common-options.ts";
+import { problemLines } from "../../output/problem-lines.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { waitTimeoutError } from "../../remote/replica-status.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -159,9 +160,10 @@ async function drain(session: Session, id: string, options: NodeOptions): Promis
   const { output, signal } = session;
   const { texts } = output;
   const result = await session.operator().drain(id, { signal });
-  // A drain does not move these, so the disk is not free to be wiped afterwards.
-  const drained = (await session.operator().cluster({ signal })).nodes.filter((node) => node.id === id);
-  for (const line of setAsideLines(drained, texts.setAside, texts.locale)) output.note(line);
+  // A drain does not move set-aside blobs, so the disk is not free to be wiped afterwards.
+  const problems = problemsOf(await session.operator().cluster({ signal }));
+  const setAside = problems.find(({ code, subject }) => code === "blobs-set-aside" && subject === id);
+  if (setAside !== undefined) for (const line of problemLines(setAside, output, process.stderr)) output.note(line);
   const held: UnsafeFileJson[] = [];
   for await (const file of session.operator().drainBlockers(id, { signal }))
     if (held.push(file) > maxListedFiles) break;

@@ -74,7 +74,7 @@ async function show(session: Session, status: ClusterStatusJson): Promise<void> 
   if (!output.isJson) return;
   // Programs written for 0.6.0 read this problem from standard error.
   for (const { code, subject, message } of problemsOf(status))
-    if (code === "public-writes") output.warning({ warning: code, folder: `${subject}/` }, message);
+    if (code === "public-writes") output.warning({ warning: code, folder: subject }, message);
 }
 
 function warnOf(problem: ShownProblem, { output }: Session): void {

@@ -1,11 +1,13 @@
 /** `deposito webhook add|ls|rm|pause|resume|test`: manages the addresses to which the cluster sends events. */
 
 import type { Command } from "commander";
+import { problemsOf } from "../../../client/display/problem-list.ts";
 import type { WebhookJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, withCommonOptions } from "../../options/common-options.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
 import type { Output } from "../../output/output.ts";
+import { problemLines } from "../../output/problem-lines.ts";
 import { webhookTable } from "../../output/webhook-table.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
@@ -76,12 +78,16 @@ async function list(session: Session): Promise<void> {
   const webhooks = await session.operator().webhooks.list({ signal });
   if (webhooks.length === 0) output.note(output.texts.webhooks.none);
   else if (output.isJson) for (const webhook of webhooks) output.result(webhook, "");
-  else
+  else {
+    const status = await session.operator().cluster({ signal });
+    const problems = problemsOf(status).filter(({ code }) => code.startsWith("webhook-"));
     output.result(webhooks, [
       ...(await definitionTable(webhooks, output)),
       "",
       ...(await webhookTable(webhooks, output)),
+      ...problems.flatMap((problem) => ["", ...problemLines(problem, output)]),
     ]);
+  }
 }
 
 function definitionTable(webhooks: readonly WebhookJson[], output: Output): Promise<readonly string[]> {
