@@ -61,3 +61,47 @@ test("Console: the page of three nodes shows the leader, the replicas, and what 
   await user.assertAccessible();
   user.assertNoErrors();
 });
+
+test("Console: a page opened after two failures shows a banner, and ranks the problems with commands to copy", async (t) => {
+  const browser = await openBrowser(t);
+  // No disk has this much space, so every node is full.
+  const cluster = await startCluster(t, { nodes: 3, config: { limits: { minFreeBytes: 2 ** 52 } } });
+  await cluster.waitConnected();
+  await cluster.node("n3").kill();
+  await cluster.eventually("n1 finds that n3 is down", async () => {
+    const status = await cluster.statusOf(cluster.node("n1"));
+    return status?.nodes.find(({ state }) => state === "down" && status.leader !== null && status.leader !== "n3");
+  });
+  const permissions = ["clipboard-read", "clipboard-write"];
+  const user = await ConsoleUser.open(browser, cluster.node("n1").api, { permissions });
+  const { page } = user;
+  await user.signInAsOperator(cluster.secrets.adminToken);
+
+  await user.goTo("Files");
+  const banner = page.getByRole("alert").filter({ hasText: "Writes fail" });
+  await banner.waitFor();
+  await user.assertAccessible();
+  await user.screenshot("problem-banner");
+  await banner.getByRole("link").click();
+
+  const problems = page.getByRole("list", { name: "Problems" }).getByRole("listitem");
+  await problems.getByRole("heading", { name: /n3.* is down/ }).waitFor();
+  assert.match(await problems.first().innerText(), /^Critical\s+since .*Writes fail/s);
+  await problems.getByRole("button", { name: /^Copy/ }).first().click();
+  await problems.getByRole("button", { name: /^Copied/ }).waitFor();
+  const command = await problems.locator("pre").first().innerText();
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), command.trim());
+  assert.equal(await page.locator("[data-node=n1] meter").evaluate((meter: HTMLMeterElement) => meter.value / meter.max), 1);
+  await page.getByRole("log").getByText("n3 is down").waitFor();
+
+  for (const colorScheme of ["light", "dark"] as const) {
+    await page.emulateMedia({ colorScheme });
+    for (const width of [1280, 390]) {
+      await page.setViewportSize({ width, height: 1500 });
+      await user.assertFitsWidth();
+      await user.screenshot(`problems-${colorScheme}-${width}`);
+    }
+    await user.assertAccessible();
+  }
+  user.assertNoErrors();
+});
