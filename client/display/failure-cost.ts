@@ -16,6 +16,7 @@ const en = {
   loses: (files: string) => `would lose ${files}`,
   stops: "would stop the cluster",
   losesAndStops: (files: string) => `would lose ${files} and stop the cluster`,
+  losesKey: "(no other node has the encryption key)",
   stopsWrites: "would stop writes",
   losesAndStopsWrites: (files: string) => `would lose ${files} and stop writes`,
 };
@@ -33,6 +34,7 @@ const pt: FailureCostLabels = {
   loses: (files) => `custaria ${files}`,
   stops: "pararia o cluster",
   losesAndStops: (files) => `custaria ${files} e pararia o cluster`,
+  losesKey: "(nenhum outro nó tem a chave de criptografia)",
   stopsWrites: "impediria as gravações",
   losesAndStopsWrites: (files) => `custaria ${files} e impediria as gravações`,
 };
@@ -51,13 +53,14 @@ export function failureCostText(
   if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
   // The counts include noncurrent versions, and may then exceed the number of files.
   const countText = (status.formerVersions?.count ?? 0) > 0 ? labels.versions : labels.files;
-  const effectOf = ({ files, bytes, stopsCluster, stopsWrites }: DomainCostJson) => {
+  const lossOf = ({ files, bytes, stopsCluster, stopsWrites }: DomainCostJson) => {
     if (files === 0) return stopsCluster ? labels.stops : labels.stopsWrites;
     // A client sees rounded sizes, in which small ones are zero.
     const lost = bytes === 0 ? countText(files) : `${countText(files)} (${statusSizeText(bytes, status, locale)})`;
     if (stopsCluster) return labels.losesAndStops(lost);
     return stopsWrites === true ? labels.losesAndStopsWrites(lost) : labels.loses(lost);
   };
+  const effectOf = (cost: DomainCostJson) => (cost.losesKey === true ? `${lossOf(cost)} ${labels.losesKey}` : lossOf(cost));
   const clauses = notable(machines).map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
   if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1) {
     if (disks.length === 0) clauses.push(labels.noDisk);

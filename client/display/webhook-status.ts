@@ -2,8 +2,7 @@
 
 import type { WebhookJson } from "../webhook-wire.ts";
 import { durationText } from "./format.ts";
-
-type WebhookState = "ok" | "paused" | "stopped" | "full" | "failing" | "behind";
+import { olderWebhookState } from "./older-node-problems.ts";
 
 const en = {
   title: "Webhooks",
@@ -36,14 +35,8 @@ const pt: WebhookLabels = {
 
 export const webhookLabels = { en, pt };
 
-/** `stopped`: paused, but not by an operator. */
-export function webhookState(webhook: WebhookJson): WebhookState {
-  const { pausedFor, backlog, limit, lastError, lastDeliveryAt, oldestAgeMs } = webhook;
-  if (pausedFor !== null && pausedFor !== "operator") return "stopped";
-  if (backlog >= limit) return "full";
-  if (pausedFor !== null) return "paused";
-  if (backlog > 0 && lastError !== null && lastError.at > (lastDeliveryAt ?? "")) return "failing";
-  return (oldestAgeMs ?? 0) > 60_000 ? "behind" : "ok";
+export function webhookState(webhook: WebhookJson): keyof WebhookLabels["states"] {
+  return webhook.state ?? olderWebhookState(webhook);
 }
 
 export function oldestText({ oldestAgeMs }: WebhookJson): string | undefined {

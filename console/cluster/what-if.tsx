@@ -60,14 +60,15 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
 }
 
 function WhatIfResult({ result }: { readonly result: WhatIfJson }) {
-  const { majority, writes = true, files, folders, names } = result;
+  const { majority, keys = true, writes = true, files, folders, names } = result;
   const strings = text.value.access.whatIf;
   const isHarmless = majority && writes && files.unreachable + files.atRisk === 0;
   const endangered = folders.filter(({ unreachable, atRisk }) => unreachable + atRisk > 0);
   return (
     <>
       {!majority && <p class="grave">{strings.noMajority}</p>}
-      {majority && !writes && <p class="grave">{strings.noWrites}</p>}
+      {!keys && <p class="grave">{strings.noKey}</p>}
+      {majority && keys && !writes && <p class="grave">{strings.noWrites}</p>}
       {files.unreachable > 0 && <p class="grave">{strings.unreachable(files.unreachable)}</p>}
       {files.atRisk > 0 && <p>{strings.atRisk(files.atRisk)}</p>}
       {isHarmless && <p>{strings.noImpact}</p>}

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
+import { problemsOf } from "../../client/display/problem-list.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { auditHistory } from "../campaign/audits/history-audit.ts";
 import { LogReader } from "../campaign/audits/log-audit.ts";
@@ -59,7 +59,8 @@ test("Upgrade: five nodes are upgraded one by one; clients notice nothing, and t
     const older = cluster.members.slice(at + 1).map(({ id }) => id);
     await cluster.eventually("the status lists the nodes that are not upgraded yet", async () => {
       const status = await cluster.status();
-      return status !== undefined && isDeepStrictEqual(outdatedNodes(status), older) ? true : undefined;
+      const pending = status && problemsOf(status).find(({ code }) => code === "upgrade-pending");
+      return status !== undefined && isDeepStrictEqual(pending?.values["nodes"] ?? [], older) ? true : undefined;
     });
   }
   await cluster.eventually("the cluster reaches the current level", async () =>

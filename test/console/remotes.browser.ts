@@ -90,7 +90,7 @@ test("Console: the headline does not call files fully replicated while uploads a
 
   await page.getByRole("heading", { name: "Counting files." }).waitFor();
   [isExact, files] = [true, 1];
-  await page.getByRole("heading", { name: "1 replica is still to be uploaded to a remote." }).waitFor();
+  await page.getByRole("heading", { name: "1 replica is still to be uploaded to the remote" }).waitFor();
   files = 0;
   await page.getByRole("heading", { name: "1 file is fully replicated." }).waitFor();
   await page.unrouteAll({ behavior: "ignoreErrors" });

@@ -14,7 +14,7 @@ export function addWhatIf(program: Command): void {
       .command("what-if <node...>")
       .summary("show which files would be unavailable if some nodes or machines were shut down")
       .description(
-        "Shows whether the cluster would keep its quorum and accept writes without these nodes, and which files would be unavailable or have " +
+        "Shows whether the cluster would keep its quorum and its encryption key and accept writes without these nodes, and which files would be unavailable or have " +
           "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if writes would stop or any file would be " +
           "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. A remote's name " +
           "works too, or remote:NAME. So " +
@@ -28,13 +28,14 @@ export function addWhatIf(program: Command): void {
 }
 
 async function describeImpact(
-  { majority, writes, files, folders, names }: WhatIfJson,
+  { majority, keys = true, writes, files, folders, names }: WhatIfJson,
   output: Output,
 ): Promise<readonly string[]> {
   const { whatIf: words, columns } = output.texts;
   const findings = [
     ...(majority ? [] : [words.noMajority]),
-    ...(majority && writes === false ? [words.noWrites] : []),
+    ...(keys ? [] : [words.noKey]),
+    ...(majority && keys && writes === false ? [words.noWrites] : []),
     ...(files.unreachable > 0 ? [words.unreachable(files.unreachable)] : []),
     ...(files.atRisk > 0 ? [words.atRisk(files.atRisk)] : []),
     ...(files.lost > 0 ? [words.lost(files.lost)] : []),

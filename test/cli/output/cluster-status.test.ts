@@ -5,25 +5,38 @@ import { Output } from "../../../cli/output/output.ts";
 import { english } from "../../../cli/texts/english.ts";
 import type { ClusterStatusJson } from "../../../client/index.ts";
 
-test("Status: shows noncurrent versions, and notes a recount only while it is in progress", async () => {
-  const output = new Output({ texts: english, isJson: false, isQuiet: false });
-  const textOf = async (isExact: boolean, more: Partial<ClusterStatusJson> = {}) => {
-    const status: ClusterStatusJson = {
-      cluster: "test",
-      leader: "n1",
-      term: 1,
-      commitIndex: 1,
-      level: 2,
-      nodes: [],
-      replicas: { wanted: 2, present: 1, missing: 0, damaged: 0, away: 1, unplaced: 0 },
-      files: { total: 1, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact },
-      trouble: null,
-      ...more,
-    };
-    return (await describeCluster(status, output))[2];
-  };
-  assert.equal(await textOf(true), "1 file, 1 of 2 replicas present");
-  assert.match((await textOf(false)) ?? "", /, files are still being counted/);
-  const withVersions = await textOf(true, { formerVersions: { count: 3, bytes: 2048 } });
-  assert.equal(withVersions, "1 file and 3 noncurrent versions (2.0 KiB), 1 of 2 replicas present");
+const output = new Output({ texts: english, isJson: false, isQuiet: false });
+const status: ClusterStatusJson = {
+  cluster: "test",
+  leader: "n1",
+  term: 1,
+  commitIndex: 1,
+  level: 2,
+  nodes: [],
+  replicas: { wanted: 2, present: 1, missing: 0, damaged: 0, away: 1, unplaced: 0 },
+  files: { total: 1, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
+  trouble: null,
+};
+
+test("Status: shows noncurrent versions if there are any", async () => {
+  assert.equal((await describeCluster(status, output))[2], "1 file, 1 of 2 replicas present");
+  const withVersions = await describeCluster({ ...status, formerVersions: { count: 3, bytes: 2048 } }, output);
+  assert.equal(withVersions[2], "1 file and 3 noncurrent versions (2.0 KiB), 1 of 2 replicas present");
+});
+
+test("Status: shows a problem that only a newer node knows, with its start, steps and commands", async () => {
+  const steps = [
+    { code: "new-step", values: {}, message: "Cool it.", reversible: true },
+    { code: "last-step", values: {}, message: "Remove it.", command: "deposito node remove n2", reversible: false },
+  ];
+  const since = new Date(2026, 2, 1, 12).toISOString();
+  const problem = { code: "too-hot", subject: "n2", since, values: {}, message: "n2 is too hot.", steps };
+  const lines = await describeCluster({ ...status, problems: [{ ...problem, severity: "warning" }] }, output);
+  assert.deepEqual(lines.slice(4, 9), [
+    "warning: n2 is too hot.",
+    "  too-hot, since 2026-03-01 12:00",
+    "  - Cool it.",
+    "  - Remove it. This cannot be undone.",
+    "      deposito node remove n2",
+  ]);
 });

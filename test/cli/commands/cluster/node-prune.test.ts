@@ -14,7 +14,7 @@ test("node prune: status and drain point operators to it, and it deletes only wh
   await api.cluster.until(async () => (await service.prune(true)) !== undefined, "n2 has counted");
   const environment = { DEPOSITO_ENDPOINTS: `http://127.0.0.1:${api.port}`, DEPOSITO_ADMIN_TOKEN: adminToken };
   const operate = (...args: string[]) => runCommand(args, environment);
-  const notice = /^Set aside on n2: 1 blob \(2\.0 KiB\).*\nRestore a newer backup.* deposito node prune n2$/m;
+  const notice = /^info: Set aside on n2: 1 blob \(2\.0 KiB\)[^]*Restore a newer backup[^]* deposito node prune n2$/m;
 
   assert.match((await operate("status")).stdout, notice);
   assert.doesNotMatch((await run(["status", "--json"])).stdout, /setAside/);

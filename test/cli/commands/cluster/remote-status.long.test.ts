@@ -93,7 +93,7 @@ test("Remote status: cold files and pending uploads are safe, and the remote cou
   const status = await run(["status", "--check"]);
   assert.equal(status.code, 0, status.stdout + status.stderr);
   assert.match(status.stdout, /losing the remote attic would lose 1 file[^]*\nattic +up +2 /i);
-  assert.match(status.stdout, /^1 replica is still to be uploaded to a remote\.$/m);
+  assert.match(status.stdout, /^info: 1 replica is still to be uploaded to the remote attic\.$/m);
 });
 
 test("Remote status: the counts are not exact until the leader has applied a changed rule to the files", async () => {

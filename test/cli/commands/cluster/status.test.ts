@@ -7,22 +7,21 @@ import { metricValue } from "../../../support/metric-value.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("status: prints a hint for unsafe files, and fails for them only with --check", async () => {
+test("status: fails for problems only with --check, and --files names them on standard error", async () => {
   const { api, run } = await startCliUser();
-  const outcomes = async (files: object) => {
-    api.service.statusScript = (status) => ({ ...status, risk: { ...status.risk, ...files } });
-    const [plain, checked] = [await run(["status"]), await run(["status", "--check"])];
-    return [plain.code, checked.code, plain.stderr] as const;
-  };
-  assert.deepEqual(await outcomes({}), [0, 0, ""]);
-  for (const [files, code, hint] of [
-    [{ short: 1, unreadable: 1, lost: 1 }, 8, /^hint: no node can read the data.*\nhint: deposito status --files/],
-    [{ short: 1, unreadable: 1 }, 6, /^hint: start the nodes.*\nhint: deposito status --files/],
-    [{ short: 1 }, 6, /^hint: deposito status --files/],
+  for (const [code, severity, exitCode] of [
+    ["files-lost", "critical", 8],
+    ["files-unreachable", "critical", 6],
+    ["files-short", "warning", 6],
+    ["remote-backlog", "info", 0],
   ] as const) {
-    const [plain, checked, stderr] = await outcomes(files);
-    assert.deepEqual([plain, checked], [0, code]);
-    assert.match(stderr, hint);
+    const problem = { code, severity, subject: "cluster", sinceMs: 0, values: { files: 1 }, steps: [], forClients: true };
+    api.service.statusScript = (status) => ({ ...status, problems: [problem] });
+    const [plain, checked] = [await run(["status"]), await run(["status", "--check"])];
+    assert.match(plain.stdout, new RegExp(`^${severity}: .*\\n  ${code}, since `, "m"));
+    const files = await run(["status", "--files", "--check", "--json"]);
+    assert.deepEqual([plain.code, checked.code, files.code, files.stdout], [0, exitCode, exitCode, ""]);
+    assert.equal(files.stderr.includes(`{"warning":"${code}"`), exitCode !== 0);
   }
 });
 

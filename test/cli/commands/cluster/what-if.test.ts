@@ -24,5 +24,5 @@ test("Command line: what-if exits with 8 if writes would stop, and status --chec
   assert.deepEqual([code, /^writes would stop: .*\n$/.test(stdout)], [8, true]);
   api.cluster.statusOverrides.set(api.cluster.node(1).id, { takesBytes: false });
   const status = await run(["status", "--check"]);
-  assert.deepEqual([status.code, /^Writes fail: /m.test(status.stdout)], [6, true]);
+  assert.deepEqual([status.code, /^critical: Writes fail: /m.test(status.stdout)], [6, true]);
 });

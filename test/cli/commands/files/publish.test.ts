@@ -29,9 +29,11 @@ test("Command line: status warns of a bucket in which anyone may write, and publ
   await server.s3("PUT", "/drop");
   await server.s3("PUT", "/drop?policy", { body: JSON.stringify({ Statement }) });
   const environment = environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret });
-  const { code, stderr } = await runCommand(["status"], environment);
+  const { code, stdout } = await runCommand(["status"], environment);
   assert.equal(code, 0);
-  assert.match(stderr, /warning: anyone can upload.* in drop\/ .*deposito unpublish drop\//);
+  assert.match(stdout, /^info: Anyone can upload.* in drop\/ [^]*deposito unpublish drop\/$/m);
+  const { stderr } = await runCommand(["status", "--json"], environment);
+  assert.partialDeepStrictEqual(JSON.parse(stderr), { warning: "public-writes", folder: "drop/" });
   assert.match(
     (await runCommand(["publish"], environment)).stdout,
     /^drop\/ .*no files, anyone may write \(in\/\*\)$/m,
