@@ -67,7 +67,11 @@ export class Output {
    * Prints something that the user must know of to standard error, also with `--json` or `--quiet`. Without `--json`,
    * `lines` replace the labelled message.
    */
-  warning(json: { readonly warning: string; readonly [field: string]: unknown }, message: string, lines?: readonly string[]): void {
+  warning(
+    json: { readonly warning: string; readonly [field: string]: unknown },
+    message: string,
+    lines?: readonly string[],
+  ): void {
     const label = this.styled("bold", this.texts.labels.warning, process.stderr);
     this.#print(process.stderr, this.isJson ? JSON.stringify({ ...json, message }) : (lines ?? `${label} ${message}`));
   }

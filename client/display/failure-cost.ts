@@ -60,7 +60,8 @@ export function failureCostText(
     if (stopsCluster) return labels.losesAndStops(lost);
     return stopsWrites === true ? labels.losesAndStopsWrites(lost) : labels.loses(lost);
   };
-  const effectOf = (cost: DomainCostJson) => (cost.losesKey === true ? `${lossOf(cost)} ${labels.losesKey}` : lossOf(cost));
+  const effectOf = (cost: DomainCostJson) =>
+    cost.losesKey === true ? `${lossOf(cost)} ${labels.losesKey}` : lossOf(cost);
   const clauses = notable(machines).map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
   if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1) {
     if (disks.length === 0) clauses.push(labels.noDisk);

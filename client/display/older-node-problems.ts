@@ -4,9 +4,9 @@
  * There are no steps, because only the server can check that a step helps.
  */
 
+import type { HealthProblemJson } from "../health-wire.ts";
 import type { RemoteStatusJson } from "../remote-status-wire.ts";
 import type { WebhookJson } from "../webhook-wire.ts";
-import type { HealthProblemJson } from "../health-wire.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../wire.ts";
 import { problemText } from "./problems/texts.ts";
 
@@ -26,16 +26,25 @@ export function olderNodeProblems(status: ClusterStatusJson): readonly Problem[]
   return ["critical", "warning", "info"].flatMap((rank) => found.filter(({ severity }) => severity === rank));
 }
 
-function problem(severity: Problem["severity"], code: string, values: Problem["values"] = {}, subject = "cluster"): Problem {
+function problem(
+  severity: Problem["severity"],
+  code: string,
+  values: Problem["values"] = {},
+  subject = "cluster",
+): Problem {
   return { code, severity, subject, values, message: problemText({ code, values }, "en"), steps: [] };
 }
 
 function ofCluster({ cluster, leader, writes, trouble, level, nodes }: ClusterStatusJson): Candidates {
   const outdated = nodes.filter((node) => (node.level ?? level) <= level).map(({ id }) => id);
-  const until = nodes.flatMap(({ rulesResumeAt }) => rulesResumeAt ?? []).sort().at(-1);
+  const until = nodes
+    .flatMap(({ rulesResumeAt }) => rulesResumeAt ?? [])
+    .sort()
+    .at(-1);
   return [
     (leader === null || writes?.blockedBy === "majority") && problem("critical", "no-leader"),
-    writes?.blockedBy === "nodes" && problem("critical", "writes-fail", { needed: writes.neededNodes, usable: writes.usableNodes }),
+    writes?.blockedBy === "nodes" &&
+      problem("critical", "writes-fail", { needed: writes.neededNodes, usable: writes.usableNodes }),
     trouble !== null && problem("warning", "node-trouble", { node: cluster, text: trouble }),
     outdated.length > 0 && outdated.length < nodes.length && problem("info", "upgrade-pending", { nodes: outdated }),
     until !== undefined && problem("info", "rules-paused", { until }),
@@ -44,7 +53,8 @@ function ofCluster({ cluster, leader, writes, trouble, level, nodes }: ClusterSt
 
 /** `short` includes `atRisk` and `unreadable`, and `unreadable` includes `lost`. */
 function ofFiles({ files: { lost, unreadable, atRisk, short, isExact } }: ClusterStatusJson): Candidates {
-  const counted = (severity: Problem["severity"], code: string, files: number) => files > 0 && problem(severity, code, { files });
+  const counted = (severity: Problem["severity"], code: string, files: number) =>
+    files > 0 && problem(severity, code, { files });
   return [
     counted("critical", "files-lost", lost),
     counted("critical", "files-unreachable", unreadable - lost),

@@ -21,7 +21,9 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   return {
     severity: problems[0]?.severity,
     headline:
-      problems.length === 0 ? allIsWell(status, text) : text.health.needAttention(problems.filter(needsAttention).length),
+      problems.length === 0
+        ? allIsWell(status, text)
+        : text.health.needAttention(problems.filter(needsAttention).length),
     details: [
       ...(failureCost === undefined || replicas.wanted === 0
         ? []

@@ -4,7 +4,13 @@
  */
 
 import { signal } from "@preact/signals";
-import { type ClusterEvent, type ClusterNodeJson, type DepositoClient, DepositoProblem, type WatchEvent } from "../../client/index.ts";
+import {
+  type ClusterEvent,
+  type ClusterNodeJson,
+  type DepositoClient,
+  DepositoProblem,
+  type WatchEvent,
+} from "../../client/index.ts";
 import { client, operator, refreshAccount, session, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event with its arrival time. */

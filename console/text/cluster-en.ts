@@ -6,7 +6,9 @@ export const clusterEn = {
   health: {
     problems: "Problems",
     needAttention: (problems: number) =>
-      problems > 1 ? `${count(problems)} problems need attention.` : `${problems === 0 ? "Nothing" : "1 problem"} needs attention.`,
+      problems > 1
+        ? `${count(problems)} problems need attention.`
+        : `${problems === 0 ? "Nothing" : "1 problem"} needs attention.`,
     seeProblems: (problems: number) => (problems === 1 ? "See what to do" : `See the ${count(problems)} problems`),
     empty: "No files stored yet.",
     fullyReplicated: (files: number) =>

@@ -7,7 +7,9 @@ export const clusterPt: typeof clusterEn = {
   health: {
     problems: "Problemas",
     needAttention: (problems) =>
-      problems > 1 ? `${count(problems)} problemas exigem atenção.` : `${problems === 0 ? "Nada" : "1 problema"} exige atenção.`,
+      problems > 1
+        ? `${count(problems)} problemas exigem atenção.`
+        : `${problems === 0 ? "Nada" : "1 problema"} exige atenção.`,
     seeProblems: (problems) => (problems === 1 ? "Ver o que fazer" : `Ver os ${count(problems)} problemas`),
     empty: "Nenhum arquivo armazenado ainda.",
     fullyReplicated: (files) =>

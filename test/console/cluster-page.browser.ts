@@ -91,7 +91,10 @@ test("Console: a page opened after two failures shows a banner, and ranks the pr
   await problems.getByRole("button", { name: /^Copied/ }).waitFor();
   const command = await problems.locator("pre").first().innerText();
   assert.equal(await page.evaluate(() => navigator.clipboard.readText()), command.trim());
-  assert.equal(await page.locator("[data-node=n1] meter").evaluate((meter: HTMLMeterElement) => meter.value / meter.max), 1);
+  assert.equal(
+    await page.locator("[data-node=n1] meter").evaluate((meter: HTMLMeterElement) => meter.value / meter.max),
+    1,
+  );
   await page.getByRole("log").getByText("n3 is down").waitFor();
 
   for (const colorScheme of ["light", "dark"] as const) {

@@ -38,12 +38,12 @@ export function addStatus(program: Command): void {
       .description(
         "Shows the leader, the quorum, what the loss of one disk or machine would cost, and every problem with its next steps, most severe first. Then lists each node's role and usage, and each remote's and webhook's state and backlog. Exits with 6 if there is no leader.",
       )
-      .option("--files", "show the problems, and list your unsafe files by name; operators also see those of other clients, without names")
-      .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
       .option(
-        "--check",
-        "exit with 8 if a file is lost, or with 6 if any other problem is critical or a warning",
+        "--files",
+        "show the problems, and list your unsafe files by name; operators also see those of other clients, without names",
       )
+      .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
+      .option("--check", "exit with 8 if a file is lost, or with 6 if any other problem is critical or a warning")
       .option("-w, --watch", "keep running and refresh on every change")
       .option("--interval <seconds>", "with --watch: the maximum time between refreshes", integerParser(1, 3600), 2),
     {

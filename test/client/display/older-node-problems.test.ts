@@ -17,13 +17,22 @@ test("Older nodes: the released fields become ranked problems, each with a compl
     [{ leader: null, problems: [] }, ""],
     [{ leader: null }, "critical no-leader"],
     [{ writes: { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 } }, "critical writes-fail"],
-    [{ trouble: "a fault", files: { ...files, short: 2, unreadable: 2, lost: 1 } }, "critical files-lost, critical files-unreachable, warning node-trouble"],
+    [
+      { trouble: "a fault", files: { ...files, short: 2, unreadable: 2, lost: 1 } },
+      "critical files-lost, critical files-unreachable, warning node-trouble",
+    ],
     [{ files: { ...files, short: 2, atRisk: 1 } }, "warning files-at-risk, warning files-short"],
     [{ files: { ...files, isExact: false } }, "warning files-uncounted"],
     [{ nodes: [node, { id: "n2", state: "down", level: 7 }] }, "warning node-down, info upgrade-pending"],
     [{ nodes: [restored] }, "info rules-paused, info blobs-set-aside"],
-    [{ remotes: [{ ...remote, state: "full", backupOverdue: true }] }, "warning remote-failing, warning remote-backup-late"],
-    [{ remotes: [{ ...remote, contested: true, unknown: { objects: 1, backups: 0 }, backlog: { files: 1 } }] }, "info remote-contested, info remote-unknown-content, info remote-backlog"],
+    [
+      { remotes: [{ ...remote, state: "full", backupOverdue: true }] },
+      "warning remote-failing, warning remote-backup-late",
+    ],
+    [
+      { remotes: [{ ...remote, contested: true, unknown: { objects: 1, backups: 0 }, backlog: { files: 1 } }] },
+      "info remote-contested, info remote-unknown-content, info remote-backlog",
+    ],
     [{ webhooks: [idleWebhook, { ...idleWebhook, pausedFor: "operator" }] }, ""],
     [{ webhooks: [{ ...idleWebhook, pausedFor: "restored" }] }, "warning webhook-stopped"],
   ] as const) {

@@ -15,7 +15,15 @@ test("status: fails for problems only with --check, and --files names them on st
     ["files-short", "warning", 6],
     ["remote-backlog", "info", 0],
   ] as const) {
-    const problem = { code, severity, subject: "cluster", sinceMs: 0, values: { files: 1 }, steps: [], forClients: true };
+    const problem = {
+      code,
+      severity,
+      subject: "cluster",
+      sinceMs: 0,
+      values: { files: 1 },
+      steps: [],
+      forClients: true,
+    };
     api.service.statusScript = (status) => ({ ...status, problems: [problem] });
     const [plain, checked] = [await run(["status"]), await run(["status", "--check"])];
     assert.match(plain.stdout, new RegExp(`^${severity}: .*\\n  ${code}, since `, "m"));

@@ -52,7 +52,7 @@ test("webhook: an operator adds, tests, pauses and removes one, and status shows
   const full = await run("status", "--check");
   assert.match(full.stdout, /^thumbs +full +1\/1 +\d+ s +1 +0 +-$/m);
   for (const { stdout } of [full, await run("webhook", "ls")])
- assert.match(stdout, /new events are dropped[^]*deposito webhook add/);
+    assert.match(stdout, /new events are dropped[^]*deposito webhook add/);
   assert.equal(full.code, 6);
   const { keyId: id, secret } = await server.client().addKey({ can: "read" });
   assert.equal((await server.client({ id, secret }).cluster()).webhooks, undefined);

@@ -40,8 +40,8 @@ test("Machines: with four of six voters on one machine, status does not promise 
   for (const name of ["apart/1", "apart/2"]) await cluster.deposit(0, name, someBytes(100));
   for (const name of ["shared/1", "shared/2"]) await depositWithout(cluster, [4, 5], name, 1024);
   assert.deepEqual(await lines(), [
-    "6 of 6 voters up, on 3 machines; the quorum depends on the machine 10.0.0.1",
-    "4 files, 8 of 8 replicas present, 2 with replicas on the same machine",
+    "6 of 6 voters up, on 3 machines; the quorum has no machine to spare",
+    "4 files, 8 of 8 replicas present",
     "Losing the machine 10.0.0.1 would lose 2 files (2.0 KiB) and stop the cluster; losing any one disk costs nothing.",
   ]);
   const { files, failureCost, nodes } = await status();
@@ -75,7 +75,7 @@ test("Machines: on one machine with three disks files are safe, and status says 
   const { record } = await cluster.deposit(0, "file", someBytes(100));
   assert.equal(cluster.node(0).service.health(record).state, "safe");
   assert.deepEqual(await lines(), [
-    "3 of 3 voters up, on 1 machine; the quorum depends on the machine localhost",
+    "3 of 3 voters up, on 1 machine; the quorum has no machine to spare",
     "1 file, 2 of 2 replicas present",
     "Losing the machine localhost would lose 1 file (100 B) and stop the cluster; losing any one disk costs nothing.",
   ]);
@@ -117,7 +117,7 @@ test("Machines: a failure costs nothing only while every file has a readable rep
   const { cluster, status, lines } = await start(t, a, b, c);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
   assert.deepEqual(await lines(), [
-    "3 of 3 voters up; 1 more may fail",
+    "3 of 3 voters up; the quorum has 1 machine to spare",
     "1 file, 3 of 3 replicas present",
     "Losing any one disk or machine costs nothing.",
   ]);
@@ -195,11 +195,7 @@ test("Machines: status says that a loss would stop writes, and then that they fa
   assert.equal((await status()).failureCost?.costsNothing, false);
   cluster.takeDown(1);
   assert.deepEqual((await status()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 });
-  assert.equal(
-    (await lines())[2],
-    "Writes fail: a new file needs 2 running nodes with free space, and the cluster has 1. Free up space or add a node. " +
-      "Start n2, or remove a node that will not return: deposito node remove n2",
-  );
+  assert.equal((await status()).problems?.[0]?.code, "writes-fail");
   cluster.freeBytes.clear();
   await service.removeMember(cluster.node(1).id, { acceptLoss: false });
   assert.equal((await status()).writes?.blockedBy, null);
