@@ -39,8 +39,9 @@ const count = z.int().nonnegative();
 
 export const writes = z
   .object({
-    blockedBy: z.enum(["majority", "nodes"]).nullable().meta({
-      description: "Null if they succeed. `majority`: too few voters are up. `nodes`: too few nodes are usable",
+    blockedBy: z.enum(["majority", "nodes", "key"]).nullable().meta({
+      description:
+        "Null if they succeed. `majority`: too few voters are up. `nodes`: too few nodes are usable. `key`: no running node has the encryption key",
     }),
     neededNodes: count.meta({ description: "How many nodes must store a copy before a deposit is acknowledged" }),
     usableNodes: count.meta({ description: "The nodes that are up, have free space, and are not draining or leaving" }),
@@ -51,7 +52,10 @@ const domainCost = z.object({
   name: z.string().meta({ description: "The machine, the remote, or the id of the node that uses the disk" }),
   files: count.meta({ description: "Files and noncurrent versions that have no readable replica elsewhere" }),
   bytes: count.meta({ description: "The size of those files. For a client, it is rounded down" }),
-  stopsCluster: z.boolean().meta({ description: "Whether the remaining voters would lack a majority" }),
+  stopsCluster: z
+    .boolean()
+    .meta({ description: "Whether the remaining nodes would lack a majority of the voters, or the encryption key" }),
+  losesKey: z.boolean().optional().meta({ description: "Set if no other running node has the encryption key" }),
   stopsWrites: z.boolean().optional().meta({
     description: "Whether deposits with the default replica count would fail. Omitted by older nodes",
   }),

@@ -34,6 +34,10 @@ export const whatIf = z
     majority: z.boolean().meta({
       description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
     }),
+    keys: z.boolean().optional().meta({
+      description:
+        "Whether a node with the encryption key would remain. Without one, signed requests fail. Omitted if the cluster has no key, and by older nodes",
+    }),
     writes: z.boolean().optional().meta({
       description: "Whether deposits with the default replica count would succeed. Omitted by older nodes",
     }),

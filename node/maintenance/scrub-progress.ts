@@ -17,19 +17,29 @@ export function roundMsOf({ scrubIntervalHours }: Pick<RepairSettings, "scrubInt
   return scrubIntervalHours * 3_600_000 * roundShare;
 }
 
-/** The warning for operators about nodes that hold more than a round can read, or undefined if there are none. */
-export function slowScrubWarning(
+export interface SlowScrub {
+  readonly nodes: readonly string[];
+  readonly hours: number;
+  readonly neededMiBPerSecond: number;
+}
+
+/** The nodes that hold more than the scrub can verify on schedule, or undefined if there are none. */
+export function findSlowScrub(
   nodes: readonly { readonly id: string; readonly present: number; readonly bytes: number }[],
   repair: Pick<RepairSettings, "scrubIntervalHours" | "maxMiBPerSecond">,
-): string | undefined {
+): SlowScrub | undefined {
   const neededRate = ({ present, bytes }: (typeof nodes)[number]) =>
     (bytes + present * checkOverheadBytes) / 2 ** 20 / (roundMsOf(repair) / 1000);
   const slow = nodes.filter((node) => neededRate(node) > repair.maxMiBPerSecond);
   if (slow.length === 0) return undefined;
-  const rate = Math.ceil(Math.max(...slow.map(neededRate)));
+  const neededMiBPerSecond = Math.ceil(Math.max(...slow.map(neededRate)));
+  return { nodes: slow.map(({ id }) => id), hours: repair.scrubIntervalHours, neededMiBPerSecond };
+}
+
+export function slowScrubWarning({ nodes, hours, neededMiBPerSecond }: SlowScrub): string {
   return (
-    `the scrub of ${slow.map(({ id }) => id).join(", ")} cannot keep its schedule of two rounds in ${repair.scrubIntervalHours} hours. ` +
-    `Raise repair.maxMiBPerSecond to more than ${rate}, raise repair.scrubIntervalHours, or add a node`
+    `the scrub of ${nodes.join(", ")} cannot keep its schedule of two rounds in ${hours} hours. ` +
+    `Raise repair.maxMiBPerSecond to more than ${neededMiBPerSecond}, raise repair.scrubIntervalHours, or add a node`
   );
 }
 

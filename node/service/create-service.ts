@@ -60,7 +60,7 @@ import { ruleOperations } from "./folders/rules.ts";
 import { FetchedFacts } from "./health/fetched-facts.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
 import { gatherFacts } from "./health/gather-facts.ts";
-import { ProblemTracker } from "./health/problem-tracker.ts";
+import { ProblemTracker, watchProblems } from "./health/problem-tracker.ts";
 import { forecastStop } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
 import { verify } from "./health/verify.ts";
@@ -229,6 +229,7 @@ export function createService(node: ServiceOptions): RunningService {
       localReplicas.start();
       encryption.start();
       deliveries.start();
+      watchProblems(node.clock, status, closing.signal);
       startResealing(options, closing.signal);
     },
     reportLost: (lost) => localReplicas.reportLost(lost),

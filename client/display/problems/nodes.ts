@@ -1,23 +1,92 @@
-/** The texts of the problems of single nodes. */
+/** The texts of the problems of the quorum, the nodes and their disks. */
+
+import { sizeText } from "../sizes.ts";
 
 type Node = { readonly node: string };
 type Nodes = { readonly nodes: readonly string[] };
+type Host = { readonly host: string };
+type Figures<Name extends string> = Readonly<Record<Name, number>>;
 
 const en = {
   problems: {
+    "no-majority": ({ up, voters, needed }: Figures<"up" | "voters" | "needed">) =>
+      `Reads and writes fail: the cluster needs ${needed} of its ${voters} voters, and has ${up}.`,
+    "no-leader": () => "Reads and writes fail: the cluster has no leader. An election normally ends within seconds.",
+    "writes-fail": ({ needed, usable }: Figures<"needed" | "usable">) =>
+      `Writes fail: a new file needs ${needed === 1 ? "1 running node" : `${needed} running nodes`} with free space, and the cluster has ${usable}.`,
+    "no-spare-machine": () => "The failure of one more machine can leave the voters without a majority.",
     "node-down": ({ node }: Node) => `Node ${node} is down.`,
+    "node-unlisted": ({ node, host }: Node & Host) =>
+      `${host} is not in the list of peers, but its node ${node} is still a member.`,
+    "node-replaced": ({ node, successor, host }: Node & Host & { readonly successor: string }) =>
+      `Node ${successor} has replaced node ${node} at ${host}, but some files are only on ${node}.`,
+    "node-leaving": ({ node, replicas }: Node & Figures<"replicas">) =>
+      `Node ${node} is being removed. Replicas left on it: ${replicas}.`,
+    "node-draining": ({ node, replicas }: Node & Figures<"replicas">) =>
+      `Node ${node} is draining. Replicas left on it: ${replicas}.`,
+    "disk-full": ({ node, reserveBytes }: Node & Figures<"reserveBytes">) =>
+      `The disk of ${node} is full: no more files are stored there. A node keeps ${sizeText(reserveBytes, "en")} free (limits.minFreeBytes).`,
+    "disk-nearly-full": ({ node }: Node) => `The disk of ${node} is nearly full.`,
+    "scrub-too-slow": ({ nodes, hours }: Nodes & Figures<"hours">) =>
+      `The scrub of ${nodes.join(", ")} cannot keep its schedule of two rounds in ${hours} hours.`,
   },
   steps: {
-    "start-nodes": ({ nodes }: Nodes) => `Start ${nodes.join(", ")}.`,
+    "start-nodes": ({ nodes }: Nodes) => `Start ${nodes.join(", ")}, or repair the network connection.`,
+    "free-space": ({ nodes }: Nodes) => `Free up space on ${nodes.join(", ")}.`,
+    "start-and-free-space": ({ nodes, full }: Nodes & { readonly full: readonly string[] }) =>
+      `Free up space on ${full.join(", ")}, and start ${nodes.join(", ")}.`,
+    "cancel-drain": ({ nodes }: Nodes) => `Stop draining ${nodes.join(", ")}.`,
+    "add-nodes": ({ count }: Figures<"count">) => (count === 1 ? "Add a node." : `Add ${count} nodes.`),
+    "remove-nodes": ({ nodes }: Nodes) => `If the failure is permanent, remove ${nodes.join(", ")}.`,
+    "replace-nodes": ({ nodes }: Nodes) =>
+      `If the failure is permanent, first add a node (deposito invite), and then remove ${nodes.join(", ")}.`,
+    "give-up-nodes": ({ nodes }: Nodes) => `Give up the files that are only on ${nodes.join(", ")}.`,
+    "list-and-start": ({ host }: Host) => `Put ${host} back in the list of peers, and start it.`,
+    "start-with-previous-disk": ({ host }: Host) => `Start ${host} with its previous disk.`,
+    "recover-cluster": () => 'If most voters are gone for good, follow "Disaster recovery" in docs/recovery.md.',
+    "raise-scrub-rate": ({ neededMiBPerSecond }: Figures<"neededMiBPerSecond">) =>
+      `Raise repair.maxMiBPerSecond to more than ${neededMiBPerSecond}, or raise repair.scrubIntervalHours.`,
   },
 };
 
 const pt: typeof en = {
   problems: {
+    "no-majority": ({ up, voters, needed }) =>
+      `As leituras e as gravações falham: o cluster precisa de ${needed} dos seus ${voters} votantes, e tem ${up}.`,
+    "no-leader": () =>
+      "As leituras e as gravações falham: o cluster está sem líder. Uma eleição costuma levar segundos.",
+    "writes-fail": ({ needed, usable }) =>
+      `As gravações falham: um arquivo novo precisa de ${needed === 1 ? "1 nó ativo" : `${needed} nós ativos`} com espaço livre, e o cluster tem ${usable}.`,
+    "no-spare-machine": () => "A falha de mais uma máquina pode deixar os votantes sem maioria.",
     "node-down": ({ node }) => `O nó ${node} está fora do ar.`,
+    "node-unlisted": ({ node, host }) => `${host} não está na lista de pares, mas o seu nó ${node} ainda é membro.`,
+    "node-replaced": ({ node, successor, host }) =>
+      `O nó ${successor} substituiu o nó ${node} em ${host}, mas alguns arquivos só existem em ${node}.`,
+    "node-leaving": ({ node, replicas }) => `O nó ${node} está sendo removido. Réplicas que restam nele: ${replicas}.`,
+    "node-draining": ({ node, replicas }) =>
+      `O nó ${node} está sendo esvaziado. Réplicas que restam nele: ${replicas}.`,
+    "disk-full": ({ node, reserveBytes }) =>
+      `O disco de ${node} está cheio: ele não recebe mais arquivos. Um nó mantém ${sizeText(reserveBytes, "pt")} livres (limits.minFreeBytes).`,
+    "disk-nearly-full": ({ node }) => `O disco de ${node} está quase cheio.`,
+    "scrub-too-slow": ({ nodes, hours }) =>
+      `A verificação de ${nodes.join(", ")} não consegue fazer duas rodadas em ${hours} horas.`,
   },
   steps: {
-    "start-nodes": ({ nodes }) => `Inicie ${nodes.join(", ")}.`,
+    "start-nodes": ({ nodes }) => `Inicie ${nodes.join(", ")}, ou conserte a conexão de rede.`,
+    "free-space": ({ nodes }) => `Libere espaço em ${nodes.join(", ")}.`,
+    "start-and-free-space": ({ nodes, full }) => `Libere espaço em ${full.join(", ")}, e inicie ${nodes.join(", ")}.`,
+    "cancel-drain": ({ nodes }) => `Pare de esvaziar ${nodes.join(", ")}.`,
+    "add-nodes": ({ count }) => (count === 1 ? "Adicione um nó." : `Adicione ${count} nós.`),
+    "remove-nodes": ({ nodes }) => `Se a falha for permanente, remova ${nodes.join(", ")}.`,
+    "replace-nodes": ({ nodes }) =>
+      `Se a falha for permanente, primeiro adicione um nó (deposito invite), e depois remova ${nodes.join(", ")}.`,
+    "give-up-nodes": ({ nodes }) => `Desista dos arquivos que só existem em ${nodes.join(", ")}.`,
+    "list-and-start": ({ host }) => `Recoloque ${host} na lista de pares, e inicie essa máquina.`,
+    "start-with-previous-disk": ({ host }) => `Inicie ${host} com o disco anterior.`,
+    "recover-cluster": () =>
+      'Se a maioria dos votantes se perdeu de vez, siga "Disaster recovery" em docs/recovery.md.',
+    "raise-scrub-rate": ({ neededMiBPerSecond }) =>
+      `Aumente repair.maxMiBPerSecond para mais de ${neededMiBPerSecond}, ou aumente repair.scrubIntervalHours.`,
   },
 };
 

@@ -9,8 +9,7 @@ import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { majority } from "../../raft/quorum.ts";
 import type { S3Error } from "../../s3-format/errors.ts";
 import { escapeXml } from "../../s3-format/xml/writer.ts";
-import { availabilityOf } from "../../service/health/availability.ts";
-import { nodesOfServer } from "../../service/health/server-stop.ts";
+import { forecastNow } from "../../service/health/forecast.ts";
 import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import type { S3Options } from "./exchange.ts";
@@ -33,22 +32,22 @@ export function isHealthProbe({ request: { method, headers }, target: { path, qu
  * With `maintenance=true`, 412 means that they would fail without this server.
  */
 export async function handleHealthProbe(
-  { service, readiness, self }: Pick<S3Options, "service" | "readiness" | "self">,
+  { service, readiness }: Pick<S3Options, "service" | "readiness">,
   exchange: Exchange,
 ): Promise<void> {
   const { path, query } = exchange.target;
   if (path.endsWith("/live")) return sendEmpty(exchange, 200);
   const isReady = readiness().ready;
   if (path.endsWith("/ready")) return sendEmpty(exchange, isReady ? 200 : 503);
-  const { nodes, leader, quorums } = await service.clusterStatus();
-  const headers = { "x-minio-write-quorum": majority(quorums.configuration.voters.length) };
-  if (!isReady || leader === undefined || !availabilityOf(quorums).hasMajority)
-    return sendEmpty(exchange, 503, headers);
-  const isMaintenance = query === maintenanceQuery;
-  const stopped = nodesOfServer({ nodes }, self);
-  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (id) => isMaintenance && stopped.has(id));
-  const isServed = path.endsWith("/read") ? hasMajority : acceptsWrites;
-  sendEmpty(exchange, isServed ? 200 : isMaintenance ? 412 : 503, headers);
+  const status = await service.clusterStatus();
+  const headers = { "x-minio-write-quorum": majority(status.quorums.configuration.voters.length) };
+  const { servesReads, acceptsWrites } = forecastNow(status);
+  if (!isReady || !servesReads) return sendEmpty(exchange, 503, headers);
+  const isRead = path.endsWith("/read");
+  if (query !== maintenanceQuery) return sendEmpty(exchange, isRead || acceptsWrites ? 200 : 503, headers);
+  const { keepsReads, reasons } = await service.forecastStop();
+  const mayStop = isRead ? keepsReads : reasons.length === 0;
+  sendEmpty(exchange, mayStop ? 200 : 412, headers);
 }
 
 /** The name of a server for MinIO's tools, which also probe it. It is the S3 address, where that is known. */

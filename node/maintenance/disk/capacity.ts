@@ -42,20 +42,29 @@ export function isLowOnSpace(disk: DiskSpace, limits: Pick<Limits, "minFreeBytes
   return spaceDeficit(disk, limits) > 0;
 }
 
+export type LowSpace<Id> = Readonly<Record<"full" | "nearlyFull", readonly Id[]>>;
+
+export function findLowSpace<Id>(
+  nodes: readonly (DiskSpace & { readonly id: Id })[],
+  limits: Pick<Limits, "minFreeBytes">,
+): LowSpace<Id> {
+  const low = nodes.filter((node) => isLowOnSpace(node, limits));
+  const full = low.filter(({ freeBytes }) => usableBytesOf(freeBytes, limits) <= 0).map(({ id }) => id);
+  return { full, nearlyFull: low.map(({ id }) => id).filter((id) => !full.includes(id)) };
+}
+
 /** The warning for operators about full or nearly full disks, or undefined if there are none. */
 export function lowSpaceWarning(
-  nodes: readonly (DiskSpace & { readonly id: string })[],
+  { full, nearlyFull }: LowSpace<string>,
   limits: Pick<Limits, "minFreeBytes">,
 ): string | undefined {
-  const low = nodes.filter((node) => isLowOnSpace(node, limits));
-  const full = low.filter(({ freeBytes }) => usableBytesOf(freeBytes, limits) <= 0);
   const parts = [
     { which: full, what: "full: no more files are stored there" },
-    { which: low.filter((node) => !full.includes(node)), what: "nearly full" },
+    { which: nearlyFull, what: "nearly full" },
   ].flatMap(({ which, what }) =>
     which.length === 0
       ? []
-      : `${which.length === 1 ? "the disk" : "the disks"} of ${which.map(({ id }) => id).join(", ")} ${which.length === 1 ? "is" : "are"} ${what}`,
+      : `${which.length === 1 ? "the disk" : "the disks"} of ${which.join(", ")} ${which.length === 1 ? "is" : "are"} ${what}`,
   );
   if (parts.length === 0) return undefined;
   return `${parts.join("; ")}. Free up space or add a node${full.length === 0 ? "" : `; ${reserveNote(limits)}`}`;

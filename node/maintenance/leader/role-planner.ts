@@ -56,6 +56,17 @@ export function chooseVoters(members: readonly MemberRecord[], facts: VoterFacts
   return candidates.filter((member) => chosen.includes(member)).map(({ id }) => id);
 }
 
+/** The voters that the cluster will have once its members have changed to `members`. */
+export function votersAfterChange(
+  members: readonly MemberRecord[],
+  present: readonly NodeId[],
+  isActive: VoterFacts["isActive"],
+): readonly NodeId[] {
+  // A fixed voter counts even before it has caught up.
+  const isCaughtUp = (node: NodeId) => isActive(node) || members.some((each) => each.id === node && !each.isAutomatic);
+  return chooseVoters(members, { voters: present, leader: undefined, isActive, isCaughtUp });
+}
+
 function costFunction(candidates: Voters, { voters: present, leader, isActive }: VoterFacts): (voters: Voters) => Cost {
   // With three machines, a second vote on one of them would let it commit alone, and take the commits with it if it is
   // destroyed. With fewer, one machine has the majority anyway, so a live disk is worth more than an absent machine.

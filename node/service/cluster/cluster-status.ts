@@ -1,6 +1,5 @@
 /** Builds the cluster status behind `GET /v1/cluster`: the facts, and the problems that follow from them. */
 
-import { noNodeTotals } from "../../catalog/tables/totals.ts";
 import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
 import { slowScrubWarning } from "../../maintenance/scrub-progress.ts";
 import type { Facts } from "../health/facts.ts";
@@ -14,20 +13,14 @@ export function clusterStatus(options: ServiceOptions, facts: Facts, tracker: Pr
   return { ...facts, problems: tracker.date(findProblems(facts), facts.nowMs), trouble: troubleOf(options, facts) };
 }
 
-function troubleOf(options: ServiceOptions, { totals, failureCost }: Facts): string | undefined {
-  const { replication, gossip, limits, peerAddressOf = ({ peer }) => peer } = options;
-  const members = replication.members();
-  const disks = members.flatMap(({ id }) => {
-    const status = gossip.of(id)?.status;
-    return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
-  });
-  const held = members.map(({ id }) => ({ id, ...(totals.nodes.get(id) ?? noNodeTotals) }));
+function troubleOf(options: ServiceOptions, { quorums, peerList, lowSpace, slowScrub }: Facts): string | undefined {
+  const { replication, limits } = options;
   return (
     ownTrouble(options) ??
     reportedTrouble(options) ??
-    listTrouble(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost) ??
-    lowSpaceWarning(disks, limits) ??
-    slowScrubWarning(held, options.repair)
+    listTrouble(quorums.members, peerList) ??
+    lowSpaceWarning(lowSpace, limits) ??
+    (slowScrub && slowScrubWarning(slowScrub))
   );
 }
 

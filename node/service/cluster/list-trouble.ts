@@ -1,27 +1,24 @@
-/** Tells the operator what a cluster with a list of peers does not do by itself: give up files, and shrink. */
+/** Words the facts about the list of peers for the `trouble` field of the status. */
 
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
-import { findReplacements, findUnlisted, type ListView } from "../../maintenance/health/listed-members.ts";
-import type { FailureCost } from "../health/failure-cost.ts";
+import { machineArgument } from "../health/advice.ts";
+import type { PeerListFacts } from "../health/peer-list.ts";
 
-export function listTrouble(
-  members: readonly MemberRecord[],
-  view: ListView,
-  { disks }: Pick<FailureCost, "disks">,
-): string | undefined {
-  return unlistedTrouble(members, view) ?? replacedTrouble(members, view, disks);
+export function listTrouble(members: readonly MemberRecord[], facts: PeerListFacts): string | undefined {
+  return unlistedTrouble(members, facts) ?? replacedTrouble(facts);
 }
 
-function unlistedTrouble(members: readonly MemberRecord[], view: ListView): string | undefined {
-  const unlisted = findUnlisted(members, view);
+function unlistedTrouble(members: readonly MemberRecord[], { unlisted }: PeerListFacts): string | undefined {
   if (unlisted.length === 0) return undefined;
-  const hosts = [...new Set(unlisted.map((member) => view.peerAddressOf(member).host))];
-  const names = [...Map.groupBy(unlisted, machineOf)].flatMap(([machine, nodes]) => {
-    const isWhole = members.every((member) => machineOf(member) !== machine || nodes.includes(member));
-    const needsNoQuotes = /^[\w.:-]+$/.test(machine);
-    return isWhole && needsNoQuotes && nodes.length > 1 ? `machine:${machine}` : nodes.map(({ id }) => id);
-  });
+  const hosts = [...new Set(unlisted.map(({ host }) => host))];
+  const byMachine = Map.groupBy(
+    unlisted.map(({ member }) => member),
+    machineOf,
+  );
+  const names = [...byMachine.values()].flatMap(
+    (nodes) => machineArgument(members, nodes) ?? nodes.map(({ id }) => id),
+  );
   const command = names.map((name) => `deposito node remove ${name} --wait`).join(" && ");
   const [are, them] = hosts.length === 1 ? ["is", "it"] : ["are", "them"];
   return (
@@ -30,26 +27,13 @@ function unlistedTrouble(members: readonly MemberRecord[], view: ListView): stri
   );
 }
 
-function replacedTrouble(
-  members: readonly MemberRecord[],
-  view: ListView,
-  disks: FailureCost["disks"],
-): string | undefined {
-  const replacements = findReplacements(members, view);
-  // Another node that is down may have the same files, so it is too early to give them up.
-  const mayReturn = (member: MemberRecord) =>
-    member.state !== "lost" &&
-    view.gossipOf(member.id)?.alive !== true &&
-    replacements.every(({ replaced }) => replaced !== member);
-  if (members.some(mayReturn)) return undefined;
-  const needed = replacements.find(({ replaced }) =>
-    disks.some(({ name, files }) => name === replaced.id && files > 0),
-  );
+function replacedTrouble({ replaced }: PeerListFacts): string | undefined {
+  const needed = replaced.find(({ hasOnlyReplicas }) => hasOnlyReplicas);
   if (needed === undefined) return undefined;
-  const { replaced, successor } = needed;
+  const { node, successor, host } = needed;
   return (
-    `node ${successor.id} has replaced node ${replaced.id} at ${view.peerAddressOf(replaced).host}, but no running node ` +
-    `has some files of ${replaced.id}. Start that machine with its previous disk, or give those files up with ` +
-    `\`deposito node remove ${replaced.id} --accept-data-loss\`. \`deposito status --files\` lists them`
+    `node ${successor} has replaced node ${node} at ${host}, but no running node ` +
+    `has some files of ${node}. Start that machine with its previous disk, or give those files up with ` +
+    `\`deposito node remove ${node} --accept-data-loss\`. \`deposito status --files\` lists them`
   );
 }

@@ -27,7 +27,7 @@ import { levelOfMember } from "../../catalog/tables/member-codec.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
-import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
+import { votersAfterChange } from "../../maintenance/leader/role-planner.ts";
 import type { Hello } from "../../peers/calls/hello.ts";
 import { membershipOf } from "../health/gather-facts.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -310,10 +310,7 @@ async function hello({ peers }: ServiceOptions, peer: Address): Promise<Hello> {
 function requireReachableVoters(options: ServiceOptions, members: readonly MemberRecord[], change: string): void {
   const possible = stayingMembers(members).filter(mayVote);
   const isActive = (node: NodeId) => isReachable(options, node);
-  // A fixed voter counts even before it has caught up.
-  const isCaughtUp = (node: NodeId) => isActive(node) || possible.some((each) => each.id === node && !each.isAutomatic);
-  const present = options.replication.configuration().voters;
-  const voters = chooseVoters(members, { voters: present, leader: undefined, isActive, isCaughtUp });
+  const voters = votersAfterChange(members, options.replication.configuration().voters, isActive);
   if (possible.length === 0 || 2 * voters.filter(isActive).length > voters.length) return;
   const silent = possible.map(({ id }) => id).filter((node) => !isActive(node));
   const names = (silent.length > 0 ? silent : possible.map(({ id }) => id)).join(", ");

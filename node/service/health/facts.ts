@@ -7,14 +7,17 @@ import type { ClientId, NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import type { CatalogTotals, MemberRecord, NodeTotals } from "../../catalog/model/types.ts";
 import type { StoreSettings } from "../../catalog/tables/store-settings.ts";
+import type { LowSpace } from "../../maintenance/disk/capacity.ts";
 import type { UploadCounts } from "../../maintenance/health/placement-counts.ts";
 import type { FilesAtRisk } from "../../maintenance/health/risk-counter.ts";
+import type { SlowScrub } from "../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../../raft/types.ts";
 import type { RemoteStatus } from "../cluster/remote-status.ts";
 import type { WebhookStatus } from "../events/webhooks.ts";
-import type { Quorums } from "./availability.ts";
 import type { FailureCost } from "./failure-cost.ts";
+import type { Quorums } from "./forecast.ts";
+import type { PeerListFacts } from "./peer-list.ts";
 
 /**
  * A learner follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up.
@@ -87,6 +90,10 @@ export interface Facts {
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
   readonly quorums: Quorums;
   readonly failureCost: FailureCost;
+  readonly peerList: PeerListFacts;
+  /** As each node last reported it. */
+  readonly lowSpace: LowSpace<NodeId>;
+  readonly slowScrub: SlowScrub | undefined;
   readonly remotes: readonly RemoteStatus[];
   /** As of the last `FetchedFacts.refresh`, like the next. */
   readonly webhooks: readonly WebhookStatus[];

@@ -3,12 +3,11 @@
  * elsewhere, and whether the cluster or its writes would stop. A node is one disk. No file is read.
  */
 
-import type { MemberRecord } from "../../catalog/model/types.ts";
 import type { HolderId } from "../../maintenance/health/file-state.ts";
 import { machineLayoutOf } from "../../maintenance/health/machine-layout.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake, RiskCounter } from "../../maintenance/health/risk-counter.ts";
-import { availabilityOf, type Quorums } from "./availability.ts";
+import { forecast, type Quorums } from "./forecast.ts";
 
 /** The cost of losing one machine, one remote, or the disk of one node. */
 export interface DomainCost extends FilesAtStake {
@@ -17,6 +16,8 @@ export interface DomainCost extends FilesAtStake {
   readonly stopsCluster: boolean;
   /** Whether default writes would fail. They do whenever the cluster stops. */
   readonly stopsWrites: boolean;
+  /** Set if no other running node has the encryption key, which stops the cluster. */
+  readonly losesKey?: boolean;
 }
 
 export interface FailureCost {
@@ -36,20 +37,19 @@ type DomainOf = (holder: HolderId) => string;
 const remoteDomain: DomainOf = (id) => `\0${id}`;
 
 export function failureCostOf(
-  members: readonly MemberRecord[],
   quorums: Quorums,
   remotes: readonly RemoteView[],
   riskCounter: Pick<RiskCounter, "filesAtStake">,
 ): FailureCost {
-  const { machineByNode } = machineLayoutOf(members);
+  const { machineByNode } = machineLayoutOf(quorums.members);
   const toMachine: DomainOf = (id) => (typeof id === "number" ? remoteDomain(id) : (machineByNode.get(id) ?? ""));
   const toDisk: DomainOf = (id) => (typeof id === "number" ? remoteDomain(id) : id);
   const onMachines = riskCounter.filesAtStake(toMachine);
   return {
     isExact: onMachines !== undefined,
     spareMachines: countSpareMachines(quorums, toMachine),
-    machines: costsOf(members, quorums, toMachine, onMachines),
-    disks: costsOf(members, quorums, toDisk, riskCounter.filesAtStake(toDisk)),
+    machines: costsOf(quorums, toMachine, onMachines),
+    disks: costsOf(quorums, toDisk, riskCounter.filesAtStake(toDisk)),
     remotes: remotes
       .flatMap(({ record: { id, name } }) => {
         const atStake = onMachines?.get(remoteDomain(id));
@@ -60,17 +60,23 @@ export function failureCostOf(
 }
 
 function costsOf(
-  members: readonly MemberRecord[],
   quorums: Quorums,
   domainOf: DomainOf,
   atStake: ReadonlyMap<string, FilesAtStake> | undefined,
 ): readonly DomainCost[] {
-  const domains = new Set(members.filter(({ state }) => state !== "lost").map(({ id }) => domainOf(id)));
+  const domains = new Set(quorums.members.filter(({ state }) => state !== "lost").map(({ id }) => domainOf(id)));
   return [...domains]
     .map((name) => {
-      const { hasMajority, acceptsWrites } = availabilityOf(quorums, (node) => domainOf(node) === name);
+      const gone = quorums.up.filter((node) => domainOf(node) === name);
+      const { hasKey, servesReads, acceptsWrites } = forecast({ quorums }, gone);
       const lost = atStake?.get(name) ?? { files: 0, bytes: 0 };
-      return { name, ...lost, stopsCluster: !hasMajority, stopsWrites: !acceptsWrites };
+      return {
+        name,
+        ...lost,
+        stopsCluster: !servesReads,
+        stopsWrites: !acceptsWrites,
+        ...(!hasKey && { losesKey: true }),
+      };
     })
     .filter(({ files, stopsWrites }) => files > 0 || stopsWrites)
     .sort((one, other) => other.files - one.files || Number(other.stopsCluster) - Number(one.stopsCluster));
@@ -83,6 +89,9 @@ function countSpareMachines(quorums: Quorums, toMachine: DomainOf): number {
     .sort(([, one], [, other]) => other.length - one.length)
     .map(([machine]) => machine);
   const survives = (failed: readonly string[]) =>
-    availabilityOf(quorums, (node) => failed.includes(toMachine(node))).hasMajority;
+    forecast(
+      { quorums },
+      quorums.up.filter((node) => failed.includes(toMachine(node))),
+    ).hasMajority;
   return machines.filter((_, at) => survives(machines.slice(0, at + 1))).length;
 }

@@ -9,17 +9,22 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
 import { currentFileTotals, noNodeTotals } from "../../catalog/tables/totals.ts";
 import { lagOf } from "../../consensus/raft-metrics.ts";
+import { findLowSpace } from "../../maintenance/disk/capacity.ts";
 import { type ClusterView, reachabilityOf, reachabilityOfRemote } from "../../maintenance/health/file-state.ts";
+import { currentKeys } from "../../maintenance/health/key-state.ts";
 import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import { findSlowScrub } from "../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
 import { remoteStatus } from "../cluster/remote-status.ts";
 import type { ServiceOptions } from "../options.ts";
-import { currentQuorums } from "./availability.ts";
+import { type NodeChoiceOptions, writableNodes } from "../placement/choose-nodes.ts";
 import type { Facts, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "./facts.ts";
 import { failureCostOf } from "./failure-cost.ts";
 import { currentNodes } from "./file-health.ts";
+import type { Quorums } from "./forecast.ts";
+import { peerListFacts } from "./peer-list.ts";
 
 /** Uses only local state and contacts no other node, so it also works without a majority. */
 export function gatherFacts(
@@ -27,19 +32,18 @@ export function gatherFacts(
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
   fetched: Pick<Facts, "webhooks" | "writableBuckets">,
 ): Facts {
-  const { self, replication, gossip, limits, clock } = options;
+  const { self, replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
   const { leader, term, commitIndex } = replication.raft();
-  const configuration = replication.configuration();
-  const members = replication.members();
+  const quorums = currentQuorums(options);
+  const { members, configuration } = quorums;
   const leaderStatus = leader === undefined ? undefined : gossip.of(leader)?.status;
   const totals = replication.totals();
   const remotes = currentRemotes(replication, gossip).map((remote) =>
     remoteStatus(replication.catalog, remote, clock.wallMs()),
   );
-  const quorums = currentQuorums(options);
   const risk = riskCounter.read();
   const uploads = riskCounter.uploads();
-  const failureCost = failureCostOf(members, quorums, remotes, riskCounter);
+  const failureCost = failureCostOf(quorums, remotes, riskCounter);
   return {
     self,
     nowMs: clock.wallMs(),
@@ -72,9 +76,41 @@ export function gatherFacts(
     risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },
     quorums,
     failureCost,
+    peerList: peerListFacts(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost),
+    ...diskFacts(options, totals),
     remotes,
     ...fetched,
   };
+}
+
+export function currentQuorums(options: NodeChoiceOptions & Pick<ServiceOptions, "defaultReplicas">): Quorums {
+  const { self, replication, gossip, defaultReplicas } = options;
+  const members = replication.members();
+  const up = members.map(({ id }) => id).filter((node) => node === self || gossip.of(node)?.alive === true);
+  const { leader } = replication.raft();
+  const leaderStatus = leader === undefined ? undefined : gossip.of(leader)?.status;
+  return {
+    members,
+    configuration: replication.configuration(),
+    defaultReplicas,
+    up,
+    fetching: up.filter((node) => progressOf(node, leaderStatus)?.state === "snapshot"),
+    writable: writableNodes(options),
+    keyHolders: currentKeys(replication, gossip).at(-1)?.openedBy,
+  };
+}
+
+function diskFacts(
+  { replication, gossip, limits, repair }: ServiceOptions,
+  totals: CatalogTotals,
+): Pick<Facts, "lowSpace" | "slowScrub"> {
+  const members = replication.members();
+  const disks = members.flatMap(({ id }) => {
+    const status = gossip.of(id)?.status;
+    return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
+  });
+  const held = members.map(({ id }) => ({ id, ...(totals.nodes.get(id) ?? noNodeTotals) }));
+  return { lowSpace: findLowSpace(disks, limits), slowScrub: findSlowScrub(held, repair) };
 }
 
 function progressOf(node: NodeId, leader: NodeStatus | undefined): FollowerProgress | undefined {

@@ -1,6 +1,24 @@
 /** Remembers when this node first saw each problem, for those whose start no fact records. */
 
+import { type Clock, repeatEvery } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
 import type { Finding, HealthProblem } from "./problems/types.ts";
+
+const lookEveryMs = 15_000;
+
+/** Computes the status now and then, so that a problem that nobody asks about still gets its start. */
+export function watchProblems(clock: Clock, status: () => unknown, until: AbortSignal): void {
+  if (until.aborted) return;
+  const stop = repeatEvery(clock, lookEveryMs, () => {
+    try {
+      status();
+    } catch (error) {
+      // The catalog is closed while another one is being installed.
+      if (!(error instanceof DepositoError)) throw error;
+    }
+  });
+  until.addEventListener("abort", stop, { once: true });
+}
 
 export class ProblemTracker {
   #firstSeenMs: ReadonlyMap<string, number> = new Map();

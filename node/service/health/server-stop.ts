@@ -8,12 +8,14 @@ import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
 import type { ClusterStatus } from "../types.ts";
-import { availabilityOf } from "./availability.ts";
+import { type Forecast, forecast, isMajorityUp } from "./forecast.ts";
 
 export interface StopForecast {
   /** What stopping now would cost; empty if nothing. Anybody may read it, so it has no figures about files. */
   readonly reasons: readonly string[];
   readonly waitingMayHelp: boolean;
+  /** Whether every file that can be read now could still be read. */
+  readonly keepsReads: boolean;
 }
 
 /** The nodes of a server with several disks share an API address, and stop together. */
@@ -22,7 +24,7 @@ export function serverOf({ member, status }: ClusterStatus["nodes"][number]): st
 }
 
 /** The members that stop when `self` does. Empty if it is no member. */
-export function nodesOfServer({ nodes }: Pick<ClusterStatus, "nodes">, self: NodeId): ReadonlySet<NodeId> {
+function nodesOfServer({ nodes }: Pick<ClusterStatus, "nodes">, self: NodeId): ReadonlySet<NodeId> {
   const own = nodes.filter(({ member }) => member.id === self).map(serverOf);
   return new Set(nodes.filter((node) => own.includes(serverOf(node))).map(({ member }) => member.id));
 }
@@ -34,31 +36,38 @@ export async function forecastStop(
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<StopForecast> {
   const stopped = nodesOfServer(status, self);
-  const cost = await costOfStop(status, stopped, riskCounter);
-  if (cost === undefined) return { reasons: [], waitingMayHelp: false };
+  const after = forecast(status, stopped);
+  const filesCost = after.servesReads ? await costInFiles(status, stopped, riskCounter) : undefined;
+  const keepsReads = after.servesReads && filesCost === undefined;
+  const cost = costInService(forecast(status), after) ?? filesCost;
+  if (cost === undefined) return { reasons: [], waitingMayHelp: false, keepsReads };
   const others = status.nodes.filter(({ member }) => !stopped.has(member.id));
   const isOneOfSeveral = stopped.size > 0 && others.length > 0;
-  const awaited = isOneOfSeveral && availabilityOf(status.quorums).hasMajority ? awaitedChange(status) : undefined;
-  return { reasons: awaited === undefined ? [cost] : [cost, awaited], waitingMayHelp: awaited !== undefined };
+  const awaited = isOneOfSeveral && isMajorityUp(status) ? awaitedChange(status) : undefined;
+  return {
+    reasons: awaited === undefined ? [cost] : [cost, awaited],
+    waitingMayHelp: awaited !== undefined,
+    keepsReads,
+  };
 }
 
-async function costOfStop(
-  { nodes, quorums, failureCost }: ClusterStatus,
+function costInService(now: Forecast, after: Forecast): string | undefined {
+  if (!after.hasMajority) return "without this server, no majority of the voters is up";
+  if (!after.hasKey) return "without this server, no running node has the encryption key";
+  if (!after.hasSpace) return "without this server, too few nodes can take a write";
+  if (now.hasVoterWithKey && !after.hasVoterWithKey)
+    return "without this server, no node that can lead has the encryption key";
+  return undefined;
+}
+
+async function costInFiles(
+  { failureCost }: ClusterStatus,
   stopped: ReadonlySet<NodeId>,
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<string | undefined> {
-  const off = [...stopped, ...fetchingNodes(nodes)];
-  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (node) => off.includes(node));
-  if (!hasMajority) return "without this server, no majority of the voters is up";
-  if (!acceptsWrites) return "without this server, too few nodes can take a write";
   if (!failureCost.isExact) return "some files may be readable only on this server";
   const [now, then] = await Promise.all([riskCounter.assumingDown(new Set()), riskCounter.assumingDown(stopped)]);
   return then.unreadable > now.unreadable ? "some files are readable only on this server" : undefined;
-}
-
-/** These are up, but acknowledge no entry until they have the catalog and have restarted on it. */
-function fetchingNodes(nodes: ClusterStatus["nodes"]): readonly NodeId[] {
-  return nodes.filter(({ progress }) => progress?.state === "snapshot").map(({ member }) => member.id);
 }
 
 /** What is under way, or may end by itself. Undefined if the cluster will stay as it is. */
@@ -66,9 +75,8 @@ function awaitedChange({ nodes, quorums, totals, failureCost }: ClusterStatus): 
   const members = nodes.map(({ member }) => member);
   const down = members.filter(({ id, away }) => away || !quorums.up.includes(id)).map(({ id }) => id);
   if (down.length > 0) return `down: ${down.join(", ")}`;
-  const fetching = fetchingNodes(nodes);
+  const { fetching, configuration } = quorums;
   if (fetching.length > 0) return `fetching the catalog: ${fetching.join(", ")}`;
-  const { configuration } = quorums;
   const { voters } = configuration;
   const dueVoters = chooseVoters(members, { voters, leader: undefined, isActive: () => true, isCaughtUp: () => true });
   if (nodesInTransition(members, configuration).length > 0 || dueVoters.some((node) => !voters.includes(node)))

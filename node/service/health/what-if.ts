@@ -32,8 +32,9 @@ import type { ServiceOptions } from "../options.ts";
 import type { NodeChoiceOptions } from "../placement/choose-nodes.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";
-import { type Availability, availabilityOf, currentQuorums } from "./availability.ts";
 import { currentNodes } from "./file-health.ts";
+import { type Forecast, forecast } from "./forecast.ts";
+import { currentQuorums } from "./gather-facts.ts";
 
 export interface WhatIfRequest {
   /** Undefined for an operator's request, which covers all files. */
@@ -44,7 +45,7 @@ export interface WhatIfRequest {
 }
 
 /** The predicted state of the cluster without the given nodes. */
-export interface WhatIf extends Availability {
+export interface WhatIf extends Forecast {
   readonly files: FilesAtRisk;
   /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
   readonly folders: ReadonlyMap<string, FilesAtRisk>;
@@ -67,10 +68,10 @@ export async function whatIf(
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
-  const availability = availabilityOf(currentQuorums(options), (node) => off.has(node));
+  const served = forecast({ quorums: currentQuorums(options) }, nodes);
   if (grant === undefined)
-    return { ...availability, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
-  return { ...availability, ...(await clientFiles(options, off, grant, isAborted)) };
+    return { ...served, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
+  return { ...served, ...(await clientFiles(options, off, grant, isAborted)) };
 }
 
 async function clientFiles(
@@ -78,7 +79,7 @@ async function clientFiles(
   off: ReadonlySet<HolderId>,
   grant: Grant,
   isAborted: () => boolean,
-): Promise<Omit<WhatIf, keyof Availability>> {
+): Promise<Omit<WhatIf, keyof Forecast>> {
   const nodes = currentNodes(options);
   const reach = new Map<HolderId, Reachability>();
   for (const { id } of [...nodes.members, ...readRemotes(options.replication.catalog)]) {

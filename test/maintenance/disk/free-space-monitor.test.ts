@@ -6,7 +6,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { Clock } from "../../../node/base/clock.ts";
 import { type Logger, silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
-import { lowSpaceWarning } from "../../../node/maintenance/disk/capacity.ts";
+import { findLowSpace, lowSpaceWarning } from "../../../node/maintenance/disk/capacity.ts";
 import { FreeSpaceMonitor } from "../../../node/maintenance/disk/free-space-monitor.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -120,11 +120,11 @@ test("Free space: the operator warning names the full and the nearly full disks"
     { id: "n3", freeBytes: 200, usedBytes: 5000 },
   ];
   assert.equal(
-    lowSpaceWarning(nodes, limits),
+    lowSpaceWarning(findLowSpace(nodes, limits), limits),
     "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Free up space or add a node; " +
       "a node keeps a reserve of 100 bytes free on its disk (limits.minFreeBytes)",
   );
-  assert.equal(lowSpaceWarning(nodes.slice(0, 1), limits), undefined);
+  assert.equal(lowSpaceWarning(findLowSpace(nodes.slice(0, 1), limits), limits), undefined);
 });
 
 test("Free space: the cluster status names nodes that are low on space, and reports no trouble otherwise", async () => {

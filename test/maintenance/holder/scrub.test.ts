@@ -9,7 +9,7 @@ import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { blobRange } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { Scrub, type ScrubOptions } from "../../../node/maintenance/holder/scrub.ts";
-import { slowScrubWarning, verifiedAt } from "../../../node/maintenance/scrub-progress.ts";
+import { findSlowScrub, slowScrubWarning, verifiedAt } from "../../../node/maintenance/scrub-progress.ts";
 import type { ScrubProgress } from "../../../node/storage/types.ts";
 import { count, deposit, nodes, TestCatalog } from "../../catalog/support/fixture.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -334,7 +334,10 @@ test("Scrub: an unexpected error is fatal", async () => {
 test("Scrub: a node that holds more than a round can read is named, with the rate that it needs", () => {
   const repair = { scrubIntervalHours: 168, maxMiBPerSecond: 64 };
   const holding = (id: string, tebibytes: number, present = 1000) => ({ id, present, bytes: tebibytes * 2 ** 40 });
-  assert.equal(slowScrubWarning([holding("n1", 16.5)], repair), undefined);
+  assert.equal(findSlowScrub([holding("n1", 16.5)], repair), undefined);
   const nodes = [holding("n1", 16.5), holding("n2", 16.5, 50_000_000), holding("n3", 33)];
-  assert.match(slowScrubWarning(nodes, repair) ?? "", /of n2, n3 cannot keep.* 168 hours.*more than 128,/);
+  assert.match(
+    slowScrubWarning(findSlowScrub(nodes, repair) ?? assert.fail()),
+    /of n2, n3 cannot keep.* 168 hours.*more than 128,/,
+  );
 });

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { logIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { listTrouble } from "../../../node/service/cluster/list-trouble.ts";
+import { peerListFacts } from "../../../node/service/health/peer-list.ts";
 import { member } from "../../consensus/support/node-disk.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
@@ -28,7 +29,7 @@ function troubleOf(nodes: Readonly<Record<string, Node>>, down: readonly string[
   });
   const peerAddressOf = ({ id }: MemberRecord) => ({ host: nodes[id]?.[0] ?? "", port: nodes[id]?.[2] ?? 1 });
   const disks = needed.map((name) => ({ name, files: 1, bytes: 1, stopsCluster: false, stopsWrites: false }));
-  return listTrouble(members, { gossipOf, peerAddressOf }, { disks });
+  return listTrouble(members, peerListFacts(members, { gossipOf, peerAddressOf }, { disks }));
 }
 
 const three = { n1: ["a", "abc"], n2: ["b", "abc"], n3: ["c", "abc"] } as const;

@@ -7,7 +7,7 @@ import { z } from "zod";
 import { webhookArn } from "../../../catalog/events/webhooks.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
-import { availabilityOf } from "../../../service/health/availability.ts";
+import { forecast } from "../../../service/health/forecast.ts";
 import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
 import { isoTime } from "../../iso-time.ts";
 import { endpointOf } from "../minio-compat.ts";
@@ -26,7 +26,7 @@ async function serverInfo(request: AdminRequest): Promise<object> {
   const { cluster, nodes, quorums } = await options.service.clusterStatus();
   const nowMs = options.clock.wallMs();
   return {
-    mode: availabilityOf(quorums).acceptsWrites ? "online" : "offline",
+    mode: forecast({ quorums }).acceptsWrites ? "online" : "offline",
     deploymentID: cluster,
     sqsARN: options.service.buckets.webhooks(grant).map((name) => webhookArn(name, options.settings.region)),
     ...(await usageFields(request)),

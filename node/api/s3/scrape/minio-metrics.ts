@@ -8,7 +8,7 @@ import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
 import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
-import { availabilityOf } from "../../../service/health/availability.ts";
+import { forecastNow } from "../../../service/health/forecast.ts";
 import { serverOf } from "../../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../../service/types.ts";
 import { largestBuckets } from "../../observability/bucket-metrics.ts";
@@ -51,10 +51,8 @@ const [objectUsage, bucketUsage] = ["cluster/usage/objects", "cluster/usage/buck
 const countUp = (nodes: readonly Node[]) => nodes.filter(({ state }) => state === "up").length;
 const countDown = (nodes: readonly Node[]) => nodes.length - countUp(nodes);
 const serversOf = ({ nodes }: ClusterStatus) => [...Map.groupBy(nodes, serverOf).values()];
-const isWritable = ({ leader, quorums }: ClusterStatus) =>
-  leader !== undefined && availabilityOf(quorums).acceptsWrites;
-const isReadable = ({ leader, quorums, risk }: ClusterStatus) =>
-  leader !== undefined && availabilityOf(quorums).hasMajority && risk.unreadable === 0;
+const isWritable = (status: ClusterStatus) => forecastNow(status).acceptsWrites;
+const isReadable = (status: ClusterStatus) => forecastNow(status).servesReads && status.risk.unreadable === 0;
 const ofSet = (value: number | boolean): readonly Sample[] => [[{ pool: "0", set: "0" }, Number(value)]];
 
 const bytesOf = ({ current, versions }: BucketUsage) => current.bytes + versions.bytes;

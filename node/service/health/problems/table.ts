@@ -2,9 +2,11 @@
 
 import type { Facts } from "../facts.ts";
 import { alertProblems } from "./alerts.ts";
+import { diskProblems } from "./disks.ts";
 import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
 import { policyProblems } from "./policies.ts";
+import { quorumProblems } from "./quorum.ts";
 import { remoteProblems } from "./remotes.ts";
 import { restoreProblems } from "./restores.ts";
 import { type Finding, type ProblemSource, severities } from "./types.ts";
@@ -14,7 +16,9 @@ import { webhookProblems } from "./webhooks.ts";
 const sources: readonly ProblemSource[] = [
   // Problems of the same severity are listed in this order.
   alertProblems,
+  quorumProblems,
   nodeProblems,
+  diskProblems,
   remoteProblems,
   webhookProblems,
   reportedProblems,

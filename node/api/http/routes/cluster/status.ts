@@ -22,9 +22,9 @@ import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
 import type { RemoteStatus } from "../../../../service/cluster/remote-status.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
-import { availabilityOf, type Quorums } from "../../../../service/health/availability.ts";
 import type { FollowerProgress } from "../../../../service/health/facts.ts";
 import type { FailureCost } from "../../../../service/health/failure-cost.ts";
+import { forecast, neededCopies, type Quorums } from "../../../../service/health/forecast.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { ClusterStatus } from "../../../../service/types.ts";
 import type { ScrubProgress } from "../../../../storage/types.ts";
@@ -148,10 +148,10 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
 }
 
 function writesJson(quorums: Quorums): ClusterStatusJson["writes"] {
-  const { hasMajority, acceptsWrites } = availabilityOf(quorums);
+  const { hasMajority, hasSpace, acceptsWrites } = forecast({ quorums });
   return {
-    blockedBy: acceptsWrites ? null : hasMajority ? "nodes" : "majority",
-    neededNodes: quorums.minCopies,
+    blockedBy: acceptsWrites ? null : !hasMajority ? "majority" : hasSpace ? "key" : "nodes",
+    neededNodes: neededCopies(quorums),
     usableNodes: quorums.writable.length,
   };
 }

@@ -56,6 +56,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
         nodes,
         ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
         majority: forecast.hasMajority,
+        ...(status.quorums.keyHolders !== undefined && { keys: forecast.hasKey }),
         writes: forecast.acceptsWrites,
         files: countsJson(forecast.files),
         folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
