@@ -60,7 +60,7 @@ function ofFiles({ files: { lost, unreadable, atRisk, short, isExact } }: Cluste
     counted("critical", "files-unreachable", unreadable - lost),
     counted("warning", "files-at-risk", atRisk),
     counted("warning", "files-short", short - atRisk - unreadable),
-    !isExact && problem("warning", "files-uncounted"),
+    !isExact && problem("warning", "files-counting"),
   ];
 }
 

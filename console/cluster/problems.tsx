@@ -16,8 +16,8 @@ export function Problems({ status }: { readonly status: ClusterStatusJson }) {
   if (problems.length === 0) return null;
   return (
     <ol class="problems" aria-label={text.value.health.problems}>
-      {problems.map((problem) => (
-        <Problem key={`${problem.code} ${problem.subject}`} problem={problem} />
+      {problems.map((problem, rank) => (
+        <Problem key={`${rank} ${problem.code}`} problem={problem} />
       ))}
     </ol>
   );

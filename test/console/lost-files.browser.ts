@@ -65,7 +65,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
   await t.test(
     "the table links to the lost file, whose details give the same advice and show no repair in progress",
     async () => {
-      await page.getByRole("heading", { name: "1 file is lost. Upload it again." }).waitFor();
+      await page.getByRole("heading", { name: "1 file is lost: no intact replica is left." }).waitFor();
       const unsafe = page.getByRole("table", { name: "Files that need attention" });
       await unsafe.getByRole("row", { name: /three\.txt short of replicas/ }).waitFor();
       await visitor.assertAccessible();

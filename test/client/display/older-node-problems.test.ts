@@ -22,7 +22,7 @@ test("Older nodes: the released fields become ranked problems, each with a compl
       "critical files-lost, critical files-unreachable, warning node-trouble",
     ],
     [{ files: { ...files, short: 2, atRisk: 1 } }, "warning files-at-risk, warning files-short"],
-    [{ files: { ...files, isExact: false } }, "warning files-uncounted"],
+    [{ files: { ...files, isExact: false } }, "warning files-counting"],
     [{ nodes: [node, { id: "n2", state: "down", level: 7 }] }, "warning node-down, info upgrade-pending"],
     [{ nodes: [restored] }, "info rules-paused, info blobs-set-aside"],
     [
