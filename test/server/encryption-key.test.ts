@@ -112,6 +112,10 @@ test("Encryption key: a file without it is unreachable, lost after starting over
     );
     return { states: listed.map(({ state }) => state).join(), unreadable, lost };
   };
+  const problems = async () =>
+    (await operatorOf(server).cluster()).problems
+      ?.map(({ code }) => code)
+      .filter((code) => /key|files|versions/.test(code));
   await server.start({ ...withKeys(oldKey), ...automatic });
   for (const name of ["kept", "restored"]) await write(server, name);
   await server.s3("PUT", "/files?versioning", { body: versioning("Enabled") });
@@ -119,12 +123,14 @@ test("Encryption key: a file without it is unreachable, lost after starting over
 
   await server.start(withKeys(newKey));
   assert.deepEqual(await health(), { states: "unreachable,unreachable", unreadable: 2, lost: 0 });
+  assert.deepEqual(await problems(), ["key-unavailable", "files-undecryptable", "node-lacks-key"]);
   await operatorOf(server).startEncryptionOver();
   assert.deepEqual(await health(), { states: "lost,lost", unreadable: 2, lost: 2 });
 
   await server.start(withKeys(newKey));
   await write(server, "restored");
   assert.deepEqual(await health(), { states: "lost,safe", unreadable: 1, lost: 1 });
+  assert.deepEqual(await problems(), ["files-lost", "versions-undecryptable"]);
   await server.start(withKeys(newKey, oldKey));
   assert.deepEqual(await health(), { states: "safe,safe", unreadable: 0, lost: 0 });
 });

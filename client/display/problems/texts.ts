@@ -2,6 +2,7 @@
 
 import type { HealthProblemJson } from "../../health-wire.ts";
 import { alertTexts } from "./alerts.ts";
+import { fileTexts } from "./files.ts";
 import { reportedTexts } from "./node-reports.ts";
 import { nodeTexts } from "./nodes.ts";
 import { policyTexts } from "./policies.ts";
@@ -15,6 +16,7 @@ export const featureTexts: readonly FeatureTexts[] = [
   // No two features may use the same code.
   alertTexts,
   nodeTexts,
+  fileTexts,
   remoteTexts,
   webhookTexts,
   reportedTexts,

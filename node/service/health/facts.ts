@@ -8,8 +8,9 @@ import type { Limits } from "../../base/settings.ts";
 import type { CatalogTotals, MemberRecord, NodeTotals } from "../../catalog/model/types.ts";
 import type { StoreSettings } from "../../catalog/tables/store-settings.ts";
 import type { LowSpace } from "../../maintenance/disk/capacity.ts";
+import type { KeyView } from "../../maintenance/health/key-state.ts";
 import type { UploadCounts } from "../../maintenance/health/placement-counts.ts";
-import type { FilesAtRisk } from "../../maintenance/health/risk-counter.ts";
+import type { FilesAtRisk, UnreadableCounts } from "../../maintenance/health/risk-counter.ts";
 import type { SlowScrub } from "../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../../raft/types.ts";
@@ -88,6 +89,9 @@ export interface Facts {
   readonly replicas: ReplicaTotals;
   /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
+  readonly unreadable: UnreadableCounts;
+  /** The cluster's encryption keys. The last one encrypts new files. */
+  readonly keys: readonly KeyView[];
   readonly quorums: Quorums;
   readonly failureCost: FailureCost;
   readonly peerList: PeerListFacts;

@@ -29,7 +29,7 @@ import { peerListFacts } from "./peer-list.ts";
 /** Uses only local state and contacts no other node, so it also works without a majority. */
 export function gatherFacts(
   options: ServiceOptions,
-  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads">,
+  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads" | "unreadable">,
   fetched: Pick<Facts, "webhooks" | "writableBuckets">,
 ): Facts {
   const { self, replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
@@ -74,6 +74,8 @@ export function gatherFacts(
     replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),
     // Until that scan ends, some files lack a remote replica that no total includes.
     risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },
+    unreadable: riskCounter.unreadable(),
+    keys: currentKeys(replication, gossip),
     quorums,
     failureCost,
     peerList: peerListFacts(members, { gossipOf: (node) => gossip.of(node), peerAddressOf }, failureCost),

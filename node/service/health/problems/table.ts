@@ -3,6 +3,8 @@
 import type { Facts } from "../facts.ts";
 import { alertProblems } from "./alerts.ts";
 import { diskProblems } from "./disks.ts";
+import { fileProblems } from "./files.ts";
+import { keyProblems } from "./keys.ts";
 import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
 import { policyProblems } from "./policies.ts";
@@ -17,8 +19,10 @@ const sources: readonly ProblemSource[] = [
   // Problems of the same severity are listed in this order.
   alertProblems,
   quorumProblems,
+  keyProblems,
   nodeProblems,
   diskProblems,
+  fileProblems,
   remoteProblems,
   webhookProblems,
   reportedProblems,

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { problemText, stepText } from "../../../client/display/problems/texts.ts";
+import type { Facts } from "../../../node/service/health/facts.ts";
+import { fileProblems } from "../../../node/service/health/problems/files.ts";
+import { keyProblems } from "../../../node/service/health/problems/keys.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+
+/** One line for each problem: its code, its number of files or its subject, and its steps. All must have texts. */
+function problemsOf(facts: Facts): readonly string[] {
+  return [...keyProblems.find(facts), ...fileProblems.find(facts)].map((problem) => {
+    const { code, subject, values, steps } = problem;
+    for (const language of ["en", "pt"] as const)
+      for (const text of [problemText(problem, language), ...steps.map((step) => stepText(step, language))])
+        assert.match(text, /^(?!.*undefined).* .*\.$/);
+    const { files = subject } = values;
+    return `${code} ${String(files)}: ${steps.map((step) => step.code).join(" ")}`;
+  });
+}
+
+/** The facts of a cluster in which only n3 has the operator's key. */
+function withKeyOnN3(facts: Facts): Facts {
+  const wraps = [{ name: "main", fingerprint: "ab", sealed: Buffer.alloc(0) }];
+  const openedBy = facts.quorums.up.filter((node) => node === "n3");
+  return {
+    ...facts,
+    nodes: facts.nodes.map((node) =>
+      node.member.id === "n3" && node.status ? { ...node, status: { ...node.status, encryptionKeys: wraps } } : node,
+    ),
+    keys: [{ id: "cd", wraps, openedBy, isGivenUp: false }],
+    quorums: { ...facts.quorums, keyHolders: openedBy },
+  };
+}
+
+test("File problems: each file counts once, and the advised return leaves only the lost one", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const deposit = async (name: string, replicas: number) =>
+    (await cluster.deposit(0, name, someBytes(10), { replicas })).record;
+  const holder = cluster.ids.indexOf((await deposit("only", 1)).holders[0]?.node ?? assert.fail());
+  const { service } = cluster.node(holder === 0 ? 1 : 0);
+  await deposit("everywhere", 3);
+  await cluster.loseReplicas(await deposit("lost", 1));
+  const lost = "files-lost 1: list-unsafe-files restore-files";
+
+  cluster.takeDown(holder);
+  assert.deepEqual(problemsOf(await service.clusterStatus()), [
+    lost,
+    "files-unreachable 1: return-holders list-unsafe-files",
+    "files-short 1: return-holders list-unsafe-files",
+  ]);
+  cluster.bringUp(holder);
+  assert.deepEqual(problemsOf(await service.clusterStatus()), [lost]);
+});
+
+test("Key problems: each node without the key is named, and starting over is not advised while a node is down", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const facts = async () => withKeyOnN3(await cluster.node(0).service.clusterStatus());
+  const lacking = ["node-lacks-key n1: restart-with-key", "node-lacks-key n2: restart-with-key"];
+  assert.deepEqual(problemsOf({ ...(await facts()), keys: [] }), ["encryption-waiting cluster: restart-with-key"]);
+  assert.deepEqual(problemsOf(await facts()), lacking);
+
+  cluster.takeDown(2);
+  assert.deepEqual(problemsOf(await facts()), ["key-unavailable cluster: start-nodes restart-with-key", ...lacking]);
+});
