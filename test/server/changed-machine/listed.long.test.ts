@@ -152,7 +152,8 @@ describe("List of peers", { concurrency: 2 }, () => {
     await waitsWith(site, first, /waiting for the other machines \([^;]*(?:leader|majority)[^;]*/);
     assert.deepEqual([readdirSync(first.directory), readdirSync(second.directory)], [[], []]);
     const steps = (await reports(site, kept, "voters-blank")).flatMap(({ steps }) => steps.map(({ code }) => code));
-    assert.deepEqual([...new Set(steps)], ["mount-disks", "restore-cluster"]);
+    assert.deepEqual(steps.slice(0, 2), ["mount-disks", "restore-cluster"]);
+    assert.ok(!steps.includes("start-nodes"), steps.join());
     assert.match(await (await site.send("GET", kept, "/v1/files/docs/0")).text(), /came back empty/);
     for (const server of [first, second]) await mount(server);
     for (const server of [first, second]) await site.launch(server);

@@ -55,9 +55,12 @@ test("Disks: an empty mount point is left alone at the start, until it is marked
   await machine.logged(new RegExp(`d1 is not in use: .* run mkdir \\S+d1/.deposito, .* node remove ${failed}`));
   await machine.writeAndReadAll();
   assert.deepEqual(readdirSync(machine.path("d1")), []);
+  const isReported = async () => (await machine.api("GET", "/v1/cluster")).includes('"disk-unused"');
+  await machine.eventually("the status lists the unused disk", isReported);
 
   mkdirSync(machine.path("d1/.deposito"));
   await machine.logged(/d1 is in use again/);
+  await machine.eventually("the problem ends", async () => !(await isReported()));
   await machine.api("DELETE", `/v1/cluster/nodes/${failed}`);
   await machine.settled(three);
   await machine.writeAndReadAll();

@@ -21,7 +21,9 @@ export const nodeProblems = problemSource(
 /** The nodes that are down, except those at whose address something else runs now. */
 export function startableNodes({ nodes, peerList }: Facts): readonly NodeId[] {
   const stopped = nodes.filter(({ state }) => state !== "up").map(({ member }) => member.id);
-  return stopped.filter((id) => peerList.replaced.every(({ node }) => node !== id));
+  const alerts = nodes.flatMap(({ state, status }) => (state === "up" ? (status?.alerts ?? []) : []));
+  const blank = alerts.flatMap((alert) => (alert.code === "voters-blank" ? alert.nodes : []));
+  return stopped.filter((id) => !blank.includes(id) && peerList.replaced.every(({ node }) => node !== id));
 }
 
 /** For clients. A removal may name a machine. */
