@@ -80,3 +80,13 @@ test("MinIO compatibility: a server whose disks have a majority of the voters ca
   const probeAt = async (at: number) => await probe("cluster?maintenance=true", await S3Client.open(shared, at));
   assert.deepEqual([await probeAt(0), await probeAt(2)], [412, 200]);
 });
+
+test("MinIO compatibility: a server with a file's only replica cannot be taken down", async (t) => {
+  const own = await InProcessCluster.start({ nodes: 3, defaultReplicas: 1, clusterSecret }, t);
+  for (const { replication } of own.nodes) replication.setLeader(leader);
+  for (const id of own.ids.slice(1)) own.freeBytes.set(id, 0);
+  await own.deposit(0, "file", Buffer.from("only here"));
+  own.freeBytes.clear();
+  const client = await S3Client.open(own, 0);
+  for (const name of ["cluster", "cluster/read"]) assert.equal(await probe(`${name}?maintenance=true`, client), 412);
+});

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
+import type { Facts } from "../../../node/service/health/facts.ts";
+import { findProblems } from "../../../node/service/health/problems/table.ts";
 import type { Step } from "../../../node/service/health/problems/types.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
@@ -85,4 +87,24 @@ test("Problems: a problem gets its start while nobody asks, and a new one when i
   await cluster.pass(30_000, 5000);
   cluster.freeBytes.set(id, 0);
   assert.ok(((await problemOf(cluster, "disk-full"))?.sinceMs ?? 0) > nowMs);
+});
+
+test("Advice: a voter is replaced, not just removed, and only if it is away and no file needs it", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const { id } = cluster.node(2);
+  cluster.takeDown(2);
+  const stepsOf = (facts: Facts) =>
+    findProblems(facts)
+      .find(({ code }) => code === "node-down")
+      ?.steps.map(({ code }) => code);
+  const silent = await cluster.node(0).service.clusterStatus();
+  const nodes = silent.nodes.map((node) => ({ ...node, member: { ...node.member, away: node.member.id === id } }));
+  const away = { ...silent, nodes };
+  const disks = [{ name: id, files: 1, bytes: 1, stopsCluster: false, stopsWrites: false }];
+  const configuration = { ...away.quorums.configuration, voters: cluster.ids.slice(0, 2), learners: [id] };
+
+  assert.deepEqual(stepsOf(silent), ["start-nodes"]);
+  assert.deepEqual(stepsOf(away), ["start-nodes", "replace-nodes"]);
+  assert.deepEqual(stepsOf({ ...away, failureCost: { ...away.failureCost, disks } }), ["start-nodes"]);
+  assert.deepEqual(stepsOf({ ...away, quorums: { ...away.quorums, configuration } }), ["start-nodes", "remove-nodes"]);
 });
