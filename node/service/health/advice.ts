@@ -7,7 +7,7 @@ import type { NodeId } from "../../base/ids.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
-import { isStaying, nodesInTransition, storingMembers } from "../../catalog/placement/members.ts";
+import { initialRole, isStaying, nodesInTransition, storingMembers } from "../../catalog/placement/members.ts";
 import { votersAfterChange } from "../../maintenance/leader/role-planner.ts";
 import type { Facts } from "./facts.ts";
 import { type Forecast, forecast, type Quorums } from "./forecast.ts";
@@ -59,7 +59,14 @@ export function addNodes({ quorums }: Facts, count: number): Plan | undefined {
   if (model === undefined || !forecast({ quorums }).hasMajority) return undefined;
   // No real node has such an id.
   const ids = Array.from({ length: count }, (_, at) => `+${at}` as NodeId);
-  const added = ids.map((id) => ({ ...model, id, machine: id, away: false, isStarting: undefined }));
+  const added = ids.map((id) => ({
+    ...model,
+    ...initialRole("auto"),
+    id,
+    machine: id,
+    away: false,
+    isStarting: undefined,
+  }));
   return {
     step: { code: "add-nodes", values: { count }, command: "deposito invite", reversible: true },
     quorums: withWritable({ ...quorums, members: [...quorums.members, ...added], up: [...quorums.up, ...ids] }, ids),
