@@ -75,7 +75,7 @@ test("Console: a page opened after two failures shows a banner, and ranks the pr
   const permissions = ["clipboard-read", "clipboard-write"];
   const user = await ConsoleUser.open(browser, cluster.node("n1").api, { permissions });
   const { page } = user;
-  await user.signInAsOperator(cluster.secrets.adminToken);
+  await user.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
 
   await user.goTo("Files");
   const banner = page.getByRole("alert").filter({ hasText: "Writes fail" });
