@@ -7,16 +7,10 @@ tests:
     input_series:
       - { series: 'deposito_raft_is_leader{job="depot", instance="n1"}', values: "1x200" }
       - { series: 'deposito_raft_is_leader{job="depot", instance="n2"}', values: "0x200" }
-      - { series: 'deposito_node_condition{job="depot", instance="n1", node="n2", condition="up"}', values: "1x200" }
-      - { series: 'deposito_cluster_files{job="depot", instance="n1", state="at-risk"}', values: "0x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "500000000000-1000000x200" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "1000000000000x200" }
-      - { series: 'deposito_node_takes_bytes{job="depot", instance="n1", node="n2"}', values: "1x200" }
       - { series: 'deposito_log_sync_seconds_sum{job="depot", instance="n1"}', values: "0+1x200" }
       - { series: 'deposito_log_sync_seconds_count{job="depot", instance="n1"}', values: "0+1000x200" }
-      - { series: 'deposito_audit_lines_total{job="depot", instance="n1", result="written"}', values: "0+9x200" }
-      - { series: 'deposito_audit_lines_total{job="depot", instance="n1", result="lost"}', values: "7x200" }
-      - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "5000000x200" }
     alert_rule_test:
       - { eval_time: 3h, alertname: DepositoNoMajority, exp_alerts: [] }
       - { eval_time: 3h, alertname: DepositoNodeAway, exp_alerts: [] }
@@ -30,8 +24,8 @@ tests:
   - name: a small disk stops accepting data long before its free space falls to 5 %
     interval: 1m
     input_series:
-      - { series: 'deposito_node_takes_bytes{job="depot", instance="n1", node="n2"}', values: "1 0x60" }
-      - { series: 'deposito_node_takes_bytes{job="depot", instance="n2", node="n2"}', values: "1 0x60" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="disk-full", severity="warning", subject="n2"}', values: "_ 1x60" }
+      - { series: 'deposito_problems{job="depot", instance="n2", code="disk-full", severity="warning", subject="n2"}', values: "_ 1x60" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n2", folder="data"}', values: "250000000x60" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n2", folder="data"}', values: "1000000000x60" }
     alert_rule_test:
@@ -40,13 +34,15 @@ tests:
       - eval_time: 20m
         alertname: DepositoNodeFull
         exp_alerts:
-          - exp_labels: { severity: critical, job: depot, node: n2 }
+          - exp_labels: { severity: critical, job: depot, node: n2, subject: n2 }
             exp_annotations:
               summary: Node n2 accepts no new data.
               description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
   - name: the cluster has no leader, and then no node can be scraped
     interval: 1m
     input_series:
+      - { series: 'deposito_problems{job="depot", instance="n2", code="no-majority", severity="critical", subject="cluster"}', values: "1x12 stale" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="no-leader", severity="critical", subject="cluster"}', values: "_ _ 1x10 stale" }
       - { series: 'deposito_raft_is_leader{job="depot", instance="n1"}', values: "1 1 0x10 stale" }
       - { series: 'deposito_raft_is_leader{job="depot", instance="n2"}', values: "0 0 0x10 stale" }
     alert_rule_test:
@@ -94,50 +90,32 @@ tests:
     alert_rule_test:
       - { eval_time: 7h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
       - { eval_time: 70h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
-  - name: a certificate valid for 160 hours alerts in its last 40 hours
-    interval: 1m
-    input_series:
-      - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "151200x300" }
-      - { series: 'deposito_tls_certificate_lifetime_seconds{job="depot", instance="n1"}', values: "576000x300" }
-    alert_rule_test:
-      - { eval_time: 2h, alertname: DepositoCertificateEnds, exp_alerts: [] }
-      - eval_time: 4h
-        alertname: DepositoCertificateEnds
-        exp_alerts:
-          - exp_labels: { severity: warning, job: depot, instance: n1 }
-            exp_annotations:
-              summary: The certificate of n1 expires in 1d 14h 0m 0s.
-              description: Replace the file with a renewed certificate; the node reloads it automatically.
   - name: a node is away, and files have one replica left
     interval: 1m
     input_series:
-      - { series: 'deposito_node_condition{job="depot", instance="n1", node="n3", condition="up"}', values: "1 0x60" }
-      - { series: 'deposito_node_condition{job="depot", instance="n1", node="n3", condition="away"}', values: "0 1x60" }
-      - { series: 'deposito_cluster_files{job="depot", instance="n1", state="at-risk"}', values: "0 7x60" }
-      - { series: 'deposito_cluster_files{job="depot", instance="n2", state="at-risk"}', values: "0 7x60" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="node-down", severity="warning", subject="n3"}', values: "_ 1x60" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="files-at-risk", severity="warning", subject="cluster"}', values: "_ 1x60" }
+      - { series: 'deposito_problems{job="depot", instance="n2", code="files-at-risk", severity="warning", subject="cluster"}', values: "_ 1x60" }
     alert_rule_test:
       - { eval_time: 5m, alertname: DepositoNodeAway, exp_alerts: [] }
       - eval_time: 20m
         alertname: DepositoNodeAway
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, node: n3 }
+          - exp_labels: { severity: warning, job: depot, node: n3, subject: n3 }
             exp_annotations:
               summary: Node n3 is unreachable.
               description: Start the node, or replace it if it has failed permanently.
       - eval_time: 20m
         alertname: DepositoFilesAtRisk
         exp_alerts:
-          - exp_labels: { severity: critical, job: depot, state: at-risk }
+          - exp_labels: { severity: critical, job: depot, state: at-risk, code: files-at-risk }
             exp_annotations:
-              summary: 7 files are at-risk.
+              summary: "Files are at risk or unreadable: files-at-risk."
               description: "`deposito status --files` lists the files and a remedy for each."
-  - name: a quorum that depends on one machine raises an alert only if there are three machines
+  - name: a quorum that depends on one machine raises an alert
     interval: 5m
     input_series:
-      - { series: 'deposito_cluster_spare_machines{job="depot", instance="n1"}', values: "0x30" }
-      - { series: 'deposito_cluster_machines{job="depot", instance="n1"}', values: "3x30" }
-      - { series: 'deposito_cluster_spare_machines{job="single", instance="n1"}', values: "0x30" }
-      - { series: 'deposito_cluster_machines{job="single", instance="n1"}', values: "1x30" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="no-spare-machine", severity="info", subject="cluster"}', values: "1x30" }
     alert_rule_test:
       - eval_time: 2h
         alertname: DepositoQuorumOnOneMachine
@@ -149,7 +127,7 @@ tests:
   - name: one repair finishes after two hours, and another never finishes
     interval: 5m
     input_series:
-      - { series: 'deposito_cluster_files{job="depot", instance="n1", state="short"}', values: "3x24 0 2x100" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="files-short", severity="warning", subject="cluster"}', values: "1x24 stale 1x100" }
     alert_rule_test:
       - { eval_time: 7h, alertname: DepositoFilesShort, exp_alerts: [] }
       - eval_time: 9h
@@ -157,11 +135,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot }
             exp_annotations:
-              summary: 2 files have lacked replicas or machines for hours.
+              summary: Files have lacked replicas or machines for hours.
               description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
-  - name: the file system that all folders of a node share raises one alert, and so does the fullest of several
+  - name: a nearly full disk raises one alert without any trend, and so does the fastest filling of several
     interval: 1m
     input_series:
+      - { series: 'deposito_problems{job="depot", instance="n2", code="disk-nearly-full", severity="warning", subject="n1"}', values: "1x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "40x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="blobs"}', values: "40x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="segments"}', values: "40x200" }
@@ -187,12 +166,12 @@ tests:
   - name: a disk fills by 10 % a day, syncs take 200 ms, a certificate expires in a week, and the audit log cannot be written
     interval: 1m
     input_series:
+      - { series: 'deposito_problems{job="depot", instance="n1", code="certificate-expiring", severity="warning", subject="n1"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="audit-log-failing", severity="warning", subject="n1"}', values: "1x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "600-0.07x1100" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "1000x1100" }
       - { series: 'deposito_log_sync_seconds_sum{job="depot", instance="n1"}', values: "0+12x200" }
       - { series: 'deposito_log_sync_seconds_count{job="depot", instance="n1"}', values: "0+60x200" }
-      - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "700000x200" }
-      - { series: 'deposito_audit_lines_total{job="depot", instance="n1", result="lost"}', values: "0+1x200" }
     alert_rule_test:
       - eval_time: 18h
         alertname: DepositoDiskFullInAWeek
@@ -211,44 +190,35 @@ tests:
       - eval_time: 3h
         alertname: DepositoAuditLinesLost
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, instance: n1, result: lost }
+          - exp_labels: { severity: warning, job: depot, node: n1, subject: n1 }
             exp_annotations:
               summary: n1 cannot write its audit log.
               description: The node's log gives the cause. Events from this period are missing from the audit log.
       - eval_time: 3h
         alertname: DepositoCertificateEnds
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, instance: n1 }
+          - exp_labels: { severity: warning, job: depot, node: n1, subject: n1 }
             exp_annotations:
-              summary: The certificate of n1 expires in 7d 23h 26m 40s.
+              summary: The certificate of n1 expires soon, or has expired.
               description: Replace the file with a renewed certificate; the node reloads it automatically.
-  - name: the remote attic fails in every way, while cloud is only busy, and idle has nothing new to back up
+  - name: the remote attic fails in every way, while cloud is only busy
     interval: 1m
     input_series:
-      - { series: 'deposito_remote_state{job="depot", instance="n1", remote="attic", state="unreachable"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="remote-failing", severity="warning", subject="attic"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="remote-damaged", severity="warning", subject="attic"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="remote-backup-failing", severity="warning", subject="attic"}', values: "1x200 stale" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="remote-backup-late", severity="warning", subject="attic"}', values: "_x201 1x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="present"}', values: "9 10x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="backlog"}', values: "4x200" }
-      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="damaged"}', values: "2x200" }
-      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="attic"}', values: "20000+60x200" }
-      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="attic"}', values: "900x200" }
-      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="idle", state="present"}', values: "10x200" }
-      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="idle"}', values: "90000+60x200" }
-      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="idle"}', values: "900x200" }
-      - { series: 'deposito_remote_backup_unfinished{job="depot", instance="n1", remote="attic"}', values: "1x200" }
-      - { series: 'deposito_remote_backup_unfinished{job="depot", instance="n1", remote="idle"}', values: "0x170 1x30" }
       - { series: 'deposito_remote_file_bytes{job="depot", instance="n1", remote="slow", state="backlog"}', values: "0+1000x500" }
       - { series: 'deposito_remote_file_bytes{job="depot", instance="n1", remote="import", state="backlog"}', values: "0x200 900000-1000x300" }
-      - { series: 'deposito_remote_state{job="depot", instance="n1", remote="cloud", state="up"}', values: "1x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="present"}', values: "10+5x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="backlog"}', values: "4x200" }
-      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="damaged"}', values: "0x200" }
-      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="cloud"}', values: "600x200" }
-      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="cloud"}', values: "900x200" }
     alert_rule_test:
       - eval_time: 3h
         alertname: DepositoRemoteFailing
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, remote: attic }
+          - exp_labels: { severity: warning, job: depot, remote: attic, subject: attic }
             exp_annotations:
               summary: The remote attic is unreachable, refuses access, is full or has another owner.
               description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
@@ -262,21 +232,21 @@ tests:
       - eval_time: 3h
         alertname: DepositoRemoteDamaged
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, remote: attic }
+          - exp_labels: { severity: warning, job: depot, remote: attic, subject: attic }
             exp_annotations:
               summary: The remote attic has lost or damaged replicas.
               description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
-      - eval_time: 3h
+      - eval_time: 6h
         alertname: DepositoRemoteBackupLate
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, remote: attic }
+          - exp_labels: { severity: warning, job: depot, remote: attic, subject: attic }
             exp_annotations:
-              summary: The remote attic has had no metadata backup for hours, although its files changed.
+              summary: The metadata backup on the remote attic has been overdue for hours.
               description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
       - eval_time: 3h
         alertname: DepositoRemoteBackupFailing
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, remote: attic }
+          - exp_labels: { severity: warning, job: depot, remote: attic, subject: attic }
             exp_annotations:
               summary: Metadata backups to the remote attic start, but do not finish.
               description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
@@ -290,34 +260,30 @@ tests:
   - name: webhooks that are behind, paused or losing events, beside a healthy one
     interval: 1m
     input_series:
-      - { series: 'deposito_webhook_oldest_age_seconds{job="depot", webhook="dead"}', values: "0+60x90" }
-      - { series: 'deposito_webhook_oldest_age_seconds{job="depot", webhook="well"}', values: "1x90" }
-      - { series: 'deposito_webhook_backlog_events{job="depot", webhook="well"}', values: "9x90" }
-      - { series: 'deposito_webhook_limit_events{job="depot", webhook="well"}', values: "100x90" }
-      - { series: 'deposito_webhook_paused{job="depot", webhook="well"}', values: "0x90" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="webhook-failing", severity="warning", subject="dead"}', values: "1x90" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="webhook-failing", severity="warning", subject="well"}', values: "_x65 1x5" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="webhook-full", severity="warning", subject="held"}', values: "_x69 1x20" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="webhook-paused", severity="info", subject="held"}', values: "1x90" }
       - { series: 'deposito_webhook_lost_events_total{job="depot", webhook="well", cause="dropped"}', values: "3x90" }
-      - { series: 'deposito_webhook_backlog_events{job="depot", webhook="held"}', values: "100x90" }
-      - { series: 'deposito_webhook_limit_events{job="depot", webhook="held"}', values: "100x90" }
-      - { series: 'deposito_webhook_paused{job="depot", webhook="held"}', values: "1x90" }
       - { series: 'deposito_webhook_lost_events_total{job="depot", webhook="held", cause="dropped"}', values: "0+1x90" }
     alert_rule_test:
       - eval_time: 70m
         alertname: DepositoWebhookBehind
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, webhook: dead }
+          - exp_labels: { severity: warning, job: depot, webhook: dead, subject: dead }
             exp_annotations:
               summary: Events for the webhook dead are piling up.
               description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
-          - exp_labels: { severity: warning, job: depot, webhook: held }
+          - exp_labels: { severity: warning, job: depot, webhook: held, subject: held }
             exp_annotations:
               summary: Events for the webhook held are piling up.
               description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
       - eval_time: 70m
         alertname: DepositoWebhookPaused
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, webhook: held }
+          - exp_labels: { severity: warning, job: depot, webhook: held, subject: held }
             exp_annotations:
-              summary: The webhook held is paused, and events wait for it.
+              summary: The webhook held is paused.
               description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
       - eval_time: 70m
         alertname: DepositoEventsLost
@@ -326,3 +292,19 @@ tests:
             exp_annotations:
               summary: "The webhook held has lost events: dropped."
               description: Its receiver has missed changes. The leader's log names the events that were given up.
+  - name: a problem without an alert of its own fires the general one, unless it is only information
+    interval: 1m
+    input_series:
+      - { series: 'deposito_problems{job="depot", instance="n1", code="writes-fail", severity="critical", subject="cluster"}', values: "1x20" }
+      - { series: 'deposito_problems{job="depot", instance="n2", code="writes-fail", severity="critical", subject="cluster"}', values: "1x20" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="public-writes", severity="info", subject="cluster"}', values: "2x20" }
+      - { series: 'deposito_problems{job="depot", instance="n1", code="node-down", severity="warning", subject="n3"}', values: "1x20" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: DepositoProblem, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: DepositoProblem
+        exp_alerts:
+          - exp_labels: { severity: critical, job: depot, code: writes-fail, subject: cluster }
+            exp_annotations:
+              summary: "cluster: writes-fail"
+              description: Run `deposito status` with the admin token for the details and the next step.

@@ -2,12 +2,14 @@
 groups:
   - name: deposito
     rules:
+      # The nodes decide what is a problem (docs/problems.md). These rules only say how long one may last.
       - alert: DepositoNoMajority
+        # Fires unless some node is scraped and lists neither problem.
         # A cluster whose nodes are all down has no metrics. Recognize its job by name, or by its metrics from the last week.
         expr: >
           (
             group by (job) (up{job=~"deposito.*"} or last_over_time(deposito_raft_is_leader[7d]))
-            unless on (job) deposito_raft_is_leader == 1
+            unless on (job) (deposito_raft_is_leader unless on (job, instance) deposito_problems{code=~"no-majority|no-leader"})
           )
           or (absent_over_time(deposito_raft_is_leader[7d]) unless on () up{job=~"deposito.*"})
         for: 1m
@@ -16,41 +18,115 @@ groups:
           summary: The cluster has no leader, so no file can be deposited or retrieved.
           description: "Run `deposito status` with the admin token to see which voters are down, and start them."
       - alert: DepositoNodeAway
-        expr: max by (job, node) (deposito_node_condition{condition=~"down|away|lost"}) == 1
+        expr: group by (job, subject) (deposito_problems{code="node-down"})
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, node: "{{ $labels.subject }}" }
         annotations:
-          summary: "Node {{ $labels.node }} is unreachable."
+          summary: "Node {{ $labels.subject }} is unreachable."
           description: Start the node, or replace it if it has failed permanently.
       - alert: DepositoQuorumOnOneMachine
-        # With fewer than three machines, no choice of voters survives the loss of each.
-        expr: max by (job) (deposito_cluster_spare_machines) == 0 and max by (job) (deposito_cluster_machines) >= 3
+        expr: group by (job) (deposito_problems{code="no-spare-machine"})
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: The loss of one machine would stop the cluster.
           description: "`deposito status` names the machine. Start the voters that are down, or put the voters on different machines."
       - alert: DepositoFilesAtRisk
-        expr: max by (job, state) (deposito_cluster_files{state=~"at-risk|unreadable"}) > 0
+        expr: group by (job, code) (deposito_problems{code=~"files-at-risk|files-unreachable|files-undecryptable|files-lost"})
         for: 10m
-        labels: { severity: critical }
+        labels:
+          severity: critical
+          state: '{{ if eq $labels.code "files-at-risk" }}at-risk{{ else }}unreadable{{ end }}'
         annotations:
-          summary: "{{ $value }} files are {{ $labels.state }}."
+          summary: "Files are at risk or unreadable: {{ $labels.code }}."
           description: "`deposito status --files` lists the files and a remedy for each."
       - alert: DepositoFilesShort
-        expr: max by (job) (deposito_cluster_files{state="short"}) > 0
+        expr: group by (job) (deposito_problems{code=~"files-short|files-colocated"})
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} files have lacked replicas or machines for hours."
+          summary: Files have lacked replicas or machines for hours.
           description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
       - alert: DepositoNodeFull
-        expr: min by (job, node) (deposito_node_takes_bytes) == 0
+        expr: group by (job, subject) (deposito_problems{code="disk-full"})
         for: 15m
-        labels: { severity: critical }
+        labels: { severity: critical, node: "{{ $labels.subject }}" }
         annotations:
-          summary: "Node {{ $labels.node }} accepts no new data."
+          summary: "Node {{ $labels.subject }} accepts no new data."
           description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
+      - alert: DepositoAuditLinesLost
+        expr: group by (job, subject) (deposito_problems{code="audit-log-failing"})
+        labels: { severity: warning, node: "{{ $labels.subject }}" }
+        annotations:
+          summary: "{{ $labels.subject }} cannot write its audit log."
+          description: The node's log gives the cause. Events from this period are missing from the audit log.
+      - alert: DepositoCertificateEnds
+        expr: group by (job, subject) (deposito_problems{code=~"certificate-expiring|certificate-expired"})
+        for: 1h
+        labels: { severity: warning, node: "{{ $labels.subject }}" }
+        annotations:
+          summary: "The certificate of {{ $labels.subject }} expires soon, or has expired."
+          description: Replace the file with a renewed certificate; the node reloads it automatically.
+      - alert: DepositoRemoteFailing
+        expr: group by (job, subject) (deposito_problems{code="remote-failing"})
+        for: 15m
+        labels: { severity: warning, remote: "{{ $labels.subject }}" }
+        annotations:
+          summary: "The remote {{ $labels.subject }} is unreachable, refuses access, is full or has another owner."
+          description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
+      - alert: DepositoRemoteDamaged
+        expr: group by (job, subject) (deposito_problems{code="remote-damaged"})
+        labels: { severity: warning, remote: "{{ $labels.subject }}" }
+        annotations:
+          summary: "The remote {{ $labels.subject }} has lost or damaged replicas."
+          description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
+      - alert: DepositoRemoteBackupFailing
+        expr: group by (job, subject) (deposito_problems{code="remote-backup-failing"})
+        for: 1h
+        labels: { severity: warning, remote: "{{ $labels.subject }}" }
+        annotations:
+          summary: "Metadata backups to the remote {{ $labels.subject }} start, but do not finish."
+          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+      - alert: DepositoRemoteBackupLate
+        expr: group by (job, subject) (deposito_problems{code=~"remote-backup-late|remote-backup-failing"})
+        for: 5h
+        labels: { severity: warning, remote: "{{ $labels.subject }}" }
+        annotations:
+          summary: "The metadata backup on the remote {{ $labels.subject }} has been overdue for hours."
+          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+      - alert: DepositoWebhookBehind
+        # A delay must last for 15 minutes. A backlog near its limit cannot wait that long.
+        expr: >
+          count_over_time((group by (job, subject) (deposito_problems{code=~"webhook-failing|webhook-behind"}))[15m:1m]) >= 15
+          or group by (job, subject) (deposito_problems{code=~"webhook-filling|webhook-full"})
+        labels: { severity: warning, webhook: "{{ $labels.subject }}" }
+        annotations:
+          summary: "Events for the webhook {{ $labels.subject }} are piling up."
+          description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+      - alert: DepositoWebhookPaused
+        expr: group by (job, subject) (deposito_problems{code=~"webhook-paused|webhook-stopped"})
+        for: 1h
+        labels: { severity: warning, webhook: "{{ $labels.subject }}" }
+        annotations:
+          summary: "The webhook {{ $labels.subject }} is paused."
+          description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
+      - alert: DepositoProblem
+        # Every other code, also those of later releases. An expired certificate is critical, so it fires here too.
+        expr: >
+          group by (job, code, severity, subject) (deposito_problems{
+            code!~"no-majority|no-leader|node-down|no-spare-machine|files-at-risk",
+            code!~"files-unreachable|files-lost|files-short|files-colocated|disk-full",
+            code!~"audit-log-failing|certificate-expiring|remote-failing|remote-damaged|remote-backup-failing",
+            code!~"remote-backup-late|webhook-failing|webhook-behind|webhook-filling|webhook-full",
+            code!~"webhook-paused|webhook-stopped",
+            code!~"files-undecryptable|disk-nearly-full",
+            severity!="info"
+          })
+        for: 5m
+        annotations:
+          summary: "{{ $labels.subject }}: {{ $labels.code }}"
+          description: Run `deposito status` with the admin token for the details and the next step.
+      # These need a history, which no node keeps.
       - alert: DepositoDiskFullInAWeek
         # Without the admin token, byte counts are rounded to two digits. A drop below 10 % may be one rounding step.
         expr: >
@@ -58,7 +134,9 @@ groups:
             predict_linear(deposito_disk_free_bytes[3d], 7 * 86400) / deposito_disk_total_bytes
             and deposito_disk_free_bytes < 0.9 * max_over_time(deposito_disk_free_bytes[3d])
           ) < 0.02
-          or min by (job, instance) (deposito_disk_free_bytes / deposito_disk_total_bytes) < 0.05
+          or group by (job, instance) (
+            label_replace(deposito_problems{code="disk-nearly-full"}, "instance", "$1", "subject", "(.*)")
+          )
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -72,29 +150,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} for a synced write."
           description: Every change waits for a synced write on a majority of voters. Check for other load on this disk, or replace it.
-      - alert: DepositoAuditLinesLost
-        expr: increase(deposito_audit_lines_total{result="lost"}[15m]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} cannot write its audit log."
-          description: The node's log gives the cause. Events from this period are missing from the audit log.
-      - alert: DepositoCertificateEnds
-        # Fires in the last quarter of the certificate's lifetime, and at most 14 days before it expires.
-        expr: >
-          deposito_tls_certificate_ends_seconds - time() < 14 * 86400
-          unless deposito_tls_certificate_ends_seconds - time() > deposito_tls_certificate_lifetime_seconds / 4
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: Replace the file with a renewed certificate; the node reloads it automatically.
-      - alert: DepositoRemoteFailing
-        expr: max by (job, remote) (deposito_remote_state{state=~"unreachable|refused|full|foreign"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: "The remote {{ $labels.remote }} is unreachable, refuses access, is full or has another owner."
-          description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
       - alert: DepositoRemoteBacklog
         expr: >
           min by (job, remote) (deposito_remote_files{state="backlog"}) > 0
@@ -114,46 +169,6 @@ groups:
         annotations:
           summary: "The backlog of the remote {{ $labels.remote }} has been growing for hours."
           description: Files arrive faster than they are uploaded. Check the remote's rate limit and the leader's bandwidth.
-      - alert: DepositoRemoteDamaged
-        expr: max by (job, remote) (deposito_remote_files{state="damaged"}) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "The remote {{ $labels.remote }} has lost or damaged replicas."
-          description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
-      - alert: DepositoRemoteBackupFailing
-        expr: >
-          min by (job, remote) (deposito_remote_backup_age_seconds) > 3600
-          and max by (job, remote) (deposito_remote_backup_unfinished) > 0
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: "Metadata backups to the remote {{ $labels.remote }} start, but do not finish."
-          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
-      - alert: DepositoRemoteBackupLate
-        # An unchanged catalog is not backed up again, so age alone is no fault.
-        expr: >
-          min by (job, remote) (deposito_remote_backup_age_seconds) > 6 * 3600
-          and max by (job, remote) (changes(deposito_remote_files{state="present"}[5h] offset 1h)) > 0
-          and max by (job, remote) (deposito_remote_backup_interval_seconds) < 3600
-        labels: { severity: warning }
-        annotations:
-          summary: "The remote {{ $labels.remote }} has had no metadata backup for hours, although its files changed."
-          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
-      - alert: DepositoWebhookBehind
-        expr: >
-          max by (job, webhook) (deposito_webhook_oldest_age_seconds) > 900
-          or max by (job, webhook) (deposito_webhook_backlog_events / deposito_webhook_limit_events) > 0.5
-        labels: { severity: warning }
-        annotations:
-          summary: "Events for the webhook {{ $labels.webhook }} are piling up."
-          description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
-      - alert: DepositoWebhookPaused
-        expr: max by (job, webhook) (deposito_webhook_paused * deposito_webhook_backlog_events) > 0
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: "The webhook {{ $labels.webhook }} is paused, and events wait for it."
-          description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
       - alert: DepositoEventsLost
         expr: max by (job, webhook, cause) (increase(deposito_webhook_lost_events_total[1h])) > 0
         labels: { severity: critical }

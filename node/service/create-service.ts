@@ -229,7 +229,11 @@ export function createService(node: ServiceOptions): RunningService {
       localReplicas.start();
       encryption.start();
       deliveries.start();
-      watchProblems(node.clock, status, closing.signal);
+      const look = () => {
+        fetched.refreshWhileEventsWait();
+        status();
+      };
+      watchProblems(node.clock, look, closing.signal);
       startResealing(options, closing.signal);
     },
     reportLost: (lost) => localReplicas.reportLost(lost),

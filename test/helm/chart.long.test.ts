@@ -151,7 +151,7 @@ test("Chart: the API server accepts every option, and values arrive as the text 
   const rules = JSON.stringify(await namespace.get<KubernetesObject>("prometheusrules", "no"));
   const source = readFileSync(join(chartFolder, "files", "alerts.yaml"), "utf8");
   assert.deepEqual(rules.match(/(?<="alert":")\w+/g), source.match(/(?<=alert: )\w+/g));
-  assert.match(rules, /Node {{ \$labels\.node }} is unreachable/);
+  assert.match(rules, /Node {{ \$labels\.subject }} is unreachable/);
 });
 
 test("Chart: values that it cannot honour are refused, and no password is printed", { skip }, async () => {

@@ -11,6 +11,7 @@ import { readFolder } from "../../catalog/folders/read-folders.ts";
 import { bucketPoliciesRange, parseBucketPoliciesKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
+import { webhookFigures } from "../events/webhook-metrics.ts";
 import { listWebhooks } from "../events/webhooks.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Facts } from "./facts.ts";
@@ -46,6 +47,13 @@ export class FetchedFacts {
       return this.#running;
     });
     await this.#next;
+  }
+
+  /** Keeps the start of a webhook's problem true while nobody asks. An idle cluster calls nobody. */
+  refreshWhileEventsWait(): void {
+    const isBusy =
+      webhookFigures(this.#options).some(({ count }) => count > 0) || this.#webhooks.some(({ backlog }) => backlog > 0);
+    if (isBusy) this.refresh().catch(asExpectedError).catch(this.#options.onFatal);
   }
 
   async #fetch(): Promise<void> {

@@ -83,7 +83,10 @@ test("a follower lists and exports a failing webhook as a problem, until its eve
   };
   target.statusOf = () => 500;
   await put("a");
-  await cluster.until(async () => (await samples()) !== undefined, "a problem");
+  await cluster.pass(50_000, 1000);
+  const { problems, nowMs } = await service.clusterStatus();
+  const { sinceMs = nowMs } = problems.find(({ subject }) => subject === "hook") ?? {};
+  assert.ok(nowMs - sinceMs >= 15_000, "the node noticed it before anybody asked");
   assert.equal(await samples(), 'deposito_problems{code="webhook-failing",severity="warning",subject="hook"} 1');
   target.statusOf = () => 200;
   await untilBacklog(0);

@@ -9,7 +9,8 @@ import { findProblems } from "../../../node/service/health/problems/table.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
-const cluster = await InProcessCluster.start({ nodes: 2 }, { after });
+const cluster = await InProcessCluster.start({ nodes: 2 });
+after(() => cluster.close());
 const { service } = cluster.node(0);
 await service.webhooks.set({ name: "hook", url: "http://127.0.0.1/", clientId: cluster.client, limit: 10 });
 await service.refreshFacts();
