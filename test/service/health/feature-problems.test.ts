@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { problemText, stepText } from "../../../client/display/problems/texts.ts";
 import { problemsJson } from "../../../node/api/http/routes/cluster/problems-json.ts";
 import { decodeStatus, encodeStatus, type NodeStatus } from "../../../node/peers/streams/node-status.ts";
@@ -10,7 +10,6 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 2 });
-after(() => cluster.close());
 const { service } = cluster.node(0);
 await service.webhooks.set({ name: "hook", url: "http://127.0.0.1/", clientId: cluster.client, limit: 10 });
 await service.refreshFacts();
