@@ -164,7 +164,7 @@ test("Encryption key: a cluster in use gets it and changes it one machine at a t
   await write(one, "later");
   const keyed = (await operatorOf(one).encryptionKeys()).nodes.filter(({ opens }) => opens).map(({ id }) => id);
   const client = new DepositoClient({ endpoints: [one.apiUrl], clientId: root.id, secret: root.secret });
-  for (const viewer of [operatorOf(one), client]) assert.equal((await viewer.whatIf(keyed)).files.unreadable, 2);
+  for (const viewer of [operatorOf(one), client]) assert.equal((await viewer.whatIf(keyed)).files.unreachable, 2);
   const probes = ({ apiUrl, s3Url }: InProcessServer) =>
     Promise.all([`${apiUrl}/readyz`, `${s3Url}/minio/health/ready`].map((url) => one.statusOf(url)));
   assert.deepEqual([await probes(one), await probes(other)].flat(), [200, 200, 503, 503]);
