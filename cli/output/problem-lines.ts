@@ -20,6 +20,7 @@ export function problemLines(
   return [
     `${label} ${problemText(problem, locale)}`,
     `  ${output.styled("dim", facts, stream)}`,
+    ...(steps.length > 1 ? [`  ${labels.options}`] : []),
     ...steps.flatMap((step) => [
       `  - ${stepText(step, locale)}${step.reversible ? "" : ` ${labels.irreversible}`}`,
       ...(step.command === undefined ? [] : [`      ${output.styled("bold", step.command, stream)}`]),

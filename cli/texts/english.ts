@@ -538,6 +538,8 @@ export const english = {
   keys: englishKeys,
   joining: englishJoining,
   nodePrune: {
+    blobs: (count: number, size: string) =>
+      `${count === 1 ? "1 blob" : `${count.toLocaleString("en")} blobs`} (${size})`,
     nothing: "nothing is set aside",
     wouldDelete: (blobs: string) => `would delete ${blobs}`,
     deleting: (blobs: string) => `deleting ${blobs} in the background`,

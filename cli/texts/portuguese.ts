@@ -530,6 +530,7 @@ export const portuguese: Texts = {
   keys: portugueseKeys,
   joining: portugueseJoining,
   nodePrune: {
+    blobs: (count, size) => `${count === 1 ? "1 blob" : `${count.toLocaleString("pt")} blobs`} (${size})`,
     nothing: "nada foi posto de lado",
     wouldDelete: (blobs) => `apagaria ${blobs}`,
     deleting: (blobs) => `apagando ${blobs} em segundo plano`,

@@ -19,12 +19,15 @@ export function needsAttention({ severity }: ShownProblem): boolean {
 const en = {
   severities: { critical: "critical", warning: "warning", info: "info" },
   since: "since",
+  /** Precedes several steps, which would otherwise read as a sequence. */
+  options: "Options:",
   irreversible: "This cannot be undone.",
 };
 
 const pt: typeof en = {
   severities: { critical: "crítico", warning: "aviso", info: "informação" },
   since: "desde",
+  options: "Opções:",
   irreversible: "Isso não pode ser desfeito.",
 };
 

@@ -39,6 +39,7 @@ function Problem({ problem }: { readonly problem: ShownProblem }) {
       </p>
       <div class="problem-body">
         <h2>{escapeUnprintable(problemText(problem, language.value))}</h2>
+        {steps.length > 1 && <p class="dim">{labels.options}</p>}
         {steps.map((step) => (
           <div key={`${step.message} ${step.command}`}>
             <p>

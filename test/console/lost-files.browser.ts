@@ -51,7 +51,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
       await portuguese.page.getByRole("button", { name: "Entrar" }).first().click();
       await portuguese.page.waitForURL(/#\/files\/$/);
       await portuguese.page.getByRole("link", { name: "Cluster", exact: true }).click();
-      await portuguese.page.getByRole("heading", { name: "1 arquivo foi perdido. Envie-o novamente." }).waitFor();
+      await portuguese.page.getByRole("heading", { name: "1 arquivo está perdido" }).waitFor();
       await portuguese.page.getByText("Todas as réplicas foram perdidas. Envie o arquivo novamente.").waitFor();
       await portuguese.page.context().close();
     },

@@ -33,12 +33,17 @@ function rewrite<Json>(page: Page, path: string, change: (json: Json) => Json) {
   );
 }
 
+/** Omits the problems, as an older node does, so that the console derives them from the changed fields. */
+function rewriteStatus(page: Page, change: (status: ClusterStatusJson) => ClusterStatusJson) {
+  return rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...change(status), problems: undefined }));
+}
+
 test("Console: a remote has a column in the replica map, a row on the Cluster page, and a place in what-if", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   await client.put("cat.txt", "a cat");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
-  await rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...status, remotes: [attic, cloud] }));
+  await rewriteStatus(page, (status) => ({ ...status, remotes: [attic, cloud] }));
   await rewrite<RecordPage>(page, "/v1/records", (list) => ({
     ...list,
     records: list.records.map((record) => ({
@@ -79,7 +84,7 @@ test("Console: the headline does not call files fully replicated while uploads a
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   let [isExact, files] = [false, 0];
-  await rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({
+  await rewriteStatus(page, (status) => ({
     ...status,
     files: { ...status.files, isExact },
     replicas: { ...status.replicas, wanted: 2, present: 2 },
@@ -88,7 +93,7 @@ test("Console: the headline does not call files fully replicated while uploads a
   await user.signInAsClient(credentials);
   await user.goTo("Cluster");
 
-  await page.getByRole("heading", { name: "Counting files." }).waitFor();
+  await page.getByRole("heading", { name: "The files are still being counted" }).waitFor();
   [isExact, files] = [true, 1];
   await page.getByRole("heading", { name: "1 replica is still to be uploaded to the remote" }).waitFor();
   files = 0;
@@ -101,7 +106,7 @@ test("Console: with a remote, one server offers 2 replicas, and asks before it l
   const record = await client.put("cat.txt", "a cat");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
-  await rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...status, remotes: [cloud] }));
+  await rewriteStatus(page, (status) => ({ ...status, remotes: [cloud] }));
   await rewrite<AllRules>(page, "/v1/rules", (rules) => ({ ...rules, folders: [{ folder: "", remote: "cloud" }] }));
   const counts: number[] = [];
   await page.route(
@@ -162,7 +167,7 @@ test("Console: the Cluster page names a failing webhook, and shows its backlog a
   const { page } = user;
   const lastError = { at, message: "the target responded with <b>503</b>" };
   const failing = { ...idleWebhook, name: "index", backlog: 1200, oldestAgeMs: 90_000, dropped: 7, lastError };
-  await rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...status, webhooks: [failing, idleWebhook] }));
+  await rewriteStatus(page, (status) => ({ ...status, webhooks: [failing, idleWebhook] }));
   await user.signInAsClient(credentials);
 
   await page.getByRole("link", { name: "Cluster", exact: true }).click();

@@ -45,7 +45,7 @@ async function prune(session: Session, ids: readonly string[], { dryRun = false,
 }
 
 function describe({ output }: Session, { id, blobs, bytes }: NodePruning, isPlan: boolean): string {
-  const { nodePrune: texts, setAside, locale } = output.texts;
+  const { nodePrune: texts, locale } = output.texts;
   if (blobs === 0) return `${id}  ${texts.nothing}`;
-  return `${id}  ${(isPlan ? texts.wouldDelete : texts.deleting)(setAside.blobs(blobs, sizeText(bytes, locale)))}`;
+  return `${id}  ${(isPlan ? texts.wouldDelete : texts.deleting)(texts.blobs(blobs, sizeText(bytes, locale)))}`;
 }
