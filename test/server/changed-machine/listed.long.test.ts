@@ -219,8 +219,7 @@ describe("List of peers", { concurrency: 2 }, () => {
     assert.deepEqual(others.map(nodeOf), nodes);
     for (const server of others) await until("it serves the cluster's files", () => site.serves(server));
 
-    for (const server of site.servers)
-      await until("it knows of its rival", async () => /another store/.test((await site.status(server)).trouble ?? ""));
+    for (const server of site.servers) await reports(site, server, "rival-store");
     const [added] = (await site.list(1)) as [InProcessServer];
     await staysBlank(site, added, /another store/);
   });

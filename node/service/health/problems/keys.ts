@@ -7,6 +7,7 @@ import { labelText } from "../../../encryption/operator-key.ts";
 import { type KeyView, opensKey } from "../../../maintenance/health/key-state.ts";
 import type { Facts, NodeFacts } from "../facts.ts";
 import { forecast } from "../forecast.ts";
+import { startableNodes } from "./nodes.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
 const startOver: Step = {
@@ -30,7 +31,8 @@ export function keyNames({ wraps }: KeyView): readonly string[] {
 
 /** The ways to get a running node that opens the key. */
 export function stepsToReturn(facts: Facts, key: KeyView): readonly Step[] {
-  const nodes = idsOf(members(facts).filter(({ status }) => opensKey(status?.encryptionKeys ?? [], key)));
+  const holders = idsOf(members(facts).filter(({ status }) => opensKey(status?.encryptionKeys ?? [], key)));
+  const nodes = startableNodes(facts).filter((id) => holders.includes(id));
   const keys = keyNames(key);
   return [
     ...(nodes.length > 0 ? [{ code: "start-nodes", values: { nodes }, reversible: true }] : []),
