@@ -14,7 +14,7 @@ export function clusterStatus(options: ServiceOptions, facts: Facts, tracker: Pr
 }
 
 function troubleOf(options: ServiceOptions, { quorums, peerList, lowSpace, slowScrub }: Facts): string | undefined {
-  const { replication, limits } = options;
+  const { limits } = options;
   return (
     ownTrouble(options) ??
     reportedTrouble(options) ??
