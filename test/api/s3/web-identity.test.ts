@@ -109,5 +109,8 @@ test("Web identity: a store starts while its provider fails, and says so, as doe
   const { server, assume } = await startStore(t, { ...provider.settings, configUrl: `${provider.issuer}/absent` });
   assert.equal(field(await assume({}), "Code"), "IDPCommunicationError");
   assert.match(server.logged.join(), /identity provider cannot be used: .*absent: it responded with status 404/);
+  await server.until("its status has the problem", async () =>
+    ((await server.client().cluster()).problems ?? []).some(({ code }) => code === "sign-on-failing"),
+  );
   assert.match(await (await startStore(t, undefined)).assume({}), /InvalidAction.*DEPOSITO_OPENID_CONFIG_URL/);
 });
