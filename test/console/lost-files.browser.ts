@@ -32,7 +32,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
   });
 
   await t.test(
-    "a client sees a lost file in the headline, in its language, with the advice to upload it again",
+    "a client sees a lost file among the problems, in its language, with the advice to upload it again",
     async () => {
       await cluster.eventually("only.txt is on n3 alone", async () => {
         const { record } = await client.deposit("n3", "only.txt", only, { replicas: 1 });
