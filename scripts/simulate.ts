@@ -31,6 +31,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --without F   omits the fault F, as suggested by shrinking a failed seed; can be repeated
   --copies      corrupts replicas and fails disks, if an intact replica remains; --no-copies: never (default: 2 in 5 seeds)
   --remotes     keeps replicas on faulty remotes too; --no-remotes: never (default: 1 in 4 seeds)
+  --claims      acts on what the nodes say about their health; --no-claims: never (default: 1 in 12 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
   --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds, half of them from level ${currentLevel - 1})
 
@@ -54,6 +55,7 @@ const { values } = readOptions(usage, {
     duration: { type: "string" },
     copies: { type: "boolean" },
     remotes: { type: "boolean" },
+    claims: { type: "boolean" },
     mutants: { type: "boolean", default: false },
     mutant: { type: "string" },
   },
@@ -74,6 +76,7 @@ const overrides: PlanOverrides = {
   durationMs: number("duration"),
   without: values.without,
   hurtsCopies: values.copies,
+  checksClaims: values.claims,
   remotes: values.remotes,
   upgradesFrom: integerOption(usage, "upgrade-from", values["upgrade-from"], {
     from: firstLevel,

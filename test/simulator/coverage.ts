@@ -1,6 +1,7 @@
 /** Counts how often each fault, interesting state and disk event was reached, and reports those that never were. */
 
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
+import { memberSteps, repairSteps } from "./claims/step-codes.ts";
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
 import { faultNames, receiverFaultNames } from "./faults/fault-names.ts";
 
@@ -100,6 +101,11 @@ const states = [
   "events repeated",
   "events dropped at the limit",
   "refused changes without events",
+  "stops allowed",
+  "stops refused",
+  "forecasts tried",
+  "good reports tried",
+  ...[...repairSteps, ...memberSteps].map((code) => `advice: ${code}` as const),
   "not-enough-space (507)",
   "not-enough-nodes (503)",
   "no-quorum (503)",

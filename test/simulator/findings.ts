@@ -17,13 +17,14 @@ export interface Finding {
 
 /** The shell command that reproduces the seed's run. */
 export function replayCommand(seed: number, overrides: PlanOverrides): string {
-  const { nodes, durationMs, without = [], hurtsCopies, remotes, upgradesFrom } = overrides;
+  const { nodes, durationMs, without = [], hurtsCopies, remotes, upgradesFrom, checksClaims } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
     durationMs === undefined ? "" : ` --duration ${durationMs}`,
     hurtsCopies === undefined ? "" : hurtsCopies ? " --copies" : " --no-copies",
     remotes === undefined ? "" : remotes ? " --remotes" : " --no-remotes",
     upgradesFrom === undefined ? "" : ` --upgrade-from ${upgradesFrom}`,
+    checksClaims === undefined ? "" : checksClaims ? " --claims" : " --no-claims",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

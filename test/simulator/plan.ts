@@ -13,6 +13,8 @@ import { SeededRandom } from "./runtime/seeded-random.ts";
 /** Each seed enables only some of the faults, because all of them at once would mask the effects of a few. */
 export interface Plan {
   readonly seed: number;
+  /** Whether the run acts on the cluster's reports of its health, instead of running clients under brief faults. */
+  readonly checksClaims: boolean;
   readonly nodes: number;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
@@ -81,6 +83,8 @@ export const forkKinds = ["copy", "rollback", "restore", "rehearsal", "take-over
 export type ForkKind = (typeof forkKinds)[number];
 
 export interface PlanOverrides {
+  /** By default, every twelfth seed checks claims, unless an upgrade or damaged copies are asked for. */
+  readonly checksClaims?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -144,6 +148,37 @@ const membershipFaults: ReadonlySet<FaultName> = new Set([
 ]);
 
 export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
+  const isDrawn = seed % 12 === 0 && overrides.upgradesFrom === undefined && overrides.hurtsCopies !== true;
+  return (overrides.checksClaims ?? isDrawn) ? drawClaimsPlan(seed, overrides) : drawLoadPlan(seed, overrides);
+}
+
+/** The same cluster with a reliable network and slow maintenance, so that nothing fails unless a scenario says so. */
+export function withoutFaults(plan: Plan): Plan {
+  const faultless = { frameLoss: 0, frameDuplication: 0, frameReordering: 0, callBreakRate: 0 };
+  return {
+    ...plan,
+    faults: [],
+    minReplicas: 1,
+    network: { ...faultless, typicalDelayMs: 1, roundTripMs: 0, bytesPerMs: Infinity, buffersDuringCuts: false },
+    gcSettings: { collectEveryMs: 60_000, blobsPerPass: 100_000 },
+    scrubIntervalHours: 168,
+  };
+}
+
+function drawClaimsPlan(seed: number, { nodes, remotes }: PlanOverrides): Plan {
+  const hasRemotes = remotes ?? new SeededRandom(seed, "remotes of claims").happens(0.5);
+  const plan = drawLoadPlan(seed, { nodes, remotes: hasRemotes, hurtsCopies: false, upgrades: false, others: [] });
+  return {
+    ...withoutFaults(plan),
+    checksClaims: true,
+    // Such a run mostly waits, so heartbeats are most of its cost.
+    raft: { heartbeatMs: 200, electionTimeoutMs: 1000 },
+    // A cache would serve a file whose replicas are all unreachable.
+    blobCacheBytes: 0,
+  };
+}
+
+function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {
   const random = new SeededRandom(seed, "plan");
   const bounds = new SeededRandom(seed, "bounds");
   const segments = new SeededRandom(seed, "segments");
@@ -189,6 +224,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   const drawnFork = new SeededRandom(seed, "kind of fork").pick(forkKinds);
   return {
     seed,
+    checksClaims: false,
     nodes: count,
     storageNodes,
     durationMs: overrides.durationMs ?? random.between(10_000, 40_000),

@@ -1,6 +1,7 @@
 /** Runs the simulation for one seed in the current process. */
 
 import type { Violation } from "./checkers/violation.ts";
+import { runClaims } from "./claims/run-claims.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
 import { World } from "./world.ts";
@@ -23,7 +24,7 @@ export async function runSeed(
   options: { readonly keepsTrace: boolean } = { keepsTrace: false },
 ): Promise<SeedReport> {
   const world = new World(drawPlan(seed, overrides), options);
-  await world.run(runScenario(world));
+  await world.run(world.plan.checksClaims ? runClaims(world) : runScenario(world));
   world.stop();
   for (const { disk } of world.nodes) for (const [event, times] of disk.events.all()) world.coverage.disk(event, times);
   return {

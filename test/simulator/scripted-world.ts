@@ -11,7 +11,7 @@ import { ReplicatedCatalog } from "../../node/consensus/replicated-catalog.ts";
 import type { Service } from "../../node/service/service.ts";
 import { callNode } from "./clients/call-node.ts";
 import type { ApiListener } from "./network/hosts.ts";
-import { drawPlan, type Plan } from "./plan.ts";
+import { drawPlan, type Plan, withoutFaults } from "./plan.ts";
 import type { SimulatedNode } from "./runtime/simulated-node.ts";
 import { World } from "./world.ts";
 
@@ -41,17 +41,11 @@ export async function simulate(options: ScriptOptions, script: (world: ScriptedW
 
 function planOf({ nodes = 3, tuning, level }: ScriptOptions): Plan {
   const plan = drawPlan(1, { nodes, remotes: false, hurtsCopies: false, upgrades: false, upgradesFrom: level });
-  const faultless = { frameLoss: 0, frameDuplication: 0, frameReordering: 0, callBreakRate: 0 };
   return {
-    ...plan,
+    ...withoutFaults(plan),
     storageNodes: 0,
-    faults: [],
     changesRoles: false,
-    minReplicas: 1,
     tuning: { ...defaultTuning, ...shortLog, ...tuning },
-    network: { ...faultless, typicalDelayMs: 1, roundTripMs: 0, bytesPerMs: Infinity, buffersDuringCuts: false },
-    gcSettings: { collectEveryMs: 60_000, blobsPerPass: 100_000 },
-    scrubIntervalHours: 168,
   };
 }
 

@@ -17,6 +17,20 @@ test("Simulator: a campaign runs the seeds 7 to 10, and they pass all checks", a
   assert.deepEqual(report.finished, seeds);
 });
 
+test("Simulator: what the nodes say about their health holds when acted on, and the run replays identically", async () => {
+  const overrides = { checksClaims: true };
+  const [first, replay] = [await runSeed(12, overrides), await runSeed(12, overrides)];
+
+  assert.equal(first.violation, undefined);
+  assert.equal(replay.traceHash, first.traceHash);
+  const reached = [...new Map(first.coverage).keys()];
+  for (const state of ["stops allowed", "forecasts tried", "good reports tried", "advice"])
+    assert.ok(
+      reached.some((key) => key.startsWith(`state ${state}`)),
+      `the seed no longer reaches "${state}"; choose another`,
+    );
+});
+
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
   const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];

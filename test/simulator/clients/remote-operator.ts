@@ -17,7 +17,13 @@ export async function runRemoteOperator(world: World, isDone: () => boolean): Pr
       if (!world.checks.remotes.records.some((record) => record.name === name)) await addRemote(world, name, random);
 }
 
-export function addRemote(world: World, name: string, random: SeededRandom): Promise<CallResult<unknown>> {
+/** Without `schedule`, backups and scrubs are frequent enough for a run of a few seconds. */
+export function addRemote(
+  world: World,
+  name: string,
+  random: SeededRandom,
+  schedule?: { readonly backupEveryMs: number; readonly scrubRequestsPerDay: number },
+): Promise<CallResult<unknown>> {
   // A removal leaves `owner` behind if an object has arrived after its deletion, and nobody can add such a bucket.
   const bucket = world.bucket(name);
   if ([...bucket.memory.objects.keys()].some((key) => isCollectable(key) && bucket.isLate(key))) bucket.empty();
@@ -27,6 +33,7 @@ export function addRemote(world: World, name: string, random: SeededRandom): Pro
     // A day's budget is spread over the day.
     scrubRequestsPerDay: random.pick([1000, 1e6]),
     scrubBytesPerDay: 1e12,
+    ...schedule,
   };
   const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
   const request = { name, ...address, credentials: remoteCredentials, settings };

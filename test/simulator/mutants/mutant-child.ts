@@ -22,6 +22,7 @@ const otherFaults = mutant.isOnlyFault ? faultNames.filter((each) => each !== fa
 let found: Detection | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
+    checksClaims: mutant.checksClaims ?? false,
     nodes,
     hurtsCopies,
     others,

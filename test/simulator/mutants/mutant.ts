@@ -16,6 +16,8 @@ export interface Mutant {
   readonly name: string;
   /** The checks that count as detection. Any other failure proves nothing, as the edit itself may have caused it. */
   readonly foundBy: readonly CheckName[];
+  /** Whether to use runs that check claims. Defaults to false. */
+  readonly checksClaims?: boolean;
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

@@ -15,6 +15,7 @@ for (const name of [
   "a coordinator proposes a command above the cluster's level",
   "history: the migration drops delete markers",
   "a small blob is acknowledged without a sync",
+  "health: the forecast ignores keys",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

@@ -5,6 +5,7 @@
 import type { CheckName } from "../checkers/violation.ts";
 import { encryptionMutants } from "./encryption.ts";
 import { eventMutants } from "./events.ts";
+import { healthMutants } from "./health.ts";
 import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...journalMutants,
   ...linkedBlobMutants,
   ...encryptionMutants,
+  ...healthMutants,
   ...eventMutants,
   ...roleMutants,
   ...remoteMutants,

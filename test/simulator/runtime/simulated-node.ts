@@ -63,7 +63,8 @@ export interface NodeWorld {
 export class SimulatedNode {
   readonly id: NodeId;
   readonly #world: NodeWorld;
-  readonly config: Config;
+  /** A process keeps the configuration that it started with. */
+  config: Config;
   readonly #random: SeededRandom;
   readonly #diskRandom: SeededRandom;
   /** The offset of its wall clock. */

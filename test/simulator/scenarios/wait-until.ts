@@ -53,7 +53,8 @@ export async function retryUntilDone<T>(world: World, what: string, send: () => 
     assertCheck(
       "Liveness",
       world.timeline.nowMs < deadlineMs,
-      () => `${what}: not within ${settleTimeoutMs} ms, ${response.type}`,
+      () =>
+        `${what}: not within ${settleTimeoutMs} ms, ${response.type === "failed" ? response.error.message : response.type}`,
     );
   }
 }
