@@ -2,6 +2,9 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { runClaimsRound } from "./claims/claims-round.ts";
+import { claimsOptions } from "./claims/claims-site.ts";
+import { outages } from "./claims/outages.ts";
 import { allFaults } from "./faults/all-faults.ts";
 import { FaultCoverage } from "./faults/fault-coverage.ts";
 import { type RoundReport, runRound } from "./round.ts";
@@ -24,12 +27,13 @@ const maxShownViolations = 10;
 
 /**
  * Runs rounds on the clusters in rotation until time is up or a guarantee is violated. Each cluster keeps its data
- * directories and its ledger across all rounds. Its last round only starts it and runs the audits. Resolves with
- * whether every guarantee held.
+ * directories and its ledger across all rounds. Its last round only starts it and runs the audits. A round of
+ * claims about health follows for each size. Resolves with whether every guarantee held.
  */
 export async function runCampaign({ minutes, sizes, seed, stop, print }: CampaignOptions): Promise<boolean> {
   const deadline = performance.now() + minutes * 60_000;
   const coverage = new FaultCoverage(allFaults.map(({ name }) => name));
+  const outageCoverage = new FaultCoverage(outages.map(({ name }) => name));
   const testbeds = new Map<number, Testbed>();
   let failedTestbed: Testbed | undefined;
   let round = 0;
@@ -56,18 +60,40 @@ export async function runCampaign({ minutes, sizes, seed, stop, print }: Campaig
   } finally {
     for (const testbed of testbeds.values()) await testbed.close(testbed === failedTestbed ? "keep" : "remove");
   }
-  for (const [fault, times] of coverage.counts) print(`${String(times).padStart(6)} × ${fault}`);
-  const neverInjected = [...coverage.counts].flatMap(([fault, times]) => (times === 0 ? [fault] : []));
+  let hasHeld = failedTestbed === undefined;
+  for (const nodes of sizes)
+    if (hasHeld && !stop.aborted) hasHeld = await checkClaims(nodes, { seed, print }, outageCoverage);
+  const counts = [...coverage.counts, ...outageCoverage.counts];
+  for (const [fault, times] of counts) print(`${String(times).padStart(6)} × ${fault}`);
+  const neverInjected = counts.flatMap(([fault, times]) => (times === 0 ? [fault] : []));
   const whyNoFullDisk = testbeds.values().find((testbed) => testbed.whyNoFullDisk !== undefined)?.whyNoFullDisk;
   if (neverInjected.length > 0)
     print(
       `NOT SHOWN, because these faults were never injected: ${neverInjected.join(", ")}${whyNoFullDisk ? `; full disk: ${whyNoFullDisk}` : ""}`,
     );
-  return failedTestbed === undefined;
+  return hasHeld;
+}
+
+/** Uses a new cluster, because the others have files with a single replica on every node, so that none may stop. */
+async function checkClaims(
+  nodes: number,
+  { seed, print }: Pick<CampaignOptions, "seed" | "print">,
+  coverage: FaultCoverage,
+): Promise<boolean> {
+  const testbed = await openTestbed(nodes, claimsOptions);
+  const { violations, stops } = await runClaimsRound(testbed, seed + nodes, coverage);
+  const hasHeld = violations.length === 0;
+  print(`claims, ${nodes} nodes: ${stops} nodes said that they may stop, and were stopped`);
+  if (!hasHeld) for (const line of saveFailure(testbed, { violations, history: [] })) print(line);
+  await testbed.close(hasHeld ? "remove" : "keep");
+  return hasHeld;
 }
 
 /** Saves what is needed to debug a failed round, next to the logs of its nodes. */
-function saveFailure({ cluster, ledger }: Testbed, { violations, history }: RoundReport): readonly string[] {
+function saveFailure(
+  { cluster, ledger }: Testbed,
+  { violations, history }: Omit<RoundReport, "stats">,
+): readonly string[] {
   const { folder } = cluster;
   mkdirSync(folder, { recursive: true });
   const texts = violations.map(({ kind, text }) => `${kind}: ${text}`);

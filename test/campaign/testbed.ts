@@ -3,6 +3,7 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../support/cluster.ts";
+import type { ClusterOptions } from "../support/cluster-options.ts";
 import { preloading } from "../support/preloads.ts";
 import { openSmallDisk, type SmallDisk } from "../support/small-disk.ts";
 import { LogReader } from "./audits/log-audit.ts";
@@ -46,7 +47,10 @@ export interface Testbed {
 }
 
 /** Creates a cluster behind proxies, with one small disk if this machine allows it. Does not start the nodes. */
-export async function openTestbed(nodes: number): Promise<Testbed> {
+export async function openTestbed(
+  nodes: number,
+  options: Partial<Pick<ClusterOptions, "encryption" | "config">> = {},
+): Promise<Testbed> {
   const disks = new Map<string, SmallDisk>();
   let whyNoFullDisk: string | undefined;
   const disk = await openSmallDisk(smallDiskMiB).catch((error: unknown) => {
@@ -58,6 +62,7 @@ export async function openTestbed(nodes: number): Promise<Testbed> {
     proxied: true,
     environment: preloading("quick-collection"),
     config: { repair: campaignRepair },
+    ...options,
     mapNodes: (defaults) =>
       defaults.map((node, index) => {
         if (index !== smallDiskIndex || disk === undefined) return node;

@@ -11,6 +11,7 @@
  *   orphaned blobs   blobs without a record, or stages, long after the last fault
  *   leftover         data that a node should have removed when it stopped
  *   ended            a node exited on its own, or did not exit cleanly on SIGTERM
+ *   false claim      the cluster does not do what it says about its health, or does not report an outage
  *   log              a log line that must never appear
  */
 export interface Violation {
@@ -25,6 +26,7 @@ export interface Violation {
     | "orphaned blobs"
     | "leftover"
     | "ended"
+    | "false claim"
     | "log";
   readonly text: string;
 }

@@ -67,7 +67,10 @@ export class InProcessServer {
   #running: Promise<void> = Promise.resolve();
 
   /** The directory is empty, or with `isMissing` does not exist. The server is stopped after the test. */
-  static async create(t: TestContext, { isMissing = false } = {}): Promise<InProcessServer> {
+  static async create(
+    t: { after(cleanUp: () => Promise<void>): void },
+    { isMissing = false } = {},
+  ): Promise<InProcessServer> {
     const server = new InProcessServer();
     // Not `temporaryFolder`, which would remove the folders of all servers while only the first has stopped.
     t.after(async () => {

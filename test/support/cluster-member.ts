@@ -10,6 +10,8 @@ import { hangTimeoutMs } from "./cluster-options.ts";
 export class ClusterMember {
   readonly node: ClusterNode;
   readonly logFile: string;
+  /** The variables of its process. A change applies from the next start. */
+  readonly environment: Record<string, string>;
   readonly #process: NodeProcess;
   readonly #crashes: string[] = [];
   #paused = false;
@@ -17,10 +19,11 @@ export class ClusterMember {
   #starts = 0;
   #isExitExpected = false;
 
-  constructor(node: ClusterNode, process: NodeProcess, logFile: string) {
+  constructor(node: ClusterNode, process: NodeProcess, logFile: string, environment: Record<string, string>) {
     this.node = node;
     this.#process = process;
     this.logFile = logFile;
+    this.environment = environment;
   }
 
   get id(): string {

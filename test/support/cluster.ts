@@ -111,7 +111,7 @@ export class Cluster {
     const environment = { ...this.secrets, ...dial, ...this.#environment };
     const preload = this.isProxied ? ["--import", bundled("dial-through-proxies")] : [];
     const process = NodeProcess.serve({ id, configFile, logFile, environment, program: [...preload, bundled("main")] });
-    return new ClusterMember(node, process, logFile);
+    return new ClusterMember(node, process, logFile, environment);
   }
 
   /**
