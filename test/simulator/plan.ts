@@ -173,6 +173,8 @@ function drawClaimsPlan(seed: number, { nodes, remotes }: PlanOverrides): Plan {
     checksClaims: true,
     // Such a run mostly waits, so heartbeats are most of its cost.
     raft: { heartbeatMs: 200, electionTimeoutMs: 1000 },
+    // Some drawn tunings keep no log for a peer, so that a new node never catches up while commands are retried.
+    tuning: defaultTuning,
     // A cache would serve a file whose replicas are all unreachable.
     blobCacheBytes: 0,
   };
