@@ -39,12 +39,14 @@ const count = z.int().nonnegative();
 
 export const writes = z
   .object({
-    blockedBy: z.enum(["majority", "nodes", "key"]).nullable().meta({
-      description:
-        "Null if they succeed. `majority`: too few voters are up. `nodes`: too few nodes are usable. `key`: no running node has the encryption key",
+    blockedBy: z.enum(["majority", "nodes"]).nullable().meta({
+      description: "Null if they succeed. `majority`: too few voters are up. `nodes`: too few nodes are usable",
     }),
     neededNodes: count.meta({ description: "How many nodes must store a copy before a deposit is acknowledged" }),
-    usableNodes: count.meta({ description: "The nodes that are up, have free space, and are not draining or leaving" }),
+    usableNodes: count.meta({
+      description:
+        "The nodes that are up, have free space, and are not draining or leaving. 0 if no running node has the encryption key",
+    }),
   })
   .meta({ description: "Whether deposits with the default replica count succeed now. Omitted by older nodes" });
 
@@ -56,6 +58,10 @@ const domainCost = z.object({
     .boolean()
     .meta({ description: "Whether the remaining nodes would lack a majority of the voters, or the encryption key" }),
   losesKey: z.boolean().optional().meta({ description: "Set if no other running node has the encryption key" }),
+  losesVoterWithKey: z.boolean().optional().meta({
+    description:
+      "Set if writes would go on, but no voter with the encryption key would remain. Events and remotes need one",
+  }),
   stopsWrites: z.boolean().optional().meta({
     description: "Whether deposits with the default replica count would fail. Omitted by older nodes",
   }),

@@ -516,7 +516,7 @@ async function openApis(
     sessions: new SessionTokens({ ...config, clusterId: replicated.roster().clusterId, random }),
     identity,
     replication: replicated,
-    readiness: () => encryption.readiness(),
+    readiness: () => encryption.readiness(service),
     endpoints: () => replicated.members().map((member) => endpointOf(member, nodeConfig.id, gossip)),
     backup: () => backups.read(),
     config,

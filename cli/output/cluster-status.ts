@@ -5,8 +5,8 @@
 
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { ageText, timeText } from "../../client/display/format.ts";
-import { problemsOf } from "../../client/display/problem-list.ts";
-import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
+import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
@@ -50,8 +50,8 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
 function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { remoteStatus: labels, locale } = output.texts;
   const rows = (status.remotes ?? []).map((remote) => {
-    const { name, state, draining, files, bytes, backlog, damaged, lastBackupAt, lastError } = remote;
-    const colour = isFailing(remote) ? "red" : state === "up" && !draining ? "green" : "yellow";
+    const { name, draining, files, bytes, backlog, damaged, lastBackupAt, lastError } = remote;
+    const colour = remoteNeedsAttention(status, name) ? "red" : draining ? "yellow" : "green";
     const pending = backlog.files === 0 ? "0" : `${backlog.files} (${statusSizeText(backlog.bytes, status, locale)})`;
     return [
       name,

@@ -116,6 +116,7 @@ export const english = {
   whatIf: {
     noMajority: "the cluster would lose its quorum: no file could be deposited or retrieved until a voter returns",
     noKey: "reads and writes would stop: no remaining node has the encryption key",
+    noVoterWithKey: "events and remotes would stop: no remaining voter has the encryption key",
     noWrites: "writes would stop: too few running nodes with free space would remain for the default replica count",
     unreachable: (count: number) =>
       `${count === 1 ? "1 file" : `${count} files`} would be unavailable, and lost if none of these came back`,

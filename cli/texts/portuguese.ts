@@ -113,6 +113,7 @@ export const portuguese: Texts = {
     noMajority:
       "o cluster perderia o quórum: nenhum arquivo poderia ser depositado ou recuperado até que um votante voltasse",
     noKey: "as leituras e gravações parariam: nenhum nó restante tem a chave de criptografia",
+    noVoterWithKey: "os eventos e os remotos parariam: nenhum votante restante tem a chave de criptografia",
     noWrites: "as gravações parariam: restariam poucos nós ativos com espaço livre para o número padrão de réplicas",
     unreachable: (count) =>
       `${count === 1 ? "1 arquivo ficaria indisponível" : `${count} arquivos ficariam indisponíveis`}, com perda definitiva se nenhum destes voltasse`,

@@ -17,6 +17,7 @@ const en = {
   stops: "would stop the cluster",
   losesAndStops: (files: string) => `would lose ${files} and stop the cluster`,
   losesKey: "(no other node has the encryption key)",
+  losesVoterWithKey: "would stop events and remotes (no other voter has the encryption key)",
   stopsWrites: "would stop writes",
   losesAndStopsWrites: (files: string) => `would lose ${files} and stop writes`,
 };
@@ -35,6 +36,7 @@ const pt: FailureCostLabels = {
   stops: "pararia o cluster",
   losesAndStops: (files) => `custaria ${files} e pararia o cluster`,
   losesKey: "(nenhum outro nó tem a chave de criptografia)",
+  losesVoterWithKey: "pararia os eventos e os remotos (nenhum outro votante tem a chave de criptografia)",
   stopsWrites: "impediria as gravações",
   losesAndStopsWrites: (files) => `custaria ${files} e impediria as gravações`,
 };
@@ -53,7 +55,8 @@ export function failureCostText(
   if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
   // The counts include noncurrent versions, and may then exceed the number of files.
   const countText = (status.formerVersions?.count ?? 0) > 0 ? labels.versions : labels.files;
-  const lossOf = ({ files, bytes, stopsCluster, stopsWrites }: DomainCostJson) => {
+  const lossOf = ({ files, bytes, stopsCluster, stopsWrites, losesVoterWithKey }: DomainCostJson) => {
+    if (files === 0 && losesVoterWithKey === true) return labels.losesVoterWithKey;
     if (files === 0) return stopsCluster ? labels.stops : labels.stopsWrites;
     // A client sees rounded sizes, in which small ones are zero.
     const lost = bytes === 0 ? countText(files) : `${countText(files)} (${statusSizeText(bytes, status, locale)})`;

@@ -7,6 +7,7 @@
 import type { HealthProblemJson } from "../health-wire.ts";
 import type { RemoteStatusJson } from "../remote-status-wire.ts";
 import type { WebhookJson } from "../webhook-wire.ts";
+import type { WhatIfJson } from "../what-if-wire.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../wire.ts";
 import { problemText } from "./problems/texts.ts";
 
@@ -95,4 +96,9 @@ export function olderWebhookState({ pausedFor, backlog, limit, lastError, lastDe
   if (pausedFor !== null) return "paused";
   if (backlog > 0 && lastError !== null && lastError.at > (lastDeliveryAt ?? "")) return "failing";
   return (oldestAgeMs ?? 0) > 60_000 ? "behind" : "ok";
+}
+
+/** The server's verdict on a what-if. An older node sends none. */
+export function isSafeToStop({ safe, majority, writes = true, files }: WhatIfJson): boolean {
+  return safe ?? (majority && writes && files.unreachable === 0);
 }

@@ -16,6 +16,13 @@ export function needsAttention({ severity }: ShownProblem): boolean {
   return severity !== "info";
 }
 
+/** Whether a table highlights the remote. A node or a webhook may have the same name. */
+export function remoteNeedsAttention(status: ClusterStatusJson, name: string): boolean {
+  return problemsOf(status).some(
+    (each) => each.code.startsWith("remote-") && each.subject === name && needsAttention(each),
+  );
+}
+
 const en = {
   severities: { critical: "critical", warning: "warning", info: "info" },
   since: "since",

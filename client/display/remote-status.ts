@@ -55,11 +55,6 @@ const pt: RemoteStatusLabels = {
 
 export const remoteStatusLabels = { en, pt };
 
-/** Whether a table highlights the remote's state. */
-export function isFailing({ state, backupOverdue }: Pick<RemoteStatusJson, "state" | "backupOverdue">): boolean {
-  return state !== "up" || backupOverdue === true;
-}
-
 /** The names of the remotes that take replicas. Rules may still name one that is being removed. */
 export function activeRemotes(remotes: readonly RemoteStatusJson[]): readonly string[] {
   return remotes.filter(({ draining }) => !draining).map(({ name }) => name);

@@ -59,6 +59,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: depot }
             exp_annotations: *leaderless
+  - name: the leader is lost during an upgrade, and a node that lists no problems is scraped
+    interval: 1m
+    input_series:
+      - { series: 'deposito_raft_is_leader{job="depot", instance="n1"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: DepositoNoMajority
+        exp_alerts:
+          - { exp_labels: { severity: critical, job: depot }, exp_annotations: *leaderless }
   - name: clusters that are all down, or were never up, alert even while another cluster runs; other jobs do not
     interval: 1m
     input_series:

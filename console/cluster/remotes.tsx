@@ -1,6 +1,7 @@
 /** The table of remotes on the Cluster page. It is absent if the cluster has none. */
 
-import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import { remoteNeedsAttention } from "../../client/display/problem-list.ts";
+import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
 import { ago, count } from "../format.ts";
@@ -27,7 +28,7 @@ function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; read
   const labels = text.value.remoteStatus;
   const { columns } = labels;
   const { name, state, draining, backlog, damaged, lastBackupAt, lastError } = remote;
-  const condition = isFailing(remote) ? "down" : draining ? "draining" : state;
+  const condition = remoteNeedsAttention(status, name) ? "down" : draining ? "draining" : state;
   const pending = [
     ...(backlog.files > 0 ? [statusSizeText(backlog.bytes, status, locale.value)] : []),
     ...(damaged > 0 ? [labels.damaged(damaged)] : []),

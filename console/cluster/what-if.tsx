@@ -5,6 +5,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { isSafeToStop } from "../../client/display/older-node-problems.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
@@ -60,15 +61,16 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
 }
 
 function WhatIfResult({ result }: { readonly result: WhatIfJson }) {
-  const { majority, keys = true, writes = true, files, folders, names } = result;
+  const { majority, keys = true, losesVoterWithKey, writes = true, files, folders, names } = result;
   const strings = text.value.access.whatIf;
-  const isHarmless = majority && writes && files.unreachable + files.atRisk === 0;
+  const isHarmless = isSafeToStop(result) && files.atRisk === 0;
   const endangered = folders.filter(({ unreachable, atRisk }) => unreachable + atRisk > 0);
   return (
     <>
       {!majority && <p class="grave">{strings.noMajority}</p>}
       {!keys && <p class="grave">{strings.noKey}</p>}
       {majority && keys && !writes && <p class="grave">{strings.noWrites}</p>}
+      {losesVoterWithKey && <p class="grave">{strings.noVoterWithKey}</p>}
       {files.unreachable > 0 && <p class="grave">{strings.unreachable(files.unreachable)}</p>}
       {files.atRisk > 0 && <p>{strings.atRisk(files.atRisk)}</p>}
       {isHarmless && <p>{strings.noImpact}</p>}

@@ -15,6 +15,7 @@ export const accessEn = {
     choose: "Select nodes to see which files would become unreachable.",
     noMajority: "The cluster would lose its majority. Uploads and downloads would fail until enough voters are back.",
     noKey: "Uploads and downloads would fail. No remaining node has the encryption key.",
+    noVoterWithKey: "Events and remotes would stop. No remaining voter has the encryption key.",
     noWrites: "Uploads would fail. Too few running nodes with free space would remain for the default replica count.",
     unreachable: (files: number) =>
       `${files === 1 ? "1 file" : `${count(files)} files`} would be unreachable, and would be lost if none of these nodes came back.`,

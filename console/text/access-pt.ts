@@ -16,6 +16,7 @@ export const accessPt: AccessText = {
     choose: "Selecione nós para ver quais arquivos ficariam inacessíveis.",
     noMajority: "O cluster perderia a maioria. Uploads e downloads falhariam até que votantes suficientes voltassem.",
     noKey: "Os uploads e downloads falhariam. Nenhum nó restante tem a chave de criptografia.",
+    noVoterWithKey: "Os eventos e os remotos parariam. Nenhum votante restante tem a chave de criptografia.",
     noWrites: "Os uploads falhariam. Restariam poucos nós ativos com espaço livre para o número padrão de réplicas.",
     unreachable: (files) =>
       `${files === 1 ? "1 arquivo ficaria inacessível" : `${count(files)} arquivos ficariam inacessíveis`}. Se nenhum destes nós voltasse, haveria perda de dados.`,

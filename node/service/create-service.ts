@@ -59,7 +59,8 @@ import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
 import { FetchedFacts } from "./health/fetched-facts.ts";
 import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
-import { gatherFacts } from "./health/gather-facts.ts";
+import { forecast } from "./health/forecast.ts";
+import { currentQuorums, gatherFacts } from "./health/gather-facts.ts";
 import { ProblemTracker, watchProblems } from "./health/problem-tracker.ts";
 import { forecastStop } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
@@ -203,6 +204,7 @@ export function createService(node: ServiceOptions): RunningService {
     clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
     whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),
+    forecast: (gone) => forecast({ quorums: currentQuorums(options) }, gone),
     forecastStop: async () => {
       await riskCounter.waitUntilExact();
       return await forecastStop(status(), options.self, riskCounter);

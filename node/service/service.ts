@@ -35,6 +35,7 @@ import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts"
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
+import type { Forecast } from "./health/forecast.ts";
 import type { StopForecast } from "./health/server-stop.ts";
 import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
@@ -162,6 +163,8 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
   /** See `health/what-if.ts`. */
   whatIf(request: WhatIfRequest): Promise<WhatIf>;
+  /** See `health/forecast.ts`. It counts no files. */
+  forecast(gone: readonly NodeId[]): Forecast;
   /** See `health/server-stop.ts`. */
   forecastStop(): Promise<StopForecast>;
   /**

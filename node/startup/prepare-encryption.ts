@@ -2,6 +2,7 @@
 
 import { DepositoError } from "../base/errors.ts";
 import type { Job } from "../base/flow/job.ts";
+import { isStaying } from "../catalog/placement/members.ts";
 import { readStoreSettings } from "../catalog/tables/store-settings.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import { Keyring } from "../encryption/cluster-keys.ts";
@@ -13,6 +14,7 @@ import {
   needsAdoption,
 } from "../service/cluster/encryption-keys.ts";
 import { setStoreSettings } from "../service/cluster/store-settings.ts";
+import type { Service } from "../service/service.ts";
 import type { NodeContext } from "./node-context.ts";
 
 const checkMs = 1000;
@@ -51,11 +53,14 @@ export class EncryptionSetup {
    * What the probes report. A node that lacks the key steps back while another has it, which also stops a rolling update.
    * If none has it, they all stay ready, so that the operator can reach one and start over.
    */
-  readiness(): ReturnType<Replication["readiness"]> {
-    const readiness = this.#options.replication.readiness();
+  readiness(service: Pick<Service, "forecast">): ReturnType<Replication["readiness"]> {
+    const { replication } = this.#options;
+    const readiness = replication.readiness();
     const trouble = this.keyring.trouble();
-    if (trouble === undefined || keyedStandIns(this.#options, this.#context.nodeId).length === 0) return readiness;
-    return { ready: false, reasons: [...readiness.reasons, trouble] };
+    if (trouble === undefined) return readiness;
+    const leaving = replication.members().flatMap((member) => (isStaying(member) ? [] : member.id));
+    const { hasKey } = service.forecast([this.#context.nodeId, ...leaving]);
+    return hasKey ? { ready: false, reasons: [...readiness.reasons, trouble] } : readiness;
   }
 
   /** @throws {DepositoError} `no-quorum`, `node-busy` */

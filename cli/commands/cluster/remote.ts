@@ -3,14 +3,15 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
 import { ageText, timeText } from "../../../client/display/format.ts";
-import { isFailing, remoteStateText } from "../../../client/display/remote-status.ts";
+import { remoteNeedsAttention } from "../../../client/display/problem-list.ts";
+import { remoteStateText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
+  type ClusterStatusJson,
   DepositoProblem,
   type RemoteEdit,
   type RemoteJson,
   type RemotePruning,
-  type RemoteStatusJson,
 } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -199,7 +200,7 @@ async function list(session: Session): Promise<void> {
   try {
     const remotes = await session.operator().remotes.list({ signal });
     const showsTable = !output.isJson && remotes.length > 0;
-    await print(session, remotes, showsTable ? (await session.operator().cluster({ signal })).remotes : []);
+    await print(session, remotes, showsTable ? await session.operator().cluster({ signal }) : undefined);
     count = remotes.length;
   } catch (error) {
     if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
@@ -210,19 +211,15 @@ async function list(session: Session): Promise<void> {
   if (count === 0) output.note(output.texts.remotes.none);
 }
 
-async function print(
-  session: Session,
-  remotes: readonly RemoteJson[],
-  statuses: readonly RemoteStatusJson[] = [],
-): Promise<void> {
+async function print(session: Session, remotes: readonly RemoteJson[], cluster?: ClusterStatusJson): Promise<void> {
   const { output } = session;
   if (output.isJson) for (const remote of remotes) output.result(remote, "");
   if (output.isJson || remotes.length === 0) return;
   const { remotes: texts, locale } = output.texts;
   const stateOf = ({ name, state, readOnly }: RemoteJson) => {
     if (readOnly) return texts.readOnly;
-    const status = statuses.find((each) => each.name === name);
-    return status !== undefined && isFailing(status)
+    const status = cluster?.remotes?.find((each) => each.name === name);
+    return cluster !== undefined && status !== undefined && remoteNeedsAttention(cluster, name)
       ? remoteStateText(status, output.texts.remoteStatus)
       : texts.states[state];
   };

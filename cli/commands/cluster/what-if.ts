@@ -1,6 +1,7 @@
 /** `deposito what-if`: predicts how shutting down nodes or machines would affect the quorum, writes and files. */
 
 import type { Command } from "commander";
+import { isSafeToStop } from "../../../client/display/older-node-problems.ts";
 import type { WhatIfJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import type { Output } from "../../output/output.ts";
@@ -15,7 +16,7 @@ export function addWhatIf(program: Command): void {
       .summary("show which files would be unavailable if some nodes or machines were shut down")
       .description(
         "Shows whether the cluster would keep its quorum and its encryption key and accept writes without these nodes, and which files would be unavailable or have " +
-          "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if writes would stop or any file would be " +
+          "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if writes, events or remotes would stop, or any file would be " +
           "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. A remote's name " +
           "works too, or remote:NAME. So " +
           "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
@@ -23,12 +24,12 @@ export function addWhatIf(program: Command): void {
   ).run(async (session, nodes: string[]) => {
     const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
     session.output.result(impact, await describeImpact(impact, session.output));
-    if (!impact.majority || impact.writes === false || impact.files.unreachable > 0) session.setExitReason("unsafe");
+    if (!isSafeToStop(impact)) session.setExitReason("unsafe");
   });
 }
 
 async function describeImpact(
-  { majority, keys = true, writes, files, folders, names }: WhatIfJson,
+  { majority, keys = true, losesVoterWithKey, writes, files, folders, names }: WhatIfJson,
   output: Output,
 ): Promise<readonly string[]> {
   const { whatIf: words, columns } = output.texts;
@@ -36,6 +37,7 @@ async function describeImpact(
     ...(majority ? [] : [words.noMajority]),
     ...(keys ? [] : [words.noKey]),
     ...(majority && keys && writes === false ? [words.noWrites] : []),
+    ...(losesVoterWithKey === true ? [words.noVoterWithKey] : []),
     ...(files.unreachable > 0 ? [words.unreachable(files.unreachable)] : []),
     ...(files.atRisk > 0 ? [words.atRisk(files.atRisk)] : []),
     ...(files.lost > 0 ? [words.lost(files.lost)] : []),

@@ -7,7 +7,7 @@ import type { HolderId } from "../../maintenance/health/file-state.ts";
 import { machineLayoutOf } from "../../maintenance/health/machine-layout.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake, RiskCounter } from "../../maintenance/health/risk-counter.ts";
-import { forecast, type Quorums } from "./forecast.ts";
+import { forecast, harmOfStop, type Quorums } from "./forecast.ts";
 
 /** The cost of losing one machine, one remote, or the disk of one node. */
 export interface DomainCost extends FilesAtStake {
@@ -18,6 +18,8 @@ export interface DomainCost extends FilesAtStake {
   readonly stopsWrites: boolean;
   /** Set if no other running node has the encryption key, which stops the cluster. */
   readonly losesKey?: boolean;
+  /** Set if writes would go on, but no voter with the encryption key would remain. */
+  readonly losesVoterWithKey?: boolean;
 }
 
 export interface FailureCost {
@@ -66,19 +68,21 @@ function costsOf(
 ): readonly DomainCost[] {
   const domains = new Set(quorums.members.filter(({ state }) => state !== "lost").map(({ id }) => domainOf(id)));
   return [...domains]
-    .map((name) => {
+    .flatMap((name) => {
       const gone = quorums.up.filter((node) => domainOf(node) === name);
       const { hasKey, servesReads, acceptsWrites } = forecast({ quorums }, gone);
       const lost = atStake?.get(name) ?? { files: 0, bytes: 0 };
+      const harm = harmOfStop({ quorums }, gone, { areReadable: lost.files === 0 });
+      if (harm === undefined) return [];
       return {
         name,
         ...lost,
         stopsCluster: !servesReads,
         stopsWrites: !acceptsWrites,
         ...(!hasKey && { losesKey: true }),
+        ...(harm === "voter-with-key" && { losesVoterWithKey: true }),
       };
     })
-    .filter(({ files, stopsWrites }) => files > 0 || stopsWrites)
     .sort((one, other) => other.files - one.files || Number(other.stopsCluster) - Number(one.stopsCluster));
 }
 

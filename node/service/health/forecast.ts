@@ -51,9 +51,36 @@ export function forecast({ quorums }: { readonly quorums: Quorums }, gone: Itera
   return { hasMajority, hasKey, hasVoterWithKey, hasSpace, servesReads, acceptsWrites: servesReads && hasSpace };
 }
 
+/** What a stop can take away, worst first. */
+export type Harm = "majority" | "key" | "space" | "voter-with-key" | "files";
+
+/** The worst harm of stopping the nodes in `gone`. Undefined means that they may stop. */
+export function harmOfStop(
+  facts: { readonly quorums: Quorums },
+  gone: Iterable<NodeId>,
+  files: { readonly areReadable: boolean },
+): Harm | undefined {
+  const after = forecast(facts, gone);
+  if (!after.hasMajority) return "majority";
+  if (!after.hasKey) return "key";
+  if (!after.hasSpace) return "space";
+  if (!after.hasVoterWithKey && forecast(facts).hasVoterWithKey) return "voter-with-key";
+  return files.areReadable ? undefined : "files";
+}
+
 /** The forecast for this moment: nothing is served during an election. */
 export function forecastNow(facts: { readonly quorums: Quorums; readonly leader: NodeId | undefined }): Forecast {
   return { ...forecast(facts), ...(facts.leader === undefined && { servesReads: false, acceptsWrites: false }) };
+}
+
+/** Undefined while the files are being counted, unless one is already known to be unreadable. */
+export function readsEveryFile(facts: {
+  readonly quorums: Quorums;
+  readonly leader: NodeId | undefined;
+  readonly risk: { readonly unreadable: number; readonly isExact: boolean };
+}): boolean | undefined {
+  if (!forecastNow(facts).servesReads || facts.risk.unreadable > 0) return false;
+  return facts.risk.isExact ? true : undefined;
 }
 
 /** Whether the cluster has a majority, or will have one when its nodes have fetched the catalog. */

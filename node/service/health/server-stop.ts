@@ -8,7 +8,7 @@ import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
 import type { ClusterStatus } from "../types.ts";
-import { type Forecast, forecast, isMajorityUp } from "./forecast.ts";
+import { forecast, type Harm, harmOfStop, isMajorityUp } from "./forecast.ts";
 
 export interface StopForecast {
   /** What stopping now would cost; empty if nothing. Anybody may read it, so it has no figures about files. */
@@ -36,11 +36,10 @@ export async function forecastStop(
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<StopForecast> {
   const stopped = nodesOfServer(status, self);
-  const after = forecast(status, stopped);
-  const filesCost = after.servesReads ? await costInFiles(status, stopped, riskCounter) : undefined;
-  const keepsReads = after.servesReads && filesCost === undefined;
-  const cost = costInService(forecast(status), after) ?? filesCost;
-  if (cost === undefined) return { reasons: [], waitingMayHelp: false, keepsReads };
+  const keepsReads = forecast(status, stopped).servesReads && (await keepsFiles(status, stopped, riskCounter));
+  const harm = harmOfStop(status, stopped, { areReadable: keepsReads });
+  if (harm === undefined) return { reasons: [], waitingMayHelp: false, keepsReads };
+  const cost = harmText(harm, status);
   const others = status.nodes.filter(({ member }) => !stopped.has(member.id));
   const isOneOfSeveral = stopped.size > 0 && others.length > 0;
   const awaited = isOneOfSeveral && isMajorityUp(status) ? awaitedChange(status) : undefined;
@@ -51,23 +50,30 @@ export async function forecastStop(
   };
 }
 
-function costInService(now: Forecast, after: Forecast): string | undefined {
-  if (!after.hasMajority) return "without this server, no majority of the voters is up";
-  if (!after.hasKey) return "without this server, no running node has the encryption key";
-  if (!after.hasSpace) return "without this server, too few nodes can take a write";
-  if (now.hasVoterWithKey && !after.hasVoterWithKey)
-    return "without this server, no node that can lead has the encryption key";
-  return undefined;
+function harmText(harm: Harm, { failureCost }: ClusterStatus): string {
+  switch (harm) {
+    case "majority":
+      return "without this server, no majority of the voters is up";
+    case "key":
+      return "without this server, no running node has the encryption key";
+    case "space":
+      return "without this server, too few nodes can take a write";
+    case "voter-with-key":
+      return "without this server, no node that can lead has the encryption key";
+    case "files":
+      return `some files ${failureCost.isExact ? "are" : "may be"} readable only on this server`;
+  }
 }
 
-async function costInFiles(
+/** A file that is unreadable already must not hold up a rolling update. */
+async function keepsFiles(
   { failureCost }: ClusterStatus,
   stopped: ReadonlySet<NodeId>,
   riskCounter: Pick<RiskCounter, "assumingDown">,
-): Promise<string | undefined> {
-  if (!failureCost.isExact) return "some files may be readable only on this server";
+): Promise<boolean> {
+  if (!failureCost.isExact) return false;
   const [now, then] = await Promise.all([riskCounter.assumingDown(new Set()), riskCounter.assumingDown(stopped)]);
-  return then.unreadable > now.unreadable ? "some files are readable only on this server" : undefined;
+  return then.unreadable <= now.unreadable;
 }
 
 /** What is under way, or may end by itself. Undefined if the cluster will stay as it is. */

@@ -33,7 +33,7 @@ import type { NodeChoiceOptions } from "../placement/choose-nodes.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { currentNodes } from "./file-health.ts";
-import { type Forecast, forecast } from "./forecast.ts";
+import { type Forecast, forecast, type Harm, harmOfStop } from "./forecast.ts";
 import { currentQuorums } from "./gather-facts.ts";
 
 export interface WhatIfRequest {
@@ -46,6 +46,8 @@ export interface WhatIfRequest {
 
 /** The predicted state of the cluster without the given nodes. */
 export interface WhatIf extends Forecast {
+  /** Undefined if they may stop. */
+  readonly harm: Harm | undefined;
   readonly files: FilesAtRisk;
   /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
   readonly folders: ReadonlyMap<string, FilesAtRisk>;
@@ -68,10 +70,14 @@ export async function whatIf(
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
-  const served = forecast({ quorums: currentQuorums(options) }, nodes);
-  if (grant === undefined)
-    return { ...served, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
-  return { ...served, ...(await clientFiles(options, off, grant, isAborted)) };
+  const affected =
+    grant === undefined
+      ? { files: await riskCounter.assumingDown(off), folders: new Map(), names: [] }
+      : await clientFiles(options, off, grant, isAborted);
+  // Counting can take minutes, in which another node may fail.
+  const facts = { quorums: currentQuorums(options) };
+  const areReadable = affected.files.unreadable === affected.files.lost;
+  return { ...forecast(facts, nodes), ...affected, harm: harmOfStop(facts, nodes, { areReadable }) };
 }
 
 async function clientFiles(
@@ -79,7 +85,7 @@ async function clientFiles(
   off: ReadonlySet<HolderId>,
   grant: Grant,
   isAborted: () => boolean,
-): Promise<Omit<WhatIf, keyof Forecast>> {
+): Promise<Pick<WhatIf, "files" | "folders" | "names">> {
   const nodes = currentNodes(options);
   const reach = new Map<HolderId, Reachability>();
   for (const { id } of [...nodes.members, ...readRemotes(options.replication.catalog)]) {

@@ -102,3 +102,12 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
   ];
   for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
 });
+
+test("Problems: a client sees several other stores as one problem", () => {
+  const alerts = ["a", "b"].map((machine) => ({ code: "other-store", machine, message: "" }) as const);
+  const nodes = healthy.nodes.map((node) => ({ ...node, status: nodeStatus(node.member.id, { alerts }) }));
+  const found = findProblems({ ...healthy, nodes }).flatMap((each) =>
+    each.code === "other-store" ? { ...each, sinceMs: nowMs } : [],
+  );
+  assert.deepEqual([problemsJson(found, true).length, problemsJson(found, false).length], [2, 1]);
+});

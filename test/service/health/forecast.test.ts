@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formatSeries, seriesOfPath } from "../../../node/api/s3/scrape/minio-metrics.ts";
 import { hasCode } from "../../../node/base/errors.ts";
-import { systemRandom } from "../../../node/base/random-source.ts";
-import { FileKey } from "../../../node/encryption/file-key.ts";
-import { OperatorKey } from "../../../node/encryption/operator-key.ts";
 import { forecast } from "../../../node/service/health/forecast.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+import { announceKey } from "../../support/key-holders.ts";
 
 /** The last node is the one that fails, and the one before it may be full or draining. The voters keep a majority. */
 const cases = [
@@ -45,12 +44,8 @@ for (const { nodes, defaultReplicas, other, acceptsWrites } of cases)
 
 test("Forecast: the only node with the encryption key may not stop", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 3 }, t);
-  const { id, service, replication } = cluster.node(0);
-  const bytes = Buffer.alloc(32, 1);
-  const key = new OperatorKey({ name: "a-key", bytes });
-  const keys = [{ id: new FileKey(bytes).id, wraps: [key.wrap(bytes, systemRandom)] }];
-  await replication.propose({ type: "set-cluster-keys", revision: 1, keys });
-  cluster.statusOverrides.set(id, { encryptionKeys: [key] });
+  const { id, service } = cluster.node(0);
+  const key = await announceKey(cluster, [id]);
 
   const { servesReads, acceptsWrites } = await service.whatIf({
     grant: undefined,
@@ -71,4 +66,29 @@ test("Forecast: the only node with the encryption key may not stop", async (t) =
 
   cluster.statusOverrides.set(cluster.node(1).id, { encryptionKeys: [key] });
   assert.deepEqual((await service.forecastStop()).reasons, []);
+});
+
+test("Forecast: what-if counts a node that fails while the files are being counted", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const asked = cluster
+    .node(0)
+    .service.whatIf({ grant: undefined, nodes: [cluster.node(1).id], isAborted: () => false });
+  cluster.takeDown(2);
+  assert.equal((await asked).hasMajority, false);
+});
+
+test("Forecast: MinIO's metrics call every file readable only once the files are counted", async (t) => {
+  const { id: self, service } = (await InProcessCluster.start({ nodes: 1 }, t)).node(0);
+  const counted = await service.clusterStatus();
+  const series = seriesOfPath("/minio/metrics/v3/cluster/erasure-set") ?? assert.fail();
+  const space = { totalBytes: 1, freeBytes: 1 };
+  const figures = { self, capacity: { raw: space, usable: space }, buckets: [], webhooks: [], round: Number };
+  const readHealth = async (isExact: boolean, unreadable: number) => {
+    const status = { ...counted, risk: { ...counted.risk, isExact, unreadable } };
+    return /^minio\w+read_health\S* (\d)/m.exec(await formatSeries(series, { ...figures, status }))?.[1];
+  };
+  assert.deepEqual(
+    [await readHealth(true, 0), await readHealth(false, 0), await readHealth(false, 1)],
+    ["1", undefined, "0"],
+  );
 });

@@ -31,6 +31,7 @@ test("What if: files with no holder left are unreadable, files with one left are
   assert.deepEqual([two.hasMajority, two.names], [false, []]);
   assert.deepEqual(two.files, { short: 2, colocated: 0, atRisk: 2, unreadable: 0, lost: 0 });
   assert.deepEqual(await whatIf(others), {
+    harm: "majority",
     hasMajority: false,
     hasKey: true,
     hasVoterWithKey: true,

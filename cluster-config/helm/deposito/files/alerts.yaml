@@ -4,12 +4,12 @@ groups:
     rules:
       # The nodes decide what is a problem (docs/problems.md). These rules only say how long one may last.
       - alert: DepositoNoMajority
-        # Fires unless some node is scraped and lists neither problem.
+        # Fires unless a leader is scraped and lists neither problem. A node of release 0.6 lists none even without a leader.
         # A cluster whose nodes are all down has no metrics. Recognize its job by name, or by its metrics from the last week.
         expr: >
           (
             group by (job) (up{job=~"deposito.*"} or last_over_time(deposito_raft_is_leader[7d]))
-            unless on (job) (deposito_raft_is_leader unless on (job, instance) deposito_problems{code=~"no-majority|no-leader"})
+            unless on (job) (deposito_raft_is_leader == 1 unless on (job, instance) deposito_problems{code=~"no-majority|no-leader"})
           )
           or (absent_over_time(deposito_raft_is_leader[7d]) unless on () up{job=~"deposito.*"})
         for: 1m

@@ -8,7 +8,7 @@ import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
 import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
-import { forecastNow } from "../../../service/health/forecast.ts";
+import { forecastNow, readsEveryFile } from "../../../service/health/forecast.ts";
 import { serverOf } from "../../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../../service/types.ts";
 import { largestBuckets } from "../../observability/bucket-metrics.ts";
@@ -52,8 +52,8 @@ const countUp = (nodes: readonly Node[]) => nodes.filter(({ state }) => state ==
 const countDown = (nodes: readonly Node[]) => nodes.length - countUp(nodes);
 const serversOf = ({ nodes }: ClusterStatus) => [...Map.groupBy(nodes, serverOf).values()];
 const isWritable = (status: ClusterStatus) => forecastNow(status).acceptsWrites;
-const isReadable = (status: ClusterStatus) => forecastNow(status).servesReads && status.risk.unreadable === 0;
-const ofSet = (value: number | boolean): readonly Sample[] => [[{ pool: "0", set: "0" }, Number(value)]];
+const ofSet = (value: number | boolean | undefined): readonly Sample[] =>
+  value === undefined ? [] : [[{ pool: "0", set: "0" }, Number(value)]];
 
 const bytesOf = ({ current, versions }: BucketUsage) => current.bytes + versions.bytes;
 const objectsOf = ({ current }: BucketUsage) => current.files;
@@ -143,13 +143,13 @@ const clusterFigures: readonly Figure[] = [
   },
   {
     help: "1 if the cluster accepts writes, and every file can be read",
-    read: ({ status }) => ofSet(isWritable(status) && isReadable(status)),
+    read: ({ status }) => ofSet(isWritable(status) && readsEveryFile(status)),
     v2: ["minio_cluster_health_erasure_set_status", "cluster"],
     v3: [erasureSet, "health"],
   },
   {
     help: "1 if every file can be read",
-    read: ({ status }) => ofSet(isReadable(status)),
+    read: ({ status }) => ofSet(readsEveryFile(status)),
     v3: [erasureSet, "read_health"],
   },
   {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { announceKey } from "../../../support/key-holders.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: what-if lists the files that would be unavailable, and reports the result in its exit code", async () => {
@@ -25,4 +26,26 @@ test("Command line: what-if exits with 8 if writes would stop, and status --chec
   api.cluster.statusOverrides.set(api.cluster.node(1).id, { takesBytes: false });
   const status = await run(["status", "--check"]);
   assert.deepEqual([status.code, /^critical: Writes fail: /m.test(status.stdout)], [6, true]);
+});
+
+test("Command line: what-if and status agree with /stopz that the only voter with the key may not stop", async (t) => {
+  const { api, run } = await startCliUser({ cluster: { nodes: 4 } });
+  const { cluster } = api;
+  const [{ id, service, replication }, { id: learner }] = [cluster.node(0), cluster.node(3)];
+  await announceKey(cluster, [id, learner]);
+  const configuration = { ...replication.configuration(), voters: cluster.ids.slice(0, 3), learners: [learner] };
+  for (const at of cluster.ids.keys())
+    t.mock.method(cluster.node(at).replication, "configuration", () => configuration);
+
+  assert.match((await service.forecastStop()).reasons.join(), /no node that can lead has the encryption key/);
+  const { code, stdout } = await run(["what-if", id]);
+  assert.deepEqual([code, stdout.startsWith("events and remotes would stop: ")], [8, true]);
+  assert.equal((await run(["what-if", learner])).code, 0);
+  assert.equal((await service.clusterStatus()).failureCost.disks[0]?.losesVoterWithKey, true);
+});
+
+test("Status: writes that lack the key are reported with a value that release 0.6.0 knows", async () => {
+  const { api, client } = await startCliUser();
+  await announceKey(api.cluster, []);
+  assert.deepEqual((await client.cluster()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 0 });
 });

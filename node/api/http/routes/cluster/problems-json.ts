@@ -6,7 +6,7 @@ import type { HealthProblem } from "../../../../service/health/problems/types.ts
 import { isoTime } from "../../../iso-time.ts";
 
 export function problemsJson(problems: readonly HealthProblem[], isOperator: boolean): HealthProblemJson[] {
-  return (isOperator ? problems : problems.flatMap(seenByClients)).map(
+  return (isOperator ? problems : distinct(problems.flatMap(seenByClients))).map(
     ({ code, severity, subject, sinceMs, values, steps }) => ({
       code,
       severity,
@@ -17,6 +17,11 @@ export function problemsJson(problems: readonly HealthProblem[], isOperator: boo
       steps: steps.map((step) => ({ ...step, message: stepText(step, "en") })),
     }),
   );
+}
+
+/** Problems that differ only in what clients may not see are one problem to them. */
+function distinct(problems: readonly HealthProblem[]): readonly HealthProblem[] {
+  return [...new Map(problems.map((each) => [`${each.code} ${each.subject}`, each])).values()];
 }
 
 function seenByClients(problem: HealthProblem): readonly HealthProblem[] {

@@ -148,11 +148,11 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
 }
 
 function writesJson(quorums: Quorums): ClusterStatusJson["writes"] {
-  const { hasMajority, hasSpace, acceptsWrites } = forecast({ quorums });
+  const { hasMajority, hasKey, acceptsWrites } = forecast({ quorums });
   return {
-    blockedBy: acceptsWrites ? null : !hasMajority ? "majority" : hasSpace ? "key" : "nodes",
+    blockedBy: acceptsWrites ? null : hasMajority ? "nodes" : "majority",
     neededNodes: neededCopies(quorums),
-    usableNodes: quorums.writable.length,
+    usableNodes: hasKey ? quorums.writable.length : 0,
   };
 }
 

@@ -55,8 +55,10 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
       const json: WhatIfJson = {
         nodes,
         ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
+        safe: forecast.harm === undefined,
         majority: forecast.hasMajority,
         ...(status.quorums.keyHolders !== undefined && { keys: forecast.hasKey }),
+        ...(forecast.harm === "voter-with-key" && { losesVoterWithKey: true }),
         writes: forecast.acceptsWrites,
         files: countsJson(forecast.files),
         folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
