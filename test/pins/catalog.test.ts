@@ -68,7 +68,7 @@ test("Pins: the file of an unfinished multipart upload", async () => {
 
   const id = await writeUpload(client, "u".repeat(22), upload);
 
-  assert.deepEqual(await findUpload(client, { id, target: "b/c" }), { ...upload, record });
+  assert.deepEqual(await findUpload(client, { id, target: "b/c" }), { ...upload, record, target: "b/c" });
 });
 
 test("Pins: the names and metadata of the hidden files of multipart uploads", () => {

@@ -30,8 +30,9 @@ export const alertTexts: FeatureTexts = {
     },
     steps: {
       "merge-stores": () =>
-        "Choose one store to keep, send clients only there, and copy the files of the others into it. Stop all the others, " +
-        'move each DIR/.deposito out of DIR and keep it, and start them again. "Merge stores" in docs/recovery.md has the commands.',
+        "Keep one store, and send clients only there. Download each other store with the command below, at its console's port, " +
+        "and upload what you need with `deposito sync ./other-store FOLDER/`. Then stop the other stores, move the folder .deposito out " +
+        'of their data directories, keep it, and start them again. "Merge stores" in docs/recovery.md also keeps metadata.',
       "separate-lists": () =>
         "To keep the stores apart, restart each with a list of only its own machines, and give each its own address for clients.",
       "stop-one-store": () =>
@@ -75,8 +76,9 @@ export const alertTexts: FeatureTexts = {
     },
     steps: {
       "merge-stores": () =>
-        "Escolha um armazenamento para manter, envie os clientes só a ele e copie para ele os arquivos dos outros. Pare todos os outros, " +
-        'mova cada DIR/.deposito para fora de DIR, guarde-o e inicie-os de novo. Os comandos estão em "Merge stores", em docs/recovery.md.',
+        "Mantenha um armazenamento e envie os clientes só a ele. Baixe cada um dos outros com o comando abaixo, na porta do console dele, " +
+        "e envie o que precisar com `deposito sync ./other-store PASTA/`. Depois pare os outros, tire a pasta .deposito dos diretórios " +
+        'de dados deles, guarde-a e inicie-os de novo. "Merge stores", em docs/recovery.md, também preserva os metadados.',
       "separate-lists": () =>
         "Para mantê-los separados, reinicie cada um com uma lista só das suas máquinas e dê a cada um o seu endereço para clientes.",
       "stop-one-store": () =>

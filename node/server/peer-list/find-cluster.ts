@@ -92,7 +92,7 @@ async function answerOf(inquiry: Inquiry): Promise<InquiryAnswer> {
   } catch (error) {
     const { code, message } = asExpectedError(error);
     const refused =
-      "it has another root key or DEPOSITO_JOIN_SECRET, or was started without a list and needs a restart with this one";
+      "it is still starting, or has another root key or DEPOSITO_JOIN_SECRET, or was started without a list and needs a restart with this one";
     return { type: "wait", reason: code === "not-a-member" ? refused : message };
   }
 }

@@ -35,6 +35,7 @@ function reportedBy({ member, status }: NodeFacts): readonly Found[] {
 }
 
 const step = (code: string, values: Values = {}): Step => ({ code, values, reversible: true });
+const merge: Step = { ...step("merge-stores"), command: "deposito sync -e http://HOST:9001 / ./other-store" };
 const restore: Step = { code: "restore-cluster", values: {}, reversible: false };
 
 function problemOf(alert: NodeAlert, reporter: NodeFacts["member"]): Found {
@@ -44,7 +45,7 @@ function problemOf(alert: NodeAlert, reporter: NodeFacts["member"]): Found {
   switch (alert.code) {
     case "other-store": {
       const forClients = { subject: "cluster", values: {}, steps: [] };
-      return { ...critical, subject: alert.machine, steps: [step("merge-stores"), step("separate-lists")], forClients };
+      return { ...critical, subject: alert.machine, steps: [merge, step("separate-lists")], forClients };
     }
     case "rival-store":
       return { ...critical, subject: alert.node, steps: [step("stop-one-store")] };
