@@ -63,7 +63,7 @@ type StoredUpload = Upload & { readonly record: FileRecord };
 
 /** What it takes to list or abort an upload. */
 export interface UploadSummary extends Pick<StoredUpload, "record" | "startedAt" | "replicas"> {
-  /** Undefined if the file cannot be read, and an earlier release did not name the target in the record. */
+  /** Undefined if the file is lost, and an earlier release did not name the target in the record. */
   readonly target: string | undefined;
 }
 
@@ -222,14 +222,16 @@ export function pageOfUploads(
 export async function findUpload(uploads: ClientUploads, ref: UploadRef): Promise<UploadSummary | undefined> {
   const file = await findUploadFile(uploads, ref);
   if (file === undefined) return undefined;
+  const { record } = file;
+  const target = uploadTargetName(record) || undefined;
   try {
     const upload = await readUpload(file);
     if (upload !== undefined) return { ...upload, target: fullNameOf(upload) };
   } catch (error) {
-    if (!hasCode(error, "not-enough-nodes")) throw error;
+    // An upload that may come back must not be missing from a listing, or be aborted with the right to another object.
+    if (!hasCode(error, "not-enough-nodes") || target === undefined) throw error;
   }
-  const { record } = file;
-  return { record, target: uploadTargetName(record) || undefined, startedAt: uploadStartOf(record) };
+  return { record, target, startedAt: uploadStartOf(record) };
 }
 
 /** Deletes the key's uploads to a bucket. */
