@@ -200,6 +200,7 @@ export function createService(node: ServiceOptions): RunningService {
       return status();
     },
     refreshFacts: (clientId) => fetched.refresh(clientId),
+    refreshLocalFacts: () => fetched.refreshLocal(),
     monitoring: monitoring(options, signers),
     clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),

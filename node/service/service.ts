@@ -157,6 +157,8 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   clusterStatus(): Promise<ClusterStatus>;
   /** Call it before showing the problems: see `FetchedFacts.refresh`. */
   refreshFacts(clientId?: ClientId): Promise<void>;
+  /** The same for a scrape: see `FetchedFacts.refreshLocal`. */
+  refreshLocalFacts(): Promise<void>;
   readonly monitoring: Monitoring;
   clusterJobs(): Promise<readonly NodeJobs[]>;
   /** Lists the files that are not safe, for one client or for all. @throws as `list` */

@@ -11,7 +11,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
-import { jobsOfNode } from "../cluster/cluster-jobs.ts";
+import { jobsOfNode, type NodeJobs } from "../cluster/cluster-jobs.ts";
 import type { ServiceOptions } from "../options.ts";
 import { jobNameOf, targetOf } from "./delivery.ts";
 import { postInTime } from "./post-event.ts";
@@ -93,15 +93,27 @@ export function webhookOperations(options: ServiceOptions): WebhookOperations {
   };
 }
 
-export async function listWebhooks(options: ServiceOptions, mayBeStale: boolean): Promise<readonly WebhookStatus[]> {
-  const { replication, clock, region } = options;
-  const { catalog } = replication;
+async function listWebhooks(options: ServiceOptions, mayBeStale: boolean): Promise<readonly WebhookStatus[]> {
+  const { replication } = options;
+  if (replication.raft().leader !== undefined && !mayBeStale) await replication.barrier().catch(asExpectedError);
+  return await describeWebhooks(options, await fetchDeliveryJobs(options));
+}
+
+/** Asks the leader, which sends the events. Without a webhook it calls nobody. */
+export async function fetchDeliveryJobs(options: ServiceOptions): Promise<NodeJobs["jobs"]> {
+  const { replication } = options;
   const { leader } = replication.raft();
-  if (leader !== undefined && !mayBeStale) await replication.barrier().catch(asExpectedError);
-  const webhooks = readWebhooks(catalog);
-  const jobs = leader === undefined || webhooks.length === 0 ? undefined : await jobsOfNode(options, leader);
+  if (leader === undefined || readWebhooks(replication.catalog).length === 0) return undefined;
+  return await jobsOfNode(options, leader);
+}
+
+/** Reads only this node's catalog. `jobs` is a result of `fetchDeliveryJobs`. */
+export async function describeWebhooks(
+  { replication: { catalog }, clock, region }: ServiceOptions,
+  jobs: NodeJobs["jobs"],
+): Promise<readonly WebhookStatus[]> {
   return await Promise.all(
-    webhooks.map(async (webhook): Promise<WebhookStatus> => {
+    readWebhooks(catalog).map(async (webhook): Promise<WebhookStatus> => {
       const { id, name, clientId, limit, pausedFor } = webhook;
       const { count: backlog, dropped, givenUp } = readBacklog(catalog, id);
       const [oldest] = backlog === 0 ? [] : await catalog.range({ ...outboxRange(id), limit: 1 });

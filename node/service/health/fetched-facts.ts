@@ -11,8 +11,9 @@ import { readFolder } from "../../catalog/folders/read-folders.ts";
 import { bucketPoliciesRange, parseBucketPoliciesKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
+import type { NodeJobs } from "../cluster/cluster-jobs.ts";
 import { webhookFigures } from "../events/webhook-metrics.ts";
-import { listWebhooks } from "../events/webhooks.ts";
+import { describeWebhooks, fetchDeliveryJobs } from "../events/webhooks.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Facts } from "./facts.ts";
 
@@ -23,8 +24,15 @@ export class FetchedFacts {
   readonly #options: ServiceOptions;
   #webhooks: Facts["webhooks"] = [];
   readonly #writableBuckets = new Map<ClientId, readonly string[]>();
-  #running: Promise<void> = Promise.resolve();
-  #next: Promise<void> | undefined;
+  #deliveryJobs: NodeJobs["jobs"];
+  readonly #askLeader = shareRuns(async () => {
+    this.#deliveryJobs = await fetchDeliveryJobs(this.#options);
+    await this.#readWebhooks();
+  });
+  readonly #readWebhooks = shareRuns(async () => {
+    this.#webhooks = await describeWebhooks(this.#options, this.#deliveryJobs);
+  });
+  readonly #readPolicies = shareRuns(() => this.#readAllBuckets());
 
   constructor(options: ServiceOptions) {
     this.#options = options;
@@ -40,24 +48,26 @@ export class FetchedFacts {
    */
   async refresh(clientId?: ClientId): Promise<void> {
     if (clientId !== undefined) return this.#readBucketsOf(clientId);
-    // All who arrive during one fetch share the next.
-    this.#next ??= this.#running.catch(asExpectedError).then(() => {
-      this.#next = undefined;
-      this.#running = this.#fetch();
-      return this.#running;
-    });
-    await this.#next;
+    await Promise.all([this.#askLeader(), this.#readPolicies()]);
+  }
+
+  /**
+   * Like `refresh`, but waits for no peer: a frozen leader must not make the scrapes of healthy nodes time out. A
+   * webhook's last error and delivery are those of the leader's last answer.
+   */
+  async refreshLocal(): Promise<void> {
+    this.refreshWhileEventsWait();
+    await Promise.all([this.#readWebhooks(), this.#readPolicies()]);
   }
 
   /** Keeps the start of a webhook's problem true while nobody asks. An idle cluster calls nobody. */
   refreshWhileEventsWait(): void {
     const isBusy =
       webhookFigures(this.#options).some(({ count }) => count > 0) || this.#webhooks.some(({ backlog }) => backlog > 0);
-    if (isBusy) this.refresh().catch(asExpectedError).catch(this.#options.onFatal);
+    if (isBusy) this.#askLeader().catch(asExpectedError).catch(this.#options.onFatal);
   }
 
-  async #fetch(): Promise<void> {
-    this.#webhooks = await listWebhooks(this.#options, true);
+  async #readAllBuckets(): Promise<void> {
     const unseen = new Set(this.#writableBuckets.keys());
     for await (const rows of rangePages(this.#options.replication, bucketPoliciesRange, clientsPerRead))
       for (const clientId of rows.map(({ key }) => parseBucketPoliciesKey(key))) {
@@ -77,4 +87,18 @@ export class FetchedFacts {
     if (writable.length > 0) this.#writableBuckets.set(clientId, writable);
     else this.#writableBuckets.delete(clientId);
   }
+}
+
+/** Runs `work` one at a time. All who call during one run share the next. */
+function shareRuns(work: () => Promise<void>): () => Promise<void> {
+  let running = Promise.resolve();
+  let next: Promise<void> | undefined;
+  return () => {
+    next ??= running.catch(asExpectedError).then(() => {
+      next = undefined;
+      running = work();
+      return running;
+    });
+    return next;
+  };
 }

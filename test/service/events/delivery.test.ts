@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { unlessAborted } from "../../../node/base/flow/abort.ts";
 import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
+import { bucketPoliciesRange } from "../../../node/catalog/tables/keys.ts";
 import { minioRecord } from "../../../node/service/events/minio-record.ts";
 import type { PostEvent } from "../../../node/service/events/post-event.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { testKeys } from "../../support/test-keys.ts";
 
 const url = "http://user:password@hook.invalid/in?secret=1";
@@ -91,6 +94,39 @@ test("a follower lists and exports a failing webhook as a problem, until its eve
   target.statusOf = () => 200;
   await untilBacklog(0);
   assert.equal(await samples(), undefined);
+});
+
+test("a scrape does not wait for a frozen leader, and shows its last answer beside the current backlog", async (t) => {
+  const { cluster, target, put } = await start(t);
+  const { service } = cluster.node(1);
+  target.statusOf = () => 500;
+  await put("a");
+  await cluster.pass(20_000, 1000);
+  t.mock.method(InProcessPeers.prototype, "jobs", () => new Promise(() => undefined));
+  await put("b");
+  void service.refreshFacts();
+  let isDone = false;
+  void service.refreshLocalFacts().then(() => {
+    isDone = true;
+  });
+  await cluster.until(async () => isDone, "the scrape's facts");
+  const [{ backlog, lastError } = assert.fail()] = (await service.clusterStatus()).webhooks;
+  assert.deepEqual([backlog, lastError?.message], [2, "the target responded with status 500"]);
+});
+
+test("watching a backlog reads no bucket policies", async (t) => {
+  const { cluster, target, put } = await start(t);
+  const { service, replication } = cluster.node(1);
+  target.statusOf = () => 500;
+  await put("a");
+  const { mock } = t.mock.method(replication.catalog, "range");
+  const policyReads = () =>
+    mock.calls.filter(({ arguments: [range] }) => isDeepStrictEqual(range, { ...range, ...bucketPoliciesRange }))
+      .length;
+  await cluster.pass(20_000, 1000);
+  assert.equal(policyReads(), 0);
+  await service.refreshFacts();
+  assert.equal(policyReads(), 1);
 });
 
 test("the metrics show an event's age also after a clock was ahead", async (t) => {

@@ -62,7 +62,7 @@ export class ScrapeApi {
     const series = this.#seriesOf(exchange) ?? [];
     const buckets =
       clientId !== undefined && showsBuckets(series) ? await usageOfBuckets(service, clientId) : undefined;
-    await service.refreshFacts();
+    await service.refreshLocalFacts();
     const status = await service.clusterStatus();
     const capacity = service.monitoring.capacity(status);
     const round = isOperator ? (bytes: number) => bytes : roundToStep;

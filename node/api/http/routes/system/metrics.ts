@@ -33,7 +33,7 @@ export function metricsRoute(
     async handle(exchange: Exchange) {
       await queue.acquire(clientAddressOf(exchange.request), exchange.response);
       const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
-      await service?.refreshFacts().catch(asExpectedError);
+      await service?.refreshLocalFacts().catch(asExpectedError);
       const exact = await metrics.metrics();
       const body = (await isOperator(exchange, authenticator))
         ? `${exact}\n${await formatBucketMetrics((service && (await usageOfBuckets(service))) ?? [])}`
