@@ -84,7 +84,7 @@ export interface InProcessMember {
 
 /** Overrides for a deposit; everything else has defaults. */
 export type TestDeposit = FileMetadata &
-  Partial<Omit<DepositRequest, "name" | "body" | "metadata">> & { readonly body?: AsyncIterable<Uint8Array> };
+  Partial<Omit<DepositRequest, "body" | "metadata">> & { readonly body?: AsyncIterable<Uint8Array> };
 
 /** Several nodes in one process, with one client registered. */
 export class InProcessCluster implements TestNetwork {
