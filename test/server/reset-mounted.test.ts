@@ -3,9 +3,11 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type ServerManifest, serverLayout } from "../../node/server/directory/server-directory.ts";
+import { findServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
 import { resetDirectory } from "../../node/server/directory/write-directory.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
+
+const manifestOf = (cluster: string) => JSON.stringify({ cluster, nodeId: "n1", machine: "m1", peerPort: 1 });
 
 test("Reset: on another disk, it deletes the data of removed nodes too, and keeps what is not its own", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "deposito-reset-"));
@@ -13,9 +15,23 @@ test("Reset: on another disk, it deletes the data of removed nodes too, and keep
   const [disk, layout] = [join(folder, "disk"), serverLayout(folder)];
   for (const name of ["data", "removed-n2", "removed-photos"]) mkdirSync(join(disk, name), { recursive: true });
   symlinkSync(disk, layout.state);
-  for (const path of [layout.manifest, layoutOf(join(disk, "removed-n2")).hardState]) writeFileSync(path, "{}");
+  writeFileSync(layout.manifest, manifestOf("store"));
+  writeFileSync(layoutOf(join(disk, "removed-n2")).hardState, "{}");
 
-  await resetDirectory({ layout, manifest: {} as ServerManifest, secrets: {} });
+  await resetDirectory(findServerDirectory(folder) ?? assert.fail());
 
   assert.deepEqual(readdirSync(disk), ["removed-photos"]);
+});
+
+test("Reset: it keeps a node whose disk was mounted while the operator confirmed another", async (t) => {
+  const layout = serverLayout(mkdtempSync(join(tmpdir(), "deposito-reset-")));
+  t.after(() => rmSync(layout.root, { recursive: true }));
+  mkdirSync(layout.data, { recursive: true });
+  writeFileSync(layout.manifest, manifestOf("mistake"));
+  const confirmed = findServerDirectory(layout.root) ?? assert.fail();
+  writeFileSync(layout.manifest, manifestOf("store"));
+
+  await assert.rejects(resetDirectory(confirmed), /now holds node n1 of the cluster store/);
+
+  assert.equal(findServerDirectory(layout.root)?.manifest.cluster, "store");
 });

@@ -96,6 +96,10 @@ async function writePrivateFile(path: string, text: string): Promise<void> {
 
 /** Deletes the node with all its replicas. @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
 export async function resetDirectory({ layout, manifest }: ServerDirectory): Promise<void> {
+  // A disk may have been mounted here while the operator read the question.
+  const { cluster, nodeId } = findServerDirectory(layout.root)?.manifest ?? manifest;
+  if (cluster !== manifest.cluster || nodeId !== manifest.nodeId)
+    throw refusal(`${layout.root} now holds node ${nodeId} of the cluster ${cluster}, so it was not reset`);
   if (isStateElsewhere(layout)) return await emptyState(layout);
   const discarded = `${layout.state}-discarded`;
   const lock = await lockServerDirectory(layout);
