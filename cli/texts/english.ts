@@ -333,7 +333,7 @@ export const english = {
   memberships: {
     voter: "is a voter",
     learner: "is a learner and is catching up",
-    leaving: "will leave once its replicas have moved to other nodes",
+    leaving: "will leave once its replicas have moved to other nodes, or are given up",
     removed: "is removed",
   },
   clientStates: { active: "active", disabled: "disabled" },

@@ -329,7 +329,7 @@ export const portuguese: Texts = {
   memberships: {
     voter: "é votante",
     learner: "é aprendiz e está se sincronizando",
-    leaving: "sairá quando suas réplicas forem movidas para outros nós",
+    leaving: "sairá quando suas réplicas forem movidas para outros nós ou abandonadas",
     removed: "foi removido",
   },
   clientStates: { active: "ativo", disabled: "desativado" },

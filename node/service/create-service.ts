@@ -236,7 +236,7 @@ export function createService(node: ServiceOptions): RunningService {
         fetched.refreshWhileEventsWait();
         status();
       };
-      watchProblems(node.clock, look, closing.signal);
+      void watchProblems(node.clock, look, closing.signal);
       startResealing(options, closing.signal);
     },
     reportLost: (lost) => localReplicas.reportLost(lost),

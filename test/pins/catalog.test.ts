@@ -53,7 +53,7 @@ test("Pins: the file of an unfinished multipart upload", async () => {
     checksum: { algorithm: "crc64nvme", of: "bytes" },
     encryption: { kind: "kms", keyId: "0123456789abcdef" },
   };
-  const record = { blob: { sizeBytes: 0 } };
+  const record = { name: "", contentType: "", blob: { sizeBytes: 0 } };
   let stored = "";
   const service = {
     multipart: { sortsUploads: () => true },

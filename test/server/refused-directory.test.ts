@@ -22,8 +22,9 @@ test("Refused directory: a further try takes no lock, so it never gets in the wa
   await assert.rejects(firstTry, /deposito reset/);
 
   const lock = await lockServerDirectory(serverLayout(server.directory));
-  await assert.rejects(
-    server.start().finally(() => lock.release()),
-    /older copy.*deposito reset/,
-  );
+  try {
+    await assert.rejects(server.start(), /older copy.*deposito reset/);
+  } finally {
+    await lock.release();
+  }
 });

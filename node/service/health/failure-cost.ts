@@ -16,7 +16,7 @@ export interface DomainCost extends FilesAtStake {
   readonly stopsCluster: boolean;
   /** Whether default writes would fail. They do whenever the cluster stops. */
   readonly stopsWrites: boolean;
-  /** Set if no other running node has the encryption key, which stops the cluster. */
+  /** Set if it has the encryption key and no other running node does, so that the cluster would stop. */
   readonly losesKey?: boolean;
   /** Set if writes would go on, but no voter with the encryption key would remain. */
   readonly losesVoterWithKey?: boolean;
@@ -73,13 +73,14 @@ function costsOf(
       const { hasKey, servesReads, acceptsWrites } = forecast({ quorums }, gone);
       const lost = atStake?.get(name) ?? { files: 0, bytes: 0 };
       const harm = harmOfStop({ quorums }, gone, { areReadable: lost.files === 0 });
-      if (harm === undefined) return [];
+      // What is down already can cost its files, but stops nothing more.
+      if (harm === undefined || (gone.length === 0 && lost.files === 0)) return [];
       return {
         name,
         ...lost,
         stopsCluster: !servesReads,
         stopsWrites: !acceptsWrites,
-        ...(!hasKey && { losesKey: true }),
+        ...(!hasKey && forecast({ quorums }).hasKey && { losesKey: true }),
         ...(harm === "voter-with-key" && { losesVoterWithKey: true }),
       };
     })

@@ -1,23 +1,24 @@
 /** Remembers when this node first saw each problem, for those whose start no fact records. */
 
-import { type Clock, repeatEvery } from "../../base/clock.ts";
+import { alignedDelay, type Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
 import type { Finding, HealthProblem } from "./problems/types.ts";
 
 const lookEveryMs = 15_000;
 
 /** Computes the status now and then, so that a problem that nobody asks about still gets its start. */
-export function watchProblems(clock: Clock, status: () => unknown, until: AbortSignal): void {
-  if (until.aborted) return;
-  const stop = repeatEvery(clock, lookEveryMs, () => {
+export async function watchProblems(clock: Clock, status: () => unknown, until: AbortSignal): Promise<void> {
+  for (;;) {
+    await sleep(clock, alignedDelay(clock, lookEveryMs), until);
+    if (until.aborted) return;
     try {
       status();
     } catch (error) {
       // The catalog is closed while another one is being installed.
       if (!(error instanceof DepositoError)) throw error;
     }
-  });
-  until.addEventListener("abort", stop, { once: true });
+  }
 }
 
 export class ProblemTracker {

@@ -108,3 +108,11 @@ test("Advice: a voter is replaced, not just removed, and only if it is away and 
   assert.deepEqual(stepsOf({ ...away, failureCost: { ...away.failureCost, disks } }), ["start-nodes"]);
   assert.deepEqual(stepsOf({ ...away, quorums: { ...away.quorums, configuration } }), ["start-nodes", "remove-nodes"]);
 });
+
+test("Failure cost: a node that is down already is not said to stop anything", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  cluster.takeDown(2);
+  cluster.freeBytes.set(cluster.node(1).id, 0);
+  const { disks } = (await cluster.node(0).service.clusterStatus()).failureCost;
+  assert.deepEqual(disks.map(({ name }) => name).sort(), [cluster.node(0).id, cluster.node(1).id]);
+});

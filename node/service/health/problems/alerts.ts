@@ -35,7 +35,7 @@ function reportedBy({ member, status }: NodeFacts): readonly Found[] {
 }
 
 const step = (code: string, values: Values = {}): Step => ({ code, values, reversible: true });
-const merge: Step = { ...step("merge-stores"), command: "deposito sync -e http://HOST:9001 / ./other-store" };
+const merge: Step = { ...step("merge-stores"), command: "deposito sync -e http://HOST:9001 / ./from-HOST" };
 const restore: Step = { code: "restore-cluster", values: {}, reversible: false };
 
 function problemOf(alert: NodeAlert, reporter: NodeFacts["member"]): Found {

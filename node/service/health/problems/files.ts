@@ -4,6 +4,7 @@ import { storingMembers } from "../../../catalog/placement/members.ts";
 import { reachabilityOfRemote } from "../../../maintenance/health/file-state.ts";
 import { isReadOnly } from "../../../maintenance/health/remote-state.ts";
 import type { Facts } from "../facts.ts";
+import { isMajorityUp } from "../forecast.ts";
 import { keyNames, stepsToReturn } from "./keys.ts";
 import { startableNodes } from "./nodes.ts";
 import { type Finding, problemSource, type Severity, type Step } from "./types.ts";
@@ -30,7 +31,7 @@ export const fileProblems = problemSource(codes, (facts) => {
   const { short, colocated, atRisk, unreadable, lost, isExact } = facts.risk;
   const { keyAway, keyGone, uploadFiles } = facts.unreadable;
   const returns = stepsToReturnHolders(facts);
-  const repairs = [...(returns.length > 0 ? returns : [repairStep(facts)]), listFiles];
+  const repairs = [...(returns.length > 0 || !isMajorityUp(facts) ? returns : [repairStep(facts)]), listFiles];
   return [
     ...counted("files-lost", "critical", lost - keyGone, [listFiles, restoreFiles]),
     ...withoutKey(facts),
