@@ -277,6 +277,13 @@ export interface BlobStore {
   collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<CollectResult>;
   /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void;
+  /** An estimate of the space that `reclaimSpace` can free. */
+  reclaimableBytes(): number;
+  /**
+   * Compacts every segment that holds a blob removed before this call, including the open segment. Resolves to false if
+   * one may remain: the blobs are not counted yet, a segment cannot be read or copied, or the store is closing.
+   */
+  eraseRemoved(): Promise<boolean>;
   /**
    * Whether `usage` already includes the blobs that existed at startup. Counting a million blobs takes a few minutes.
    */

@@ -308,6 +308,14 @@ export class BlobStoreOnDisk implements BlobStore {
     });
   }
 
+  reclaimableBytes(): number {
+    return this.#parts.segments.reclaimableBytes();
+  }
+
+  eraseRemoved(): Promise<boolean> {
+    return this.#parts.segments.eraseRemoved();
+  }
+
   reclaimSpace(freeBytes: number): void {
     if (!this.#isClosed) this.#parts.segments.reclaimSpace(freeBytes);
   }

@@ -429,6 +429,8 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
       return store.lastWriteSequence;
     },
     collect: (blobIds, upTo) => store.collect(blobIds, upTo),
+    reclaimableBytes: () => store.reclaimableBytes(),
+    eraseRemoved: () => store.eraseRemoved(),
     reclaimSpace: (freeBytes) => store.reclaimSpace(freeBytes),
     get isCounted() {
       return store.isCounted;

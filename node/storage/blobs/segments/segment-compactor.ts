@@ -5,7 +5,7 @@
 
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
-import type { Throttle } from "../../../base/flow/background-throttle.ts";
+import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Job, Jobs } from "../../../base/flow/job.ts";
 import type { BlobId } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
@@ -15,8 +15,8 @@ import type { BlobMetrics } from "../blob-metrics.ts";
 import type { AppendBatch } from "./append-batch.ts";
 import type { SegmentAppender } from "./segment-appender.ts";
 import { isUnreadable, type SegmentFiles } from "./segment-files.ts";
-import { scanSegment } from "./segment-footer.ts";
-import { blobRecordBytes, recordLocation } from "./segment-format.ts";
+import { scanSegment, sealedBytes } from "./segment-footer.ts";
+import { blobRecordBytes, firstRecordAt, recordLocation } from "./segment-format.ts";
 import type { SegmentIndex, SegmentRow } from "./segment-index.ts";
 import { reconcileSegment } from "./segment-reconciliation.ts";
 import type { SegmentTuning } from "./segment-tuning.ts";
@@ -55,7 +55,7 @@ interface LiveRecord extends ReadRecord {
 const tinyShare = 1 / 4;
 const tinySegments = 8;
 /** When disk space is low, a segment is compacted if at least this share of it is dead. */
-const minGain = 1 / 8;
+const minGain = 1 / 32;
 /** The current segment is sealed early only if it has at least this size, and at least `preallocateBytes`. */
 const minSealBytes = 16 << 10;
 /** Limits how long compaction can delay other writes. */
@@ -66,6 +66,7 @@ const blobsPerBatch = 128;
  *
  *   less than half of it is live ──────► (the current segment is sealed first)
  *   more is live, but space is low ────► sparsest first, until enough space is free
+ *   any record is dead, on request ────► all of them (`eraseRemoved`)
  *      │
  *      └─► reconcile with the index ──► append live records to the current segment ──► unlink
  *             └ if records were missing from the index, keep the segment until they are checked against the catalog
@@ -85,6 +86,12 @@ export class SegmentCompactor {
   /** Segments whose check or compaction failed and will be retried. */
   readonly #deferred = new Set<number>();
   readonly #tiny = new Set<number>();
+  /** Segments whose live records did not fit on the disk at the last attempt. */
+  readonly #tooLarge = new Set<number>();
+  /** The file sizes of the sealed segments that have been checked. */
+  readonly #sizes = new Map<number, number>();
+  /** The callers of `eraseRemoved` that wait for the next pass. */
+  readonly #erasures: ((isErased: boolean) => void)[] = [];
   readonly #job: Job;
   /** The free disk space that `reclaimSpace` requested; 0 if there is no request. */
   #targetFreeBytes = 0;
@@ -113,6 +120,22 @@ export class SegmentCompactor {
     this.#start();
   }
 
+  /** The space that `reclaimSpace` can free. It includes the space that a compaction in flight has taken for copies. */
+  reclaimableBytes(): number {
+    return this.#options.files.numbers
+      .filter((segment) => !this.#deferred.has(segment) && !this.#tooLarge.has(segment))
+      .reduce((sum, segment) => sum + this.#gainBytes(segment), 0);
+  }
+
+  /** See `BlobStore.eraseRemoved`. */
+  eraseRemoved(): Promise<boolean> {
+    if (this.#isStopped || !this.#options.usage.isCounted) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      this.#erasures.push(resolve);
+      this.#start();
+    });
+  }
+
   #start(): void {
     if (this.#options.usage.isCounted) this.#job.wake();
   }
@@ -121,6 +144,7 @@ export class SegmentCompactor {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#job.close();
+    for (const resolve of this.#erasures.splice(0)) resolve(false);
   }
 
   get #isStopped(): boolean {
@@ -128,6 +152,43 @@ export class SegmentCompactor {
   }
 
   async #run(): Promise<undefined> {
+    const erasures = this.#erasures.splice(0);
+    let isErased = false;
+    try {
+      await this.#compactDue();
+      if (erasures.length === 0) return;
+      await this.#try(undefined, async () => {
+        isErased = await this.#eraseRemoved();
+      });
+    } finally {
+      for (const resolve of erasures) resolve(isErased);
+    }
+  }
+
+  async #eraseRemoved(): Promise<boolean> {
+    const { files, appender, usage } = this.#options;
+    if (appender.currentBytes > firstRecordAt + usage.liveIn(appender.current).recordBytes) await appender.seal();
+    const remaining = new Set(files.numbers.filter((segment) => segment < appender.current));
+    for (const segment of remaining) {
+      const mayContinue = await this.#try(segment, async () => {
+        const hasDead = await this.#hasDeadRecords(segment);
+        if (hasDead) await this.#compact(segment);
+        if (!hasDead || !files.has(segment)) remaining.delete(segment);
+      });
+      if (!mayContinue) return false;
+    }
+    return remaining.size === 0;
+  }
+
+  async #hasDeadRecords(segment: number): Promise<boolean> {
+    const { files, usage, throttle } = this.#options;
+    let count = 0;
+    for await (const events of throttlePages(throttle, this.#stopping.signal, scanSegment(files, segment)))
+      count += events.length;
+    return count === 0 || count !== usage.liveIn(segment).count;
+  }
+
+  async #compactDue(): Promise<void> {
     const { appender } = this.#options;
     if (this.#needsReconciling && !(await this.#try(undefined, () => this.#reconcileIndex()))) return;
     for (const segment of this.#options.index.compacting.all)
@@ -162,7 +223,7 @@ export class SegmentCompactor {
     const { disk, folder, appender } = this.#options;
     const isEnough = async () => (await disk.space(folder)).freeBytes >= targetFreeBytes;
     if (await isEnough()) return;
-    if (this.#isCurrentSparse(minGain)) await appender.seal();
+    if (this.#gainBytes(appender.current) > 0) await this.#try(appender.current, () => appender.seal());
     for (const segment of await this.#sparsestSegments()) {
       if ((await isEnough()) || !(await this.#try(segment, () => this.#compact(segment)))) return;
     }
@@ -170,16 +231,34 @@ export class SegmentCompactor {
 
   /** Returns the sealed segments that are worth compacting when space is low, sparsest first. */
   async #sparsestSegments(): Promise<readonly number[]> {
-    const { files, usage, tuning, appender } = this.#options;
-    const found: { readonly segment: number; readonly share: number }[] = [];
-    for (const segment of files.numbers) {
-      const { recordBytes } = usage.liveIn(segment);
-      // Most segments are full, so skip them without reading their file size.
-      if (segment >= appender.current || recordBytes > (1 - minGain) * tuning.segmentBytes) continue;
-      const share = recordBytes / ((await files.sizeOf(segment)) ?? recordBytes);
-      if (share <= 1 - minGain) found.push({ segment, share });
+    const { files, usage, appender } = this.#options;
+    const sealed = files.numbers.filter((segment) => segment < appender.current);
+    for (const segment of sealed)
+      if (!this.#sizes.has(segment)) await this.#try(segment, async () => void (await this.#measure(segment)));
+    const cost = (segment: number) => usage.liveIn(segment).recordBytes / this.#gainBytes(segment);
+    return sealed.filter((segment) => this.#gainBytes(segment) > 0).toSorted((one, other) => cost(one) - cost(other));
+  }
+
+  /** What compacting the segment frees, or 0 if that is not worthwhile even when space is low. */
+  #gainBytes(segment: number): number {
+    const { appender, usage, tuning, index } = this.#options;
+    const live = usage.liveIn(segment);
+    if (segment >= appender.current) {
+      const deadBytes = appender.currentBytes - firstRecordAt - live.recordBytes;
+      return segment === appender.current && this.#isCurrentSparse(minGain) ? Math.max(0, deadBytes) : 0;
     }
-    return found.toSorted((one, other) => one.share - other.share).map(({ segment }) => segment);
+    // Until a segment is measured, a guess that is too high only delays an eviction.
+    const sizeBytes = this.#sizes.get(segment) ?? tuning.segmentBytes;
+    const deadBytes = Math.max(0, sizeBytes - sealedBytes(live));
+    return deadBytes >= minGain * sizeBytes || index.compacting.all.has(segment) ? deadBytes : 0;
+  }
+
+  async #measure(segment: number): Promise<number | undefined> {
+    const { files } = this.#options;
+    if (!files.has(segment)) return undefined;
+    const sizeBytes = await files.sizeOf(segment);
+    this.#sizes.set(segment, sizeBytes ?? 0);
+    return sizeBytes;
   }
 
   /** Whether more than `share` of the bytes written to the current segment are dead. */
@@ -225,8 +304,8 @@ export class SegmentCompactor {
   }
 
   async #compactIfSparse(segment: number): Promise<void> {
-    const { files, usage, tuning } = this.#options;
-    const sizeBytes = files.has(segment) ? await files.sizeOf(segment) : undefined;
+    const { usage, tuning } = this.#options;
+    const sizeBytes = await this.#measure(segment);
     if (sizeBytes === undefined) return;
     const live = usage.liveIn(segment);
     if (2 * live.recordBytes < sizeBytes) return await this.#compact(segment);
@@ -240,7 +319,8 @@ export class SegmentCompactor {
     this.#tiny.delete(segment);
     if (!files.has(segment)) return await index.compacting.delete(segment);
     const { recordBytes } = usage.liveIn(segment);
-    if (recordBytes > 0 && !(await this.#hasSpaceFor(recordBytes))) return;
+    if (recordBytes > 0 && !(await this.#hasSpaceFor(recordBytes))) return void this.#tooLarge.add(segment);
+    this.#tooLarge.delete(segment);
     const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(
       this.#options,
       segment,
@@ -404,6 +484,7 @@ export class SegmentCompactor {
     // Flush first, or after a crash the rows in LevelDB would still point to the deleted segment.
     await index.flush();
     await files.remove(segment);
+    this.#sizes.delete(segment);
     usage.forget(segment);
   }
 

@@ -34,6 +34,11 @@ const sizeAt = 64;
 
 type ReadBytes = (offset: number, length: number) => Promise<Buffer | undefined>;
 
+/** The size of a sealed segment that holds just these records. */
+export function sealedBytes({ count, recordBytes }: { readonly count: number; readonly recordBytes: number }): number {
+  return firstRecordAt + recordBytes + aligned(headBytes + entryBytes * count) + trailerBytes;
+}
+
 /** Accumulates the footer entries of one segment. */
 export class SegmentFooter {
   #bytes = Buffer.allocUnsafe(headBytes + 64 * entryBytes);

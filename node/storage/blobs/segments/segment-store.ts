@@ -290,6 +290,14 @@ export class SegmentStore {
     this.#compactor.reclaimSpace(freeBytes);
   }
 
+  reclaimableBytes(): number {
+    return this.#compactor.reclaimableBytes();
+  }
+
+  eraseRemoved(): Promise<boolean> {
+    return this.#compactor.eraseRemoved();
+  }
+
   usage(): { readonly files: number; readonly bytes: number } {
     return this.#usage.total();
   }

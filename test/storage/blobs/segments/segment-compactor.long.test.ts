@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Throttle } from "../../../../node/base/flow/background-throttle.ts";
@@ -223,6 +224,8 @@ test("Segments: a full disk prevents copying blobs, but segments without live bl
   await store.remove(blobs.slice(1).map(({ info }) => info.blobId));
   await until(async () => (await segmentBytes(harness)) < before / 2);
   assert.ok((await systemDisk.names(join(harness.dataDir, "segments"))).includes("00000001"));
+  assert.equal(await store.eraseRemoved(), false);
+  assert.equal(store.reclaimableBytes(), 0, "eviction must not wait for space that cannot be reclaimed");
   await harness.close();
 });
 
@@ -245,6 +248,29 @@ test("Segments: when space is low, mostly live segments are compacted too, and n
   };
   await check(store);
   await check(await harness.reopen());
+  await harness.close();
+});
+
+test("Segments: erasing leaves no byte of a removed blob, in a sealed segment or in the open one", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const removed = [...blobs.splice(0, 1), ...blobs.splice(-1)];
+  await store.remove(removed.map(({ info }) => info.blobId));
+  const countOnDisk = async () => {
+    const folder = join(harness.dataDir, "segments");
+    const names = (await systemDisk.names(folder)).filter((name) => name !== "mounted");
+    const files = await Promise.all(names.map((name) => readFile(join(folder, name))));
+    return removed.filter(({ bytes }) => files.some((file) => file.includes(bytes))).length;
+  };
+  assert.equal(await countOnDisk(), 2);
+  assert.ok(store.reclaimableBytes() >= sizeBytes);
+  assert.equal(await store.eraseRemoved(), true);
+  assert.equal(await countOnDisk(), 0);
+  assert.equal(store.reclaimableBytes(), 0);
+  for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
   await harness.close();
 });
 
