@@ -33,6 +33,7 @@ import { OperatorKey } from "./encryption/operator-key.ts";
 import { secretKeysOf } from "./encryption/secret-keys.ts";
 import { ClientTraffic } from "./maintenance/client-traffic.ts";
 import { BlobHolder } from "./maintenance/disk/blob-holder.ts";
+import { reclaimTargetBytes } from "./maintenance/disk/capacity.ts";
 import { FreeSpaceMonitor } from "./maintenance/disk/free-space-monitor.ts";
 import { InvitationKeys } from "./peers/invitations/token.ts";
 import type { PeerClient } from "./peers/types.ts";
@@ -79,11 +80,6 @@ const drainRequestsMs = 10_000;
 /** Counted from the stop request. A service manager kills a process that takes more than 30 seconds to exit. */
 const shutdownTimeoutMs = 25_000;
 const maxSmallBatchBytes = 8 << 20;
-/**
- * When free space falls below this multiple of `minFreeBytes`, the node works harder to reclaim the space of deleted
- * blobs.
- */
-const lowSpaceFactor = 1.5;
 
 /** Errors that stop the node but are not bugs. Their messages tell the operator what to do. */
 const cleanExitCodes = ["catalog-damaged", "not-a-member", "data-directory-foreign"] as const;
@@ -357,13 +353,13 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     await blobs.close();
     await counts.save();
   });
-  const lowSpaceBytes = lowSpaceFactor * minFreeBytes;
   const layout = layoutOf(path);
   const ballast = await Ballast.open({ layout, disk, random, logger, minFreeBytes });
   resources.defer(() => ballast.close());
   const onMeasured = (bytes: number) => {
     void ballast.adjust();
-    if (bytes < lowSpaceBytes) blobs.reclaimSpace(lowSpaceBytes);
+    const targetBytes = reclaimTargetBytes({ freeBytes: bytes, usedBytes: usedBytes() }, config.limits);
+    if (bytes < targetBytes) blobs.reclaimSpace(targetBytes);
   };
   const folders = { data: path, blobs: layout.blobs, segments: layout.segments };
   const usedBytes = () => blobs.usage().bytes;
@@ -375,6 +371,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     metrics,
     minFreeBytes,
     usedBytes,
+    reclaimable: { folder: "segments", bytes: () => blobs.reclaimableBytes() },
     onMeasured,
   });
   resources.defer(() => space.close());
@@ -400,8 +397,9 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
   const copied = await findCopiedDirectory(storeOptions);
+  const reclaimableBytes = () => space.reclaimableBytes();
   const totalBytes = () => space.totalBytes();
-  return { blobs, holder, freeBytes, totalBytes, scrubFile, setAside, counts, uploadFiles, copied };
+  return { blobs, holder, freeBytes, reclaimableBytes, totalBytes, scrubFile, setAside, counts, uploadFiles, copied };
 }
 
 async function openApis(

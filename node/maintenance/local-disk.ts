@@ -18,6 +18,8 @@ export interface LocalDisk extends LocalHolder {
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
   lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined;
   collect(blobIds: readonly BlobId[], upTo: WriteSequence): Promise<CollectResult>;
+  /** See `SpaceBudget.freeBytes`. */
+  freeBytes(): number;
   /** Reserves space for bytes that are not a blob yet. @throws {DepositoError} `not-enough-space` */
   reserve(bytes: number): Reservation;
 }

@@ -6,7 +6,13 @@ import type { NodeStatus } from "../peers/streams/node-status.ts";
 
 export type FeatureReport = Pick<
   NodeStatus,
-  "certificateRenewByMs" | "certificateFailure" | "auditLoss" | "providerFailure" | "failingJobs"
+  | "certificateRenewByMs"
+  | "certificateFailure"
+  | "auditLoss"
+  | "providerFailure"
+  | "failingJobs"
+  | "waitingForSpace"
+  | "evictionCausedAt"
 >;
 
 interface Sources {
@@ -19,11 +25,14 @@ interface Sources {
 /** Omits what is undefined, because the status is sent every second. */
 export function featureReport({ certificate, audit, identity, jobs }: Sources): FeatureReport {
   const failingJobs = jobs.failing();
+  const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
     ...(certificate && { certificateRenewByMs: certificate.renewByMs }),
     ...(certificate?.failure !== undefined && { certificateFailure: certificate.failure }),
     ...(audit?.loss && { auditLoss: audit.loss }),
     ...(identity?.failure && { providerFailure: identity.failure }),
     ...(failingJobs.length > 0 && { failingJobs }),
+    ...(waitingForSpace.length > 0 && { waitingForSpace }),
+    ...(evictionCausedAt > 0 && { evictionCausedAt }),
   };
 }

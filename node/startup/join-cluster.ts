@@ -292,6 +292,7 @@ function buildLocalStatus(
     setAside: disk.setAside.tally,
     ...(rulesResumeAtMs > environment.clock.wallMs() && { rulesResumeAtMs }),
     freeBytes,
+    reclaimableBytes: disk.reclaimableBytes(),
     totalBytes: disk.totalBytes(),
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,
     checkpoint: replicated.checkpoints.latest,

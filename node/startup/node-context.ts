@@ -165,6 +165,7 @@ export interface LocalDisk {
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
+  readonly reclaimableBytes: () => number;
   readonly totalBytes: () => number;
   readonly scrubFile: ScanProgressStore;
   readonly setAside: SetAside;

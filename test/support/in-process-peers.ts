@@ -212,6 +212,7 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       return holder.discard(blobIds);
     },
     blobIds: (after) => holder.blobIds(after),
+    freeBytes: () => holder.freeBytes(),
     blobCount: () => holder.blobCount(),
     missingIds: () => holder.missingIds(),
     get lastWriteSequence() {

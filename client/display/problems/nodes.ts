@@ -27,11 +27,16 @@ const en = {
     "disk-full": ({ node, reserveBytes }: Node & Figures<"reserveBytes">) =>
       `The disk of ${node} is full: no more files are stored there. A node keeps ${sizeText(reserveBytes, "en")} free (limits.minFreeBytes).`,
     "disk-nearly-full": ({ node }: Node) => `The disk of ${node} is nearly full.`,
+    "waiting-for-space": ({ node, jobs }: Node & { readonly jobs: readonly string[] }) =>
+      `Jobs of ${node} wait for disk space, so that the trash is not evicted: ${jobs.join(", ")}.`,
+    "repair-evicts-trash": ({ node }: Node) =>
+      `The repair of current files nearly filled the disk of ${node}, which evicts the oldest versions from the trash.`,
     "scrub-too-slow": ({ nodes, hours }: Nodes & Figures<"hours">) =>
       `The scrub of ${nodes.join(", ")} cannot keep its schedule of two rounds in ${hours} hours.`,
   },
   steps: {
     "start-nodes": ({ nodes }: Nodes) => `Start ${nodes.join(", ")}, or repair the network connection.`,
+    "add-space": () => "Free up space on the fullest disks, or add a node.",
     "free-space": ({ nodes }: Nodes) => `Free up space on ${nodes.join(", ")}.`,
     "start-and-free-space": ({ nodes, full }: Nodes & { readonly full: readonly string[] }) =>
       `Free up space on ${full.join(", ")}, and start ${nodes.join(", ")}.`,
@@ -68,11 +73,16 @@ const pt: typeof en = {
     "disk-full": ({ node, reserveBytes }) =>
       `O disco de ${node} está cheio: ele não recebe mais arquivos. Um nó mantém ${sizeText(reserveBytes, "pt")} livres (limits.minFreeBytes).`,
     "disk-nearly-full": ({ node }) => `O disco de ${node} está quase cheio.`,
+    "waiting-for-space": ({ node, jobs }) =>
+      `Tarefas de ${node} esperam por espaço em disco, para preservar a lixeira: ${jobs.join(", ")}.`,
+    "repair-evicts-trash": ({ node }) =>
+      `O reparo de arquivos atuais quase encheu o disco de ${node}, o que remove as versões mais antigas da lixeira.`,
     "scrub-too-slow": ({ nodes, hours }) =>
       `A verificação de ${nodes.join(", ")} não consegue fazer duas rodadas em ${hours} horas.`,
   },
   steps: {
     "start-nodes": ({ nodes }) => `Inicie ${nodes.join(", ")}, ou conserte a conexão de rede.`,
+    "add-space": () => "Libere espaço nos discos mais cheios, ou adicione um nó.",
     "free-space": ({ nodes }) => `Libere espaço em ${nodes.join(", ")}.`,
     "start-and-free-space": ({ nodes, full }) => `Libere espaço em ${full.join(", ")}, e inicie ${nodes.join(", ")}.`,
     "cancel-drain": ({ nodes }) => `Pare de esvaziar ${nodes.join(", ")}.`,

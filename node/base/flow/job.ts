@@ -56,6 +56,10 @@ export interface JobDefinition {
   /** By default, a failed step is retried every second. */
   readonly backoff?: (error: DepositoError) => Backoff;
   readonly details?: () => JobDetails;
+  /** Whether the job holds back work that would cause an eviction. */
+  readonly waitsForSpace?: () => boolean;
+  /** When the job last took space that eviction must free, on the wall clock; 0 if never. */
+  readonly evictionCausedAt?: () => number;
   /** Closes the job when it aborts. */
   readonly until?: AbortSignal;
 }
@@ -83,6 +87,14 @@ export class Jobs {
 
   list(): readonly JobStatus[] {
     return [...this.#open].map((job) => job.status());
+  }
+
+  spaceReport(): { readonly waitingForSpace: readonly string[]; readonly evictionCausedAt: number } {
+    const all = [...this.#open].map((job) => job.definition);
+    return {
+      waitingForSpace: all.filter((job) => job.waitsForSpace?.()).map(({ name }) => name),
+      evictionCausedAt: Math.max(0, ...all.map((job) => job.evictionCausedAt?.() ?? 0)),
+    };
   }
 
   failing(): readonly FailingJob[] {
@@ -115,6 +127,10 @@ export class Job {
   /** Resolves when the step in flight has ended. */
   get stepEnded(): Promise<void> {
     return this.#stepEnded;
+  }
+
+  get definition(): JobDefinition {
+    return this.#definition;
   }
 
   get failing(): FailingJob | undefined {
@@ -160,9 +176,10 @@ export class Job {
   }
 
   status(): JobStatus {
-    const { name, remote, details } = this.#definition;
+    const { name, remote, details, waitsForSpace } = this.#definition;
     const { state: between = "idle", ...known } = details?.() ?? {};
     const state = this.#state === "idle" ? between : this.#state;
+    if (waitsForSpace?.() === true) known.task = "waiting for space";
     return { name, remote, state, ...known, failures: this.#failures, lastError: this.#lastError };
   }
 

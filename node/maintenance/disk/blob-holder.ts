@@ -195,6 +195,10 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.collect(blobIds, upTo);
   }
 
+  freeBytes(): number {
+    return this.#budget.freeBytes();
+  }
+
   reserve(bytes: number): Reservation {
     return this.#budget.reserve(bytes);
   }

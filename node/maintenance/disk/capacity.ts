@@ -37,6 +37,32 @@ export function headroomBytes({ freeBytes, usedBytes }: DiskSpace): number {
   return Math.ceil((usedBytes + freeBytes) * 0.06);
 }
 
+/**
+ * Whether background work may write `sizeBytes` more without causing an eviction. Only the repair of a current file
+ * goes ahead without room. Compaction does not ask either, because eviction counts its copies as free space.
+ */
+export function hasRoomForOptionalWork(
+  disk: DiskSpace,
+  sizeBytes: number,
+  limits: Pick<Limits, "minFreeBytes">,
+): boolean {
+  return fitsInto(usableBytesOf(disk.freeBytes, limits) - headroomBytes(disk), sizeBytes);
+}
+
+/** Below this much free space, a node compacts even mostly live segments. It is enough for optional work to go on. */
+export function reclaimTargetBytes(disk: DiskSpace, { minFreeBytes }: Pick<Limits, "minFreeBytes">): number {
+  return minFreeBytes + Math.max(minFreeBytes / 2, 1.5 * headroomBytes(disk));
+}
+
+/** How many bytes eviction must free: the deficit that remains when the node has reclaimed its dead space. */
+export function bytesToEvict(
+  { freeBytes, usedBytes }: DiskSpace,
+  reclaimableBytes: number,
+  limits: Pick<Limits, "minFreeBytes">,
+): number {
+  return spaceDeficit({ freeBytes: freeBytes + reclaimableBytes, usedBytes }, limits);
+}
+
 /** Whether the disk is nearly full and needs an operator's attention. */
 export function isLowOnSpace(disk: DiskSpace, limits: Pick<Limits, "minFreeBytes">): boolean {
   return spaceDeficit(disk, limits) > 0;

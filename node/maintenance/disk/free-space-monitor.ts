@@ -19,6 +19,8 @@ export interface FreeSpaceMonitorOptions {
   readonly minFreeBytes: number;
   /** Bytes used by this node's replicas. */
   readonly usedBytes: () => number;
+  /** The space that compaction can free in one of the `folders`. */
+  readonly reclaimable?: { readonly folder: string; readonly bytes: () => number };
   /** Called after each measurement except the first. */
   readonly onMeasured: (freeBytes: number) => void;
 }
@@ -30,6 +32,7 @@ interface Volume {
   readonly freeBytes: number;
   readonly totalBytes: number;
   readonly reservedBytes?: number;
+  readonly reclaimableBytes: number;
 }
 
 const refreshMs = 1000;
@@ -77,6 +80,11 @@ export class FreeSpaceMonitor {
   /** Bytes available to an unprivileged process on the file system with the least free space, as last measured. */
   bytes(): number {
     return Math.min(...this.#volumes.map(({ freeBytes }) => freeBytes));
+  }
+
+  /** How much `bytes` would rise through compaction, as of the same measurement. */
+  reclaimableBytes(): number {
+    return Math.min(...this.#volumes.map((volume) => volume.freeBytes + volume.reclaimableBytes)) - this.bytes();
   }
 
   /** The used and the available bytes of that file system together, on which `df` bases its percentage too. */
@@ -134,13 +142,15 @@ export class FreeSpaceMonitor {
   }
 }
 
-function measureVolumes({
-  folders,
-  disk,
-}: Pick<FreeSpaceMonitorOptions, "folders" | "disk">): Promise<readonly Volume[]> {
-  return Promise.all(
+async function measureVolumes({ folders, disk, reclaimable }: FreeSpaceMonitorOptions): Promise<readonly Volume[]> {
+  const bytesBefore = reclaimable?.bytes() ?? 0;
+  const volumes = await Promise.all(
     Object.entries(folders).map(async ([folder, path]) => {
       return { folder, path, ...(await disk.space(path)) };
     }),
   );
+  // A segment that is deleted during the measurement must count as free or as reclaimable.
+  const bytes = Math.max(bytesBefore, reclaimable?.bytes() ?? 0);
+  const device = volumes.find(({ folder }) => folder === reclaimable?.folder)?.device;
+  return volumes.map((volume) => ({ ...volume, reclaimableBytes: volume.device === device ? bytes : 0 }));
 }

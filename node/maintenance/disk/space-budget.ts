@@ -68,6 +68,11 @@ export class SpaceBudget {
     };
   }
 
+  /** The free space that remains when the writes in flight have ended. */
+  freeBytes(): number {
+    return this.#usableBytes() + this.#options.minFreeBytes - this.#reservedBytes;
+  }
+
   #usableBytes(): number {
     const freeBytes = this.#options.freeBytes();
     if (freeBytes !== this.#measuredBytes) {

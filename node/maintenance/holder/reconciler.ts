@@ -24,6 +24,7 @@ import { countPresent } from "../../catalog/placement/holders.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
+import { diskFills } from "../leader/disk-fills.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { existsOnDisk } from "../replica-check.ts";
 import { rankCandidates } from "../replica-ranking.ts";
@@ -31,6 +32,7 @@ import { LostFileSearch } from "./lost-file-search.ts";
 import { LostReplicaReporter } from "./lost-replica-reporter.ts";
 import { createLossMetrics, createPullMetrics, type LossMetrics } from "./metrics.ts";
 import { PendingDeletions } from "./pending-deletions.ts";
+import { PullAdmission } from "./pull-admission.ts";
 import type { PullPriority } from "./pull-priority-queue.ts";
 import { maxPullWeight, PullRateLimiter, PullScheduler } from "./pull-scheduler.ts";
 import { PullSources } from "./pull-sources.ts";
@@ -68,6 +70,7 @@ export class Reconciler {
   readonly #pulls: PullScheduler<BlobId>;
   readonly #remotePulls: RemotePulls;
   readonly #rates: PullRateLimiter;
+  readonly #admission: PullAdmission;
   readonly #sources: PullSources;
   readonly #metrics: ReturnType<typeof createPullMetrics>;
   readonly #losses: LossMetrics;
@@ -84,6 +87,7 @@ export class Reconciler {
     const { clients, clock, metrics, onFatal, repair } = options;
     this.#options = options;
     this.#reports = new ReplicaReporter(options);
+    this.#admission = new PullAdmission(options);
     this.#sources = new PullSources(options);
     this.#rates = new PullRateLimiter(clock, repair.maxMiBPerSecond);
     this.#pulls = new PullScheduler({
@@ -98,6 +102,7 @@ export class Reconciler {
     });
     this.#remotePulls = new RemotePulls(options, {
       rates: this.#rates,
+      admission: this.#admission,
       noteError: (error) => this.#scan.notePullError(error),
       wanted: (blobId) => this.#wantedFromRemote(blobId),
       reportMade: (blobId, writeSequence) => this.#reportPulledFromRemote(blobId, writeSequence),
@@ -112,7 +117,12 @@ export class Reconciler {
     });
     this.#search = new LostFileSearch(options);
     this.#scan = new TaskScanner(
-      { ...options, throttle: clients.urgentThrottle, isPulling: () => this.#pulls.isBusy || this.#remotePulls.isBusy },
+      {
+        ...options,
+        throttle: clients.urgentThrottle,
+        admission: this.#admission,
+        isPulling: () => this.#pulls.isBusy || this.#remotePulls.isBusy,
+      },
       (row, isSearch) => (!isSearch && this.#skipIfNoNodeHasIt(row)) || this.#enqueue(row),
       this.#search,
     );
@@ -228,14 +238,13 @@ export class Reconciler {
   async #pullReplica(blobId: BlobId, priority: PullPriority, onTransferred: () => void): Promise<void> {
     const record = this.#recordOf(blobId);
     if (record === undefined) return;
-    const { holder } = this.#options;
     const failures = this.#failures.get(blobId) ?? 0;
     let receivedBytes = 0;
     const onBytes = (bytes: number) => {
       receivedBytes += bytes;
     };
     try {
-      const pullFrom = (source: NodeId) => holder.pull(source, record.blob, onBytes);
+      const pullFrom = (source: NodeId) => this.#pullFrom(source, record, onBytes);
       const hasLiveSource = this.#search.hasLiveSource(record);
       if (!hasLiveSource) this.#search.noteReachableNodes();
       const writeSequence = hasLiveSource
@@ -260,16 +269,27 @@ export class Reconciler {
     }
   }
 
-  async #reportMade(
-    { blob, holders }: FileRecord,
-    priority: PullPriority,
-    writeSequence: WriteSequence,
-  ): Promise<void> {
+  async #pullFrom(source: NodeId, record: FileRecord, onBytes: (bytes: number) => void): Promise<WriteSequence> {
+    const { self, holder } = this.#options;
+    // A copy that is already on this disk needs no room.
+    if (source === self) return await holder.pull(source, record.blob, onBytes);
+    using admitted = await this.#admission.admit(record);
+    if (admitted === undefined)
+      throw new DepositoError(
+        "not-enough-space",
+        "a replica waits, because it would evict the trash: free up space or add a node",
+      );
+    return await holder.pull(source, record.blob, onBytes);
+  }
+
+  async #reportMade(record: FileRecord, priority: PullPriority, writeSequence: WriteSequence): Promise<void> {
     const { self } = this.#options;
+    const { blob, holders } = record;
     const wasLost = holders.some((entry) => entry.node === self && entry.state === "missing" && entry.damaged);
     await this.#reports.add({ type: "made", blobId: blob.blobId, writeSequence });
     this.#metrics.made(priority);
     if (wasLost) this.#losses.replaced();
+    await this.#admission.notePulled(record);
   }
 
   #wantedFromRemote(blobId: BlobId): FileRecord | undefined {
@@ -302,7 +322,8 @@ export class Reconciler {
   /** Hands over a replica that does not fit on this disk. Returns whether this node no longer has to pull it. */
   async #reassign(blobId: BlobId): Promise<boolean> {
     const record = this.#recordOf(blobId);
-    const taker = record && (await reassignReplica(this.#options, record, () => this.#mayOvercommit()));
+    const needsRoom = record !== undefined && (await this.#admission.needsRoom(record));
+    const taker = record && (await reassignReplica(this.#options, record, () => this.#mayOvercommit(), needsRoom));
     if (taker !== undefined)
       this.#options.logger.warn(
         { blob: blobId, taker },
@@ -344,19 +365,24 @@ function isAbort(error: unknown): boolean {
  * holder.
  *
  * If `mayOvercommit` agrees, the new holder may be a node whose pending pulls exceed its free space. Some of those
- * pulls may never happen; if they do, that node hands this replica on again.
+ * pulls may never happen; if they do, that node hands this replica on again. With `needsRoom`, the new holder must have
+ * room for optional work.
  * @throws {DepositoError} what `propose` throws
  */
 export async function reassignReplica(
   { self, replication, gossip, limits }: Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "limits">,
   record: FileRecord,
   mayOvercommit: () => boolean,
+  needsRoom = false,
 ): Promise<NodeId | undefined> {
   const others = placementMembers(replication.members()).filter(({ id }) => id !== self);
   const capacity = { gossipOf: (node: NodeId) => gossip.of(node), totals: replication.totals(), limits };
   const { fit, overcommitted } = rankCandidates(record, others, capacity);
-  const isNotHolder = (node: NodeId) => !record.holders.some((holder) => holder.node === node);
-  const target = fit.find(isNotHolder) ?? overcommitted.find((node) => isNotHolder(node) && mayOvercommit());
+  const disks = needsRoom ? diskFills({ ...capacity, cluster: replication }, () => 0) : [];
+  const mayTake = (node: NodeId) =>
+    !record.holders.some((holder) => holder.node === node) &&
+    (!needsRoom || disks.some((disk) => disk.node === node && disk.accepts(record.blob.sizeBytes)));
+  const target = fit.find(mayTake) ?? overcommitted.find((node) => mayTake(node) && mayOvercommit());
   if (target === undefined) return undefined;
   const { clientId, name, blob, holders } = record;
   const otherPending = holders

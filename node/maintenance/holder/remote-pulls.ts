@@ -10,6 +10,7 @@ import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, ReplicaLane } from "../../catalog/model/types.ts";
 import { entryOfRow } from "../../catalog/remotes/read-remotes.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { entryRange } from "../../catalog/tables/remote-keys.ts";
 import type { SmallBlob } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
@@ -22,6 +23,7 @@ import {
   readRemoteReplica,
   remoteBlobOf,
 } from "../remote-replicas.ts";
+import type { PullAdmission } from "./pull-admission.ts";
 import { type PullRateLimiter, PullScheduler } from "./pull-scheduler.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
@@ -44,6 +46,7 @@ const lostBackoff: Backoff = { ...pullBackoff, maxMs: 3_600_000 };
 /** What `RemotePulls` needs from the reconciler. */
 export interface RemotePullDependencies {
   readonly rates: PullRateLimiter;
+  readonly admission: Pick<PullAdmission, "admit">;
   noteError(error: DepositoError): void;
   /** The blob's file, if this node needs the replica from the remote and is neither pulling nor deleting it. */
   wanted(blobId: BlobId): FileRecord | undefined;
@@ -137,7 +140,7 @@ export class RemotePulls {
     const claimed: RemoteBlob[] = [];
     try {
       await this.#claim(remoteId, objectId, claimed);
-      await this.#pull(this.#fitting(claimed), lane);
+      await this.#pullAdmitted(this.#fitting(claimed), lane);
       this.#failures.delete(objectId);
       return undefined;
     } catch (error) {
@@ -182,6 +185,17 @@ export class RemotePulls {
         return !this.deferIfPulling(blobId);
       }
     });
+  }
+
+  /** A replica that must wait for room comes back with the next scan of the tasks. */
+  async #pullAdmitted(replicas: readonly RemoteBlob[], lane: ReplicaLane): Promise<void> {
+    using admissions = new DisposableStack();
+    const admitted: RemoteBlob[] = [];
+    for (const replica of replicas) {
+      const file = readFileByBlob(this.#options.replication.catalog, replica.blobId);
+      if (file && admissions.use(await this.#dependencies.admission.admit(file))) admitted.push(replica);
+    }
+    await this.#pull(admitted, lane);
   }
 
   async #pull(replicas: readonly RemoteBlob[], lane: ReplicaLane): Promise<void> {

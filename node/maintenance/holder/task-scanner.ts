@@ -12,6 +12,7 @@ import { type Row, taskOfRow } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import type { LostFileSearch } from "./lost-file-search.ts";
+import type { PullAdmission } from "./pull-admission.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
 /** The minimum pause between scans. The pause is also at least as long as the last scan took. */
@@ -24,6 +25,7 @@ export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "c
   readonly throttle: Throttle;
   /** Whether pulls are in flight, which count as work of the repair job. */
   readonly isPulling?: () => boolean;
+  readonly admission?: Pick<PullAdmission, "isWaiting" | "evictionCausedAt">;
 }
 
 type Search = Pick<LostFileSearch, "isDue" | "markStarted" | "reschedule">;
@@ -70,7 +72,13 @@ export class TaskScanner {
       if (schedule.state === "pendingDeletion")
         return options.jobs.add({ name: "deletion-scan", step, details: () => ({ remaining: remaining() }) });
       const state = () => (options.isPulling?.() === true ? "running" : "idle");
-      return options.jobs.add({ name: "repair", step, details: () => ({ state: state(), remaining: remaining() }) });
+      return options.jobs.add({
+        name: "repair",
+        step,
+        details: () => ({ state: state(), remaining: remaining() }),
+        waitsForSpace: () => options.admission?.isWaiting === true,
+        evictionCausedAt: () => options.admission?.evictionCausedAt ?? 0,
+      });
     });
   }
 

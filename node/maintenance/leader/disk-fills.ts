@@ -8,14 +8,14 @@ import type { Limits } from "../../base/settings.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { type Domains, domainsOf } from "../../catalog/placement/spread.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { fitsInto, usableBytesOf } from "../disk/capacity.ts";
+import { hasRoomForOptionalWork } from "../disk/capacity.ts";
 
 /** The projected disk usage of a node that is eligible for new replicas. */
 export interface DiskFill extends Domains {
   readonly node: NodeId;
   /** The fraction of the node's space that would be used with `extraBytes` more. */
   usedRatio(extraBytes: number): number;
-  /** Whether a replica of this size fits in addition to the node's pending pulls. */
+  /** Whether the node has room for optional work of this size, in addition to its pending pulls. */
   accepts(sizeBytes: number): boolean;
 }
 
@@ -36,13 +36,14 @@ export function diskFills(
     const peer = gossipOf(node);
     if (peer?.alive !== true) return [];
     const { bytes, freeBytes, takesBytes } = peer.status;
-    const usableBytes = usableBytesOf(freeBytes, limits) - (nodes.get(node)?.missingBytes ?? 0);
+    const pendingBytes = nodes.get(node)?.missingBytes ?? 0;
     return [
       {
         node,
         ...domainsOf(member),
         usedRatio: (extraBytes) => (bytes + movingBytes(node) + extraBytes) / Math.max(1, bytes + freeBytes),
-        accepts: (sizeBytes) => takesBytes && fitsInto(usableBytes, sizeBytes),
+        accepts: (sizeBytes) =>
+          takesBytes && hasRoomForOptionalWork({ freeBytes, usedBytes: bytes }, pendingBytes + sizeBytes, limits),
       },
     ];
   });

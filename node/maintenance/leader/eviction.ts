@@ -15,7 +15,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { spaceDeficit } from "../disk/capacity.ts";
+import { bytesToEvict } from "../disk/capacity.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "members" | "totals">;
@@ -106,6 +106,14 @@ export function undoBytesOf({ noncurrent, versionBytes = 0 }: ClientRecord): num
   return (noncurrent?.bytes ?? 0) - versionBytes;
 }
 
+/** Whether any client has versions that a nearly full disk would cost. */
+export async function hasUndoHistory(cluster: Pick<ClusterView, "catalog" | "totals">): Promise<boolean> {
+  if ((cluster.totals().noncurrent?.bytes ?? 0) === 0) return false;
+  for await (const rows of rangePages(cluster, clientRange(undefined)))
+    if (rows.some((row) => undoBytesOf(clientOfRow(row)) > 0)) return true;
+  return false;
+}
+
 /** The bytes that each nearly full disk must free. Skips nodes that still have pending deletions. */
 function deficitByNode({
   cluster,
@@ -117,7 +125,8 @@ function deficitByNode({
   for (const { id } of cluster.members()) {
     const status = gossipOf(id)?.status;
     if (status === undefined || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
-    const deficitBytes = spaceDeficit({ freeBytes: status.freeBytes, usedBytes: status.bytes }, limits);
+    const { freeBytes, bytes: usedBytes, reclaimableBytes = 0 } = status;
+    const deficitBytes = bytesToEvict({ freeBytes, usedBytes }, reclaimableBytes, limits);
     if (deficitBytes > 0) bytes.set(id, deficitBytes);
   }
   return bytes;

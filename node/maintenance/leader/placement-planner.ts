@@ -67,6 +67,11 @@ export function planReassignment(
   const settled = reconcileHolders(record, ranking, membership);
   // At level 1 this would leave the file without any holder row; see `decideReassign`.
   if (settled.length === 0) return undefined;
+  // A reassignment would turn a raised count into a repair, which may cause an eviction.
+  const isOnlyRaised = (holder: Holder) =>
+    settled.some(({ node }) => node === holder.node) &&
+    (holder.state === "missing" ? holder.lane === "change" : liveHolders.includes(holder.node) && !holder.yielding);
+  if (settled.length === holders.length && holders.every(isOnlyRaised)) return undefined;
   const isExisting = (holder: Holder) => holders.some((previous) => isSameHolder(previous, holder));
   if (settled.length === holders.length && settled.every(isExisting)) return undefined;
   return { clientId, name, blobId: blob.blobId, ranking };

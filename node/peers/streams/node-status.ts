@@ -153,6 +153,12 @@ const status = z.object({
   /** Set while the sender's restore pauses the folder rules. */
   rulesResumeAtMs: lenient(nonNegativeInt).optional(),
   freeBytes: nonNegativeInt,
+  /** What compaction can add to `freeBytes`. Older nodes omit it, and the next two fields. */
+  reclaimableBytes: lenient(nonNegativeInt).optional(),
+  /** The names of the jobs that wait so as not to cause an eviction. */
+  waitingForSpace: lenient(z.array(z.string()).readonly()).optional(),
+  /** When a repair last took space that eviction must free. */
+  evictionCausedAt: lenient(nonNegativeInt).optional(),
   /** `freeBytes` plus what is used on that file system. Older nodes omit it. */
   totalBytes: lenient(nonNegativeInt).optional(),
   /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */

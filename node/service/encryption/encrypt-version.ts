@@ -9,7 +9,7 @@
 import { createHash } from "node:crypto";
 import { BufferAccount } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { unlessAborted } from "../../base/flow/abort.ts";
+import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import type { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import { type NodeId, newBlobId } from "../../base/ids.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
@@ -28,9 +28,11 @@ import { type CopyPlan, type DurableCopies, discardCopies, tryEach } from "../de
 import { streamCopies } from "../deposit/stream-copies.ts";
 import { chooseNodes, requireCandidates } from "../placement/choose-nodes.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
+import { type JobSpace, NoRoomError } from "./job-space.ts";
 
 export interface EncryptOptions extends RetrieveOptions {
   readonly bandwidth: ByteThrottle;
+  readonly space: JobSpace;
   readonly signal: AbortSignal;
 }
 
@@ -40,6 +42,7 @@ interface SealedCopies extends DurableCopies {
 
 /** Limits the proposals for a version that clients keep editing. */
 const maxAttempts = 4;
+const reportPollMs = 500;
 
 /** @throws {DepositoError} why the version is still plain, or gone */
 export async function encryptVersion(
@@ -47,12 +50,19 @@ export async function encryptVersion(
   file: FileRecord,
   encryption: FileEncryption,
 ): Promise<void> {
-  const { replication } = options;
+  const { replication, space, clock, signal } = options;
   const leaving = refuseLeavingRemote(replication.catalog, file);
   if (leaving !== undefined) throw refusalError(leaving);
   requireWritableRemote(options, file);
-  const plan = planCopies(options, file);
-  const sealed = await writeCopies(options, plan, file, encryption);
+  let plan = planCopies(options, file);
+  while (plan === undefined) {
+    await sleep(clock, reportPollMs, signal);
+    signal.throwIfAborted();
+    plan = planCopies(options, file);
+  }
+  const sealed = await space.whileWriting(sealedSize(file.blob.sizeBytes), () =>
+    writeCopies(options, plan, file, encryption),
+  );
   const { blob, copies, seal } = sealed;
   const { failed } = await tryEach(copies, ({ node }) => verifyCopy(options, node, sealed, file.blob, encryption));
   let error = failed[0]?.error;
@@ -90,16 +100,27 @@ function requireWritableRemote({ replication, remotes }: EncryptOptions, file: F
     throw new DepositoError("not-enough-nodes", `the remote ${remote.name} is failing: deposito status says why`);
 }
 
-/** Unlike a deposit, this does not settle for a quorum of copies, because it gives up a complete set. */
-function planCopies(options: EncryptOptions, file: FileRecord): CopyPlan {
+/**
+ * Unlike a deposit, this does not settle for a quorum of copies, because it gives up a complete set.
+ * Returns undefined if the room is uncertain until the nodes have reported the job's latest writes.
+ */
+function planCopies(options: EncryptOptions, file: FileRecord): CopyPlan | undefined {
+  const { space } = options;
   const members = options.replication.members();
   const count = copiesToEncrypt(file, members);
   const [blobId, sizeBytes] = [newBlobId(options.random), sealedSize(file.blob.sizeBytes)];
   const chosen = chooseNodes(options, blobId, sizeBytes);
   requireCandidates(options, chosen, count, sizeBytes);
-  const { candidates, ranking, epochs } = chosen;
-  const weaker = refuseWeakerCopies(file, candidates.slice(0, count), members);
+  const { ranking, epochs } = chosen;
+  const weaker = refuseWeakerCopies(file, chosen.candidates.slice(0, count), members);
   if (weaker !== undefined) throw refusalError(weaker);
+  const withRoomFor = (bytes: number) => chosen.candidates.filter((node) => space.hasRoom(node, bytes));
+  const areEnough = (nodes: readonly NodeId[]) =>
+    nodes.length >= count && refuseWeakerCopies(file, nodes.slice(0, count), members) === undefined;
+  if (!areEnough(withRoomFor(sizeBytes)))
+    throw new NoRoomError(chosen.candidates.filter((node) => !space.hasRoom(node, sizeBytes)));
+  const candidates = withRoomFor(sizeBytes + space.unreportedBytes());
+  if (!areEnough(candidates)) return undefined;
   return { share: "encryption", blobId, candidates, ranking, epochs, count, minCopies: count };
 }
 

@@ -18,6 +18,7 @@ import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import { type EncryptOptions, encryptVersion } from "./encrypt-version.ts";
+import { JobSpace, NoRoomError } from "./job-space.ts";
 import { plainFileOfRow } from "./plain-files.ts";
 
 /** Small files go several at a time, to share syncs. Larger ones go singly, to need space for only one. */
@@ -37,11 +38,14 @@ interface Pass {
   failed: number;
   readonly failures: EncryptionFailure[];
   passingError?: DepositoError;
+  lacksRoom?: true;
 }
 
 /** Has a job while this node leads and a request is open, and no timer otherwise. */
 export class EncryptionJob {
   readonly #options: RetrieveOptions;
+  readonly #space: JobSpace;
+  #waitsForSpace = false;
   #running: { readonly since: LogIndex; readonly job: Job } | undefined;
   #closed: Promise<unknown> = Promise.resolve();
   #task: string | undefined;
@@ -49,6 +53,7 @@ export class EncryptionJob {
 
   constructor(options: RetrieveOptions) {
     this.#options = options;
+    this.#space = new JobSpace(options);
   }
 
   start(): void {
@@ -78,11 +83,13 @@ export class EncryptionJob {
     if (since === this.#running?.since) return;
     this.#closed = Promise.all([this.#closed, this.#running?.job.close()]);
     this.#running = undefined;
+    this.#waitsForSpace = false;
     if (since === undefined) return;
     const job = this.#options.jobs.add({
       name: "encryption",
       step: (signal) => this.#step(since, signal),
       backoff: () => ({ firstMs: passPauseMs, maxMs: 10 * 60_000 }),
+      waitsForSpace: () => this.#waitsForSpace,
       details: () => ({ task: this.#task }),
     });
     this.#running = { since, job };
@@ -91,7 +98,12 @@ export class EncryptionJob {
 
   async #step(since: LogIndex, signal: AbortSignal): Promise<number> {
     const { replication, clock, repair, clients } = this.#options;
-    const options = { ...this.#options, signal, bandwidth: new ByteThrottle(clock, repair.maxMiBPerSecond) };
+    const options = {
+      ...this.#options,
+      signal,
+      space: this.#space,
+      bandwidth: new ByteThrottle(clock, repair.maxMiBPerSecond),
+    };
     const pass: Pass = { encrypted: 0, failed: 0, failures: [] };
     await replication.barrier();
     const pages = throttledScan(
@@ -105,6 +117,7 @@ export class EncryptionJob {
       for (const file of files) if (!isSmall(file)) await encrypt(file);
     }
     const { encrypted, failed, failures, passingError } = pass;
+    this.#waitsForSpace = encrypted === 0 && pass.lacksRoom === true;
     // Another pass finds the files that were moved behind this one, and those for which there is space now.
     const isRunning = encrypted > 0 || passingError !== undefined;
     await replication.propose({ type: "note-encryption", since, isRunning, failed, failures });
@@ -147,7 +160,8 @@ export class EncryptionJob {
 
 function noteFailure(pass: Pass, { clientId, blob: { blobId } }: FileRecord, error: DepositoError): void {
   pass.failed += 1;
-  if (!finalCodes.includes(error.code)) pass.passingError = error;
+  if (error instanceof NoRoomError) pass.lacksRoom = true;
+  if (error instanceof NoRoomError || !finalCodes.includes(error.code)) pass.passingError = error;
   const reason = error.message.slice(0, maxReasonLength).toWellFormed();
   if (pass.failures.length < maxFailuresListed) pass.failures.push({ clientId, blobId, reason });
 }

@@ -45,7 +45,7 @@ export function reserveRefusal(): DepositoError {
   );
 }
 
-function diskOf({ self, replication, gossip, freeBytes }: ReserveOptions, node: NodeId): DiskSpace {
+export function diskOf({ self, replication, gossip, freeBytes }: ReserveOptions, node: NodeId): DiskSpace {
   const status = gossip.of(node)?.status;
   const usedBytes = status?.bytes ?? replication.totals().nodes.get(node)?.bytes ?? 0;
   return { usedBytes, freeBytes: node === self ? freeBytes() : (status?.freeBytes ?? 0) };

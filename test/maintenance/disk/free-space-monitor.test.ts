@@ -163,3 +163,22 @@ test("Free space: is measured less often only while it is steady and ample, and 
   assert.equal(await inTenSeconds({ freeBytes: 1e6 }), 10);
   space.close();
 });
+
+test("Free space: dead space counts only on its own volume, also if it is reclaimed during the measurement", async () => {
+  for (const [device, expected] of [
+    [1, 50],
+    [2, 0],
+  ] as const) {
+    const samples = [50, 0];
+    const space = await FreeSpaceMonitor.open({
+      ...quiet,
+      folders: { data: "data", segments: "segments" },
+      disk: { space: async (path) => ({ freeBytes: 10, totalBytes: 100, device: path === "data" ? 1 : device }) },
+      reclaimable: { folder: "segments", bytes: () => samples.shift() ?? 0 },
+      clock: new ManualClock(),
+      onMeasured: () => {},
+    });
+    assert.equal(space.reclaimableBytes(), expected);
+    space.close();
+  }
+});

@@ -192,3 +192,17 @@ for (const [what, rule, afterMs] of [
     await node.round();
     assert.deepEqual(await node.listed("photos"), ["DeleteMarker", "Version", "Version", "DeleteMarker"]);
   });
+
+test("Eviction: nothing is evicted for space that compaction can free", async () => {
+  const node = await start();
+  for (let at = 0; at < 2; at++) await node.put("a", 100);
+  node.disk.freeBytes = 0;
+  for (const [reclaimableBytes, undoBytes] of [
+    [60_000, 100],
+    [40_000, 0],
+  ]) {
+    Object.assign(node.disk, { reclaimableBytes });
+    for (let at = 0; at < 3; at++) await node.round();
+    assert.equal(node.undoBytes(), undoBytes);
+  }
+});

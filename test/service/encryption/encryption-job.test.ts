@@ -5,7 +5,7 @@ import { fileTag } from "../../../node/catalog/model/preconditions.ts";
 import { readEncryptionRun } from "../../../node/catalog/tables/encryption-run.ts";
 import { shownAttributes, shownSha256 } from "../../../node/encryption/digests.ts";
 import { startWithRemote } from "../../maintenance/remote/support/remote-cluster.ts";
-import { collect, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+import { collect, InProcessCluster, minFreeBytes, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 import { testKeys } from "../../support/test-keys.ts";
 
@@ -172,4 +172,19 @@ test("Encrypting existing files: a replica on a remote stays while the remote ca
   store.faults.clear();
   await cluster.until(() => run()?.isRunning === false, "the job ends");
   assert.equal((await cluster.record(0, "far/a")).blob.seal?.kind, "s3");
+});
+
+test("Encrypting existing files: the job waits above the eviction threshold, says so, and goes on when there is room", async (t) => {
+  const { cluster, service, run, setRules, count } = await start(t);
+  await cluster.deposit(0, "in/a", someBytes(100_000), { replicas: 3 });
+  await setRules({ encryption: "s3" });
+  cluster.freeBytes.set(cluster.node(2).id, minFreeBytes + 110_000);
+  await service.requestEncryption(true);
+  await cluster.until(() => run()?.failed === 1 || run()?.isRunning === false, "a pass ends");
+  assert.deepEqual([run()?.isRunning, (await count()).files], [true, 1]);
+  assert.deepEqual(cluster.node(0).jobs.spaceReport().waitingForSpace, ["encryption"]);
+
+  cluster.freeBytes.clear();
+  await cluster.until(() => run()?.isRunning === false, "the job ends");
+  assert.equal((await count()).files, 0);
 });

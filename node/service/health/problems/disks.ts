@@ -5,11 +5,18 @@ import { freeSpace, startAndFreeSpace } from "../advice.ts";
 import type { Facts } from "../facts.ts";
 import { type Finding, problemSource } from "./types.ts";
 
-export const diskProblems = problemSource(["disk-full", "disk-nearly-full", "scrub-too-slow"], (facts) => [
-  ...lowOnSpace(facts, "disk-full", facts.lowSpace.full),
-  ...lowOnSpace(facts, "disk-nearly-full", facts.lowSpace.nearlyFull),
-  ...scrubTooSlow(facts),
-]);
+/** The eviction cures its own cause, so the problem must stay until an operator can have seen it. */
+const evictionLastsMs = 24 * 3_600_000;
+
+export const diskProblems = problemSource(
+  ["disk-full", "disk-nearly-full", "waiting-for-space", "repair-evicts-trash", "scrub-too-slow"],
+  (facts) => [
+    ...lowOnSpace(facts, "disk-full", facts.lowSpace.full),
+    ...lowOnSpace(facts, "disk-nearly-full", facts.lowSpace.nearlyFull),
+    ...backgroundWork(facts),
+    ...scrubTooSlow(facts),
+  ],
+);
 
 function lowOnSpace<Code extends string>(facts: Facts, code: Code, nodes: readonly NodeId[]): readonly Finding<Code>[] {
   return nodes.map((node) => ({
@@ -23,6 +30,18 @@ function lowOnSpace<Code extends string>(facts: Facts, code: Code, nodes: readon
     ],
     forClients: true,
   }));
+}
+
+function* backgroundWork({ nodes, nowMs }: Facts): Generator<Finding<"waiting-for-space" | "repair-evicts-trash">> {
+  for (const { state, status } of nodes) {
+    if (state !== "up" || status === undefined) continue;
+    const { node, waitingForSpace: jobs, evictionCausedAt, wallMs = nowMs } = status;
+    const steps = [{ code: "add-space", values: {}, command: "deposito status --jobs", reversible: true }];
+    const warning = { severity: "warning", subject: node, steps, forClients: false } as const;
+    if (jobs !== undefined) yield { ...warning, code: "waiting-for-space", values: { node, jobs } };
+    if (evictionCausedAt !== undefined && wallMs - evictionCausedAt < evictionLastsMs)
+      yield { ...warning, code: "repair-evicts-trash", values: { node } };
+  }
 }
 
 function scrubTooSlow({ slowScrub }: Facts): readonly Finding<"scrub-too-slow">[] {
