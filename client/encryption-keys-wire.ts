@@ -22,6 +22,14 @@ export const encryptionKeys = z
         key: operatorKey.nullable().meta({ description: "As last reported; null if it has reported none" }),
         otherKey: operatorKey.nullable().meta({ description: "Its second key, during a rotation" }),
         opens: z.boolean().meta({ description: "Whether it can open the key for new files" }),
+        erasure: z
+          .enum(["none", "waiting", "pending", "done"])
+          .optional()
+          .meta({
+            description:
+              "Whether its disk is rid of the plain bytes of files that were encrypted later, and of what previous keys open. " +
+              "`none`: there were none. `waiting`: the job or the rotation has not ended. Older servers omit it",
+          }),
       }),
     ),
   })

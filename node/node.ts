@@ -44,6 +44,7 @@ import { endpointOf } from "./service/cluster/node-endpoint.ts";
 import { RequestLatencies } from "./service/cluster/request-latencies.ts";
 import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
+import { ErasureJob } from "./service/encryption/erasure-job.ts";
 import { findInquirer } from "./startup/answer-inquiries.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
 import { featureReport } from "./startup/feature-report.ts";
@@ -68,6 +69,7 @@ import { findCopiedDirectory } from "./storage/copied-directory.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
+import { openErasureFile } from "./storage/erasure-file.ts";
 import { openSavedCounts } from "./storage/saved-counts.ts";
 import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
 import { SetAside } from "./storage/set-aside.ts";
@@ -395,11 +397,24 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   });
   resources.defer(() => holder.close());
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
+  const erasureFile = await openErasureFile(storeOptions);
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
   const copied = await findCopiedDirectory(storeOptions);
   const reclaimableBytes = () => space.reclaimableBytes();
   const totalBytes = () => space.totalBytes();
-  return { blobs, holder, freeBytes, reclaimableBytes, totalBytes, scrubFile, setAside, counts, uploadFiles, copied };
+  return {
+    blobs,
+    holder,
+    freeBytes,
+    reclaimableBytes,
+    totalBytes,
+    scrubFile,
+    setAside,
+    erasureFile,
+    counts,
+    uploadFiles,
+    copied,
+  };
 }
 
 async function openApis(
@@ -492,12 +507,30 @@ async function openApis(
   resources.defer(async () => {
     await Promise.all([holder.close(), service.close()]);
   });
+  const erasure = new ErasureJob({
+    ...disk,
+    self: nodeConfig.id,
+    replication: replicated,
+    file: disk.erasureFile,
+    clients: clientTraffic,
+    jobs: context.jobs,
+    clock,
+    logger,
+    onFatal: fatal,
+  });
+  resources.defer(() => erasure.close());
   const latencies = new RequestLatencies(clock);
   late.requestStats = latencies;
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
   const identity = config.openid && new IdentityProvider(config.openid, { clock, logger });
-  const reporters = { certificate: context.carryOver.certificate, audit, identity, jobs: context.jobs };
+  const reporters = {
+    certificate: context.carryOver.certificate,
+    audit,
+    identity,
+    jobs: context.jobs,
+    erasureFile: disk.erasureFile,
+  };
   late.featureReport = () => featureReport(reporters);
   const apiOptions = {
     service,
@@ -533,6 +566,7 @@ async function openApis(
   const start = (): void => {
     replicated.start();
     service.start();
+    erasure.start();
   };
   const pause = (ms: number) => Promise.race([startup.exited, sleep(clock, ms, context.stop)]);
   while (!cluster.mayLead() && !context.stop.aborted) await pause(mayLeadPollMs);

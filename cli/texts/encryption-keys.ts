@@ -9,6 +9,10 @@ export const englishEncryptionKeys = {
     "No other key opens the cluster now. Remove DEPOSITO_OTHER_ENCRYPTION_KEY, but keep that key as long as you keep earlier backups.",
   startedOver: "New files can be encrypted again. Nothing was deleted.",
   statusHint: "deposito encryption status shows which key each node has",
+  erasureHead: "OLD DATA",
+  erasure: { none: "-", waiting: "not erased", pending: "not erased", done: "erased" },
+  erasing:
+    "Some disks may still hold plain bytes, or open with a previous key. Erasing needs every node up: see deposito status --jobs",
   or: " or ",
   head: ["NODE", "KEY", "OTHER KEY", "STATE"],
   states: { ok: "ok", down: "down", none: "no key", wrong: "wrong key", waiting: "waiting" },
@@ -25,6 +29,10 @@ export const portugueseEncryptionKeys: typeof englishEncryptionKeys = {
   rotated:
     "Nenhuma outra chave abre o cluster agora. Remova DEPOSITO_OTHER_ENCRYPTION_KEY, mas guarde essa chave enquanto guardar backups anteriores.",
   startedOver: "Novos arquivos podem ser criptografados de novo. Nada foi excluído.",
+  erasureHead: "DADOS ANTIGOS",
+  erasure: { none: "-", waiting: "não apagados", pending: "não apagados", done: "apagados" },
+  erasing:
+    "Alguns discos ainda podem ter bytes sem criptografia, ou abrir com uma chave anterior. Apagá-los exige todos os nós no ar: veja deposito status --jobs",
   or: " ou ",
   head: ["NÓ", "CHAVE", "OUTRA CHAVE", "ESTADO"],
   states: { ok: "ok", down: "fora do ar", none: "sem chave", wrong: "chave errada", waiting: "aguardando" },

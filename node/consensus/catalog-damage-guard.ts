@@ -15,6 +15,7 @@ export function withDamageGuard(store: CatalogStore, onDamaged: (error: unknown)
     commands: store.commands,
     put: (writes) => store.put(writes),
     write: (writes, options) => store.write(writes, options),
+    eraseDeleted: (signal) => store.eraseDeleted(signal),
     async snapshot() {
       const snapshot = await store.snapshot().catch(reportAndThrow);
       return { ...guardReader(snapshot, onDamaged), close: () => snapshot.close() };

@@ -41,6 +41,7 @@ import { FileWatch } from "./file-watch.ts";
 import { type AppliedBatch, Applier } from "./log/applier.ts";
 import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
 import { ConsensusDriver } from "./log/driver.ts";
+import { HistoryEraser } from "./log/history-eraser.ts";
 import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
 import { readStartState } from "./log/start-state.ts";
 import { LeadershipHandover } from "./membership/leadership-handover.ts";
@@ -77,6 +78,7 @@ export class ReplicatedCatalog implements Replication {
   readonly checkpoints: Checkpoints;
   /** Serves this node's catalog to peers. */
   readonly snapshots: SnapshotServer;
+  readonly history: HistoryEraser;
   readonly #memberList: MemberList;
   /** The members according to the log, which is ahead of the catalog. */
   readonly #logMembership: LogMembership;
@@ -142,17 +144,27 @@ export class ReplicatedCatalog implements Replication {
         acksRecovered: () => options.logger.info("the log has recovered all entries that this node had acknowledged"),
       },
     });
+    const retention = new LogRetention({
+      ...tuning,
+      log: options.stores.log,
+      diskUsage: () => options.stores.space(),
+      demands: () => [...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)],
+    });
+    this.history = new HistoryEraser({
+      catalog,
+      log: options.stores.log,
+      retention,
+      diskUsage: () => options.stores.space(),
+      applied: () => this.applied,
+      term: () => this.raft().term,
+      trim: (through) => this.#driver.trim(through),
+    });
     this.#applier = new Applier({
       ...tuning,
       clock,
       catalog,
       checkpoints: this.checkpoints,
-      retention: new LogRetention({
-        ...tuning,
-        log: options.stores.log,
-        diskUsage: () => options.stores.space(),
-        demands: () => [...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)],
-      }),
+      retention,
       onApplied: (batch) => this.#applied(batch),
       onDecided: (durationMs, entries) => this.#metrics.applied(durationMs, entries),
       onTrimmable: (through) => void this.#driver.trim(through),

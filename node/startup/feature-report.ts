@@ -11,6 +11,7 @@ export type FeatureReport = Pick<
   | "auditLoss"
   | "providerFailure"
   | "failingJobs"
+  | "erased"
   | "waitingForSpace"
   | "evictionCausedAt"
 >;
@@ -20,10 +21,11 @@ interface Sources {
   readonly audit: { readonly loss: NodeStatus["auditLoss"] } | undefined;
   readonly identity: { readonly failure: NodeStatus["providerFailure"] } | undefined;
   readonly jobs: Jobs;
+  readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
 /** Omits what is undefined, because the status is sent every second. */
-export function featureReport({ certificate, audit, identity, jobs }: Sources): FeatureReport {
+export function featureReport({ certificate, audit, identity, jobs, erasureFile }: Sources): FeatureReport {
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
@@ -31,6 +33,7 @@ export function featureReport({ certificate, audit, identity, jobs }: Sources): 
     ...(certificate?.failure !== undefined && { certificateFailure: certificate.failure }),
     ...(audit?.loss && { auditLoss: audit.loss }),
     ...(identity?.failure && { providerFailure: identity.failure }),
+    ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),
     ...(evictionCausedAt > 0 && { evictionCausedAt }),

@@ -25,6 +25,7 @@ import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import type { CopiedDirectory } from "../storage/copied-directory.ts";
+import type { ErasureFile } from "../storage/erasure-file.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { SetAside } from "../storage/set-aside.ts";
@@ -169,6 +170,7 @@ export interface LocalDisk {
   readonly totalBytes: () => number;
   readonly scrubFile: ScanProgressStore;
   readonly setAside: SetAside;
+  readonly erasureFile: ErasureFile;
   readonly counts: SavedCounts;
   readonly uploadFiles: UploadStore;
   readonly copied: CopiedDirectory | undefined;

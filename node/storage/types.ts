@@ -105,8 +105,9 @@ export interface LogSize {
 }
 
 /**
- * The Raft log and hard state on disk. A single owner calls all methods except `read`, one call at a time. After a
- * failed write or sync, that call and all later ones reject with `storage-failed`, and the process must exit.
+ * The Raft log and hard state on disk. A single owner calls all methods except `read` and `eraseTrimmed`, one call at
+ * a time. After a failed write or sync, that call and all later ones reject with `storage-failed`, and the process must
+ * exit.
  */
 export interface LogStore {
   /** The state recovered from disk when the log was opened. */
@@ -149,6 +150,8 @@ export interface LogStore {
    * Removes entries up to `through`, which becomes the new base. Their effects must already be durable in the catalog.
    */
   trim(through: LogPosition): Promise<void>;
+  /** Removes the trimmed entries from the files, as `LevelDbHandle.eraseDeleted` does. */
+  eraseTrimmed(signal: AbortSignal): Promise<boolean>;
   /** Removes all entries and continues after `base`, which a snapshot covers. Must not run concurrently with `read`. */
   reset(base: LogPosition): Promise<void>;
   /**
@@ -172,6 +175,8 @@ export interface CatalogStore extends CatalogReader {
    * synced write or after some later write.
    */
   write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void>;
+  /** Syncs all rows, and removes their earlier values from the files, as `LevelDbHandle.eraseDeleted` does. */
+  eraseDeleted(signal: AbortSignal): Promise<boolean>;
   /** Returns a point-in-time view of the rows. The caller must close it. */
   snapshot(): Promise<CatalogSnapshot>;
 }
@@ -284,6 +289,8 @@ export interface BlobStore {
    * one may remain: the blobs are not counted yet, a segment cannot be read or copied, or the store is closing.
    */
   eraseRemoved(): Promise<boolean>;
+  /** Removes the digests of removed blobs from the segment index, as `LevelDbHandle.eraseDeleted` does. */
+  eraseIndex(signal: AbortSignal): Promise<boolean>;
   /**
    * Whether `usage` already includes the blobs that existed at startup. Counting a million blobs takes a few minutes.
    */

@@ -15,7 +15,7 @@ function failing(error: Error): CatalogStore {
     range: () => Promise.reject(error),
   };
   const snapshot = async () => ({ ...reader, close: async () => undefined });
-  return { ...reader, put: () => undefined, write: async () => undefined, snapshot };
+  return { ...reader, put: () => undefined, write: async () => undefined, eraseDeleted: async () => true, snapshot };
 }
 
 test("Damage guard: every read that hits damage reports it and still throws", async () => {
@@ -56,6 +56,7 @@ test("Damage guard: reads and writes pass through", async () => {
   const reader = { get: () => Buffer.of(9), range: async () => rows };
   const catalog = withDamageGuard(
     {
+      eraseDeleted: async () => true,
       ...reader,
       put: (writes) => void written.push(writes),
       write: async (writes, options) => void written.push(writes, options),

@@ -59,17 +59,20 @@ async function show({ output }: Session, state: EncryptionKeysJson, closing: rea
     if (current === undefined) return "waiting";
     return opens ? "ok" : "wrong";
   };
+  const hasErasure = state.nodes.some(({ erasure = "none" }) => erasure !== "none");
   const rows = state.nodes.map((node) => [
     node.id,
     keyText(node.key),
     keyText(node.otherKey),
     texts.states[stateOf(node)],
+    ...(hasErasure ? [texts.erasure[node.erasure ?? "none"]] : []),
   ]);
   output.result(state, [
     current === undefined ? texts.notSetUp : texts.current(either(current)),
     ...lost.map((keys) => texts.lost(either(keys))),
     ...(current !== undefined && current.length > 1 ? [texts.rotating] : []),
-    ...(await tableLines(texts.head, rows)),
+    ...(await tableLines(hasErasure ? [...texts.head, texts.erasureHead] : texts.head, rows)),
+    ...(state.nodes.some(({ erasure }) => erasure === "pending") ? [texts.erasing] : []),
     ...closing,
   ]);
 }

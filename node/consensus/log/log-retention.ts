@@ -99,11 +99,16 @@ export class LogRetention {
     this.#options = options;
   }
 
+  /** Whether another node still needs the entry at `index`. */
+  isDemanded(index: LogIndex): boolean {
+    return this.#options.demands().some(({ after }) => after < index);
+  }
+
   /**
    * The position up to which the log should be trimmed now, if any. `durable` is the last index that is durable in the
    * catalog.
    */
-  async trimThrough(durable: LogIndex): Promise<LogPosition | undefined> {
+  async trimThrough(durable: LogIndex, { keepsRecent } = { keepsRecent: true }): Promise<LogPosition | undefined> {
     const { log, keepEntries, keepBytes, activePeerBytes, activePeerCatalogRatio, awayPeerCatalogRatio } =
       this.#options;
     const measured = await this.#options.diskUsage().catch(() => undefined);
@@ -115,7 +120,7 @@ export class LogRetention {
     const needed = this.#options
       .demands()
       .map(({ after, isActive }) => Math.max(after, isActive ? activePeerFloor : awayPeerFloor));
-    const recent = Math.max(durable - keepEntries, log.indexBeforeLast(keepBytes));
+    const recent = keepsRecent ? Math.max(durable - keepEntries, log.indexBeforeLast(keepBytes)) : durable;
     const wanted = Math.max(Math.min(recent, ...needed), activePeerFloor);
     const base = Math.max(this.#trimmedThrough, log.indexBeforeLast(Number.POSITIVE_INFINITY));
     const through = logIndex(Math.min(wanted, durable, base + maxTrimmedEntries));

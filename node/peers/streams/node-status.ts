@@ -7,6 +7,7 @@ import { Packr } from "msgpackr";
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBlobId, parseIncarnation, parseNodeId, term } from "../../base/ids.ts";
+import { erasureMarks } from "../../storage/erasure-file.ts";
 import { blobTally } from "../../storage/set-aside.ts";
 import { unpack } from "../rpc/exchange.ts";
 import { nodeAlert } from "./node-alert.ts";
@@ -200,6 +201,8 @@ const status = z.object({
   trouble: lenient(z.string()).optional(),
   /** Names the operator's keys that the sender has, its own first. Omitted without a key, and by older nodes. */
   encryptionKeys: lenient(z.array(z.object({ name: z.string(), fingerprint: z.string() })).readonly()).optional(),
+  /** See `ErasureFile.erased`. Older nodes omit it. */
+  erased: lenient(erasureMarks).optional(),
   /** See `NodeOptions.listedHosts`. Omitted without a list, and by older nodes. */
   listedHosts: lenient(z.array(z.string()).readonly()).optional(),
   consensus,

@@ -22,6 +22,7 @@ import type { Keyring } from "../../encryption/cluster-keys.ts";
 import { FileKey, keyBytes } from "../../encryption/file-key.ts";
 import { labelText, type OperatorKey } from "../../encryption/operator-key.ts";
 import { opensKey } from "../../maintenance/health/key-state.ts";
+import { type ErasureState, erasureStateOf } from "../encryption/erasure-state.ts";
 import type { ServiceOptions } from "../options.ts";
 import { proposeOnce } from "../request/propose-once.ts";
 
@@ -39,7 +40,7 @@ export interface NodeKeys {
 
 export interface EncryptionKeysState {
   readonly keys: readonly WrappedKey[];
-  readonly nodes: readonly NodeKeys[];
+  readonly nodes: readonly (NodeKeys & { readonly erasure: ErasureState })[];
 }
 
 export interface EncryptionKeyOperations {
@@ -58,7 +59,10 @@ export interface EncryptionKeyOperations {
 }
 
 export function encryptionKeyOperations(options: Options): EncryptionKeyOperations {
-  const state = () => ({ keys: readClusterKeys(options.replication.catalog).keys, nodes: nodeKeys(options) });
+  const state = () => ({
+    keys: readClusterKeys(options.replication.catalog).keys,
+    nodes: nodeKeys(options).map((node) => ({ ...node, erasure: erasureStateOf(options, node.id) })),
+  });
   const change = async (decide: (options: Options, row: ClusterKeysRow) => readonly WrappedKey[]) => {
     await options.replication.barrier();
     const row = readClusterKeys(options.replication.catalog);

@@ -316,6 +316,10 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#parts.segments.eraseRemoved();
   }
 
+  async eraseIndex(signal: AbortSignal): Promise<boolean> {
+    return !this.#isClosed && (await this.#parts.segments.eraseIndex(signal));
+  }
+
   reclaimSpace(freeBytes: number): void {
     if (!this.#isClosed) this.#parts.segments.reclaimSpace(freeBytes);
   }

@@ -131,6 +131,11 @@ export class CatalogStoreOnDisk implements CatalogStore {
     if (options.sync) await this.#db.sync();
   }
 
+  async eraseDeleted(signal: AbortSignal): Promise<boolean> {
+    await this.#flush();
+    return this.#db.eraseDeleted(signal);
+  }
+
   async snapshot(): Promise<CatalogSnapshot> {
     await this.#flush();
     const snapshot = this.#db.snapshot();

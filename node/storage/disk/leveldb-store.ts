@@ -91,6 +91,12 @@ export class LevelDbStore implements LevelDbReader {
     await this.#failStop.guard(`syncing ${this.path}`, () => this.#handle.sync());
   }
 
+  /** See `LevelDbHandle.eraseDeleted`. Syncs first. @throws {DepositoError} `storage-failed` */
+  async eraseDeleted(signal: AbortSignal): Promise<boolean> {
+    await this.sync();
+    return this.#failStop.guard(`compacting ${this.path}`, () => this.#handle.eraseDeleted(signal));
+  }
+
   async close(): Promise<void> {
     this.#openDatabases.delete(this);
     await this.#handle.close();

@@ -139,6 +139,11 @@ export interface LevelDbHandle extends LevelDbReader {
   write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void>;
   /** Makes all earlier writes durable. */
   sync(): Promise<void>;
+  /**
+   * Rewrites the files, so that none has a value that was deleted or replaced before this call. Resolves to false if one
+   * may remain, as when a snapshot stays open or `signal` aborts. Await it before the next such call, and before `close`.
+   */
+  eraseDeleted(signal: AbortSignal): Promise<boolean>;
   snapshot(): LevelDbSnapshot;
   /** Closes the database. Reads in flight fail. */
   close(): Promise<void>;

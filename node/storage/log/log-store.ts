@@ -17,6 +17,7 @@ import type { LogSize, LogStore } from "../types.ts";
 import {
   baseKey,
   type ChainedPosition,
+  decodeBase,
   decodeEntry,
   decodeUnchained,
   encodeBase,
@@ -170,6 +171,22 @@ export class LogStoreOnDisk implements LogStore {
       this.#base = base;
       await this.#db.write(writes, { sync: false });
     }
+  }
+
+  async eraseTrimmed(signal: AbortSignal): Promise<boolean> {
+    // A power cut can undo one trim and keep a later one, which leaves entries below the base.
+    await this.#context.failStop.guard("deleting trimmed entries", async () => {
+      // `#base` can be ahead of the disk, and no entry above the durable base may go.
+      const base = decodeBase(this.#db.get(baseKey) ?? new Uint8Array());
+      if (base === undefined) throw new Error(damagedMessage);
+      await this.#db.sync();
+      const trimmed = { from: entryKey(0), before: entryKey(base.index + 1) };
+      for await (const rows of this.#db.rows(trimmed, 1 << 20)) {
+        const deletions = rows.map(({ key }) => ({ key, value: undefined }));
+        await this.#db.write(deletions, { sync: false });
+      }
+    });
+    return this.#db.eraseDeleted(signal);
   }
 
   async reset(position: LogPosition): Promise<void> {

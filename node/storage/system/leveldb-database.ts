@@ -21,12 +21,30 @@ import {
   type Row,
   systemErrorCode,
 } from "../disk/storage-disk.ts";
+import { type ErasableDatabase, LevelDbEraser } from "./leveldb-erasure.ts";
 import { firstRowsOfGroups } from "./leveldb-groups.ts";
 import { TableChecker } from "./leveldb-table-checker.ts";
 import { requireReadableWals, syncWals } from "./leveldb-wal.ts";
 import { systemFiles } from "./system-files.ts";
 
-type Database = Level<Uint8Array, Uint8Array>;
+type Resource = Parameters<Level["attachResource"]>[0];
+
+class Database extends Level<Uint8Array, Uint8Array> implements ErasableDatabase {
+  /** The types of `level` omit what browsers lack. */
+  declare readonly compactRange: ErasableDatabase["compactRange"];
+  readonly openResources = new Set<Resource>();
+
+  override attachResource(resource: Resource): void {
+    super.attachResource(resource);
+    this.openResources.add(resource);
+  }
+
+  override detachResource(resource: Resource): void {
+    super.detachResource(resource);
+    this.openResources.delete(resource);
+  }
+}
+
 type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
 
 /** A compaction rewrites up to 25 tables at once, which must fit into a disk reserve of 128 MiB. */
@@ -69,7 +87,7 @@ async function start(
   openOptions: { readonly createIfMissing: boolean; readonly errorIfExists: boolean },
   tables?: TableChecker,
 ): Promise<LevelDbHandle> {
-  const database: Database = new Level(path, {
+  const database = new Database(path, {
     keyEncoding: "view",
     valueEncoding: "view",
     // Rows are mostly digests and ids, and an uncompressed table can be checked without LevelDB.
@@ -206,17 +224,20 @@ class DatabaseReader implements LevelDbReader {
 
 class LevelDbDatabase extends DatabaseReader implements LevelDbHandle {
   readonly #path: string;
+  readonly #eraser: LevelDbEraser;
   readonly #database: Database;
   readonly #tables: TableChecker | undefined;
 
   constructor(path: string, database: Database, tables: TableChecker | undefined) {
     super(database, undefined, tables);
     this.#path = path;
+    this.#eraser = new LevelDbEraser(database);
     this.#database = database;
     this.#tables = tables;
   }
 
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
+    while (this.#eraser.writePause !== undefined) await this.#eraser.writePause;
     // Fill the native batch row by row, because passing an array of operations costs 50 % more.
     const batch = this.#database.batch();
     for (const { key, value } of writes) {
@@ -228,6 +249,10 @@ class LevelDbDatabase extends DatabaseReader implements LevelDbHandle {
 
   sync(): Promise<void> {
     return syncWals(this.#path);
+  }
+
+  eraseDeleted(signal: AbortSignal): Promise<boolean> {
+    return this.#eraser.eraseDeleted(signal, this.#tables);
   }
 
   snapshot(): LevelDbSnapshot {

@@ -10,10 +10,19 @@ import { join } from "node:path";
 import { ByteReader } from "./byte-reader.ts";
 import { readLevelDbLog } from "./leveldb-log-records.ts";
 
+/** The lowest and the highest key in a table. */
+interface TableKeys {
+  readonly first: Buffer;
+  readonly last: Buffer;
+}
+
+/** A stored key ends with its sequence number and type. */
+const keySuffixBytes = 8;
+
 /** The files that make up a LevelDB. Its folder may also contain leftovers of an interrupted compaction. */
 export interface LiveFiles {
-  /** The file numbers of the tables. */
-  readonly tables: ReadonlySet<number>;
+  /** By file number. */
+  readonly tables: ReadonlyMap<number, TableKeys>;
   /**
    * The number of the oldest write-ahead log file that is still needed; all newer ones are needed too. 0 if there is
    * none yet.
@@ -35,7 +44,7 @@ export async function liveFiles(folder: string): Promise<LiveFiles | undefined> 
   const { records, end } = readLevelDbLog(await readFile(join(folder, name)));
   // Like LevelDB, ignore a last edit that a power cut left incomplete.
   if (end === "damaged") return undefined;
-  const live = { tables: new Set<number>(), oldestWal: 0 };
+  const live = { tables: new Map<number, TableKeys>(), oldestWal: 0 };
   for (const { payload } of records) {
     if (!applyEdit(payload, live)) return undefined;
   }
@@ -43,7 +52,7 @@ export async function liveFiles(folder: string): Promise<LiveFiles | undefined> 
 }
 
 /** Applies the edit to `live`. Returns false if the edit is malformed. */
-function applyEdit(edit: Buffer, live: { readonly tables: Set<number>; oldestWal: number }): boolean {
+function applyEdit(edit: Buffer, live: { readonly tables: Map<number, TableKeys>; oldestWal: number }): boolean {
   const reader = new ByteReader(edit);
   while (!reader.atEnd) {
     const tag = reader.varint();
@@ -67,9 +76,9 @@ function applyEdit(edit: Buffer, live: { readonly tables: Set<number>; oldestWal
       reader.varint();
       const number = reader.varint();
       reader.varint();
-      reader.string();
-      if (number === undefined || reader.string() === undefined) return false;
-      live.tables.add(number);
+      const [first, last] = [reader.string(), reader.string()].map((key) => key?.subarray(0, -keySuffixBytes));
+      if (number === undefined || first === undefined || last === undefined) return false;
+      live.tables.set(number, { first, last });
     } else {
       return false;
     }

@@ -37,7 +37,11 @@ export async function findTableDamage(
 /** Returns the paths of all live tables, or undefined if the manifest is damaged. */
 export async function liveTablePaths(folder: string): Promise<readonly string[] | undefined> {
   const live = await liveFiles(folder);
-  return live && [...live.tables].map((number) => join(folder, `${String(number).padStart(6, "0")}.ldb`));
+  return live && [...live.tables.keys()].map((number) => join(folder, tableName(number)));
+}
+
+export function tableName(number: number): string {
+  return `${String(number).padStart(6, "0")}.ldb`;
 }
 
 /**

@@ -141,6 +141,7 @@ describe("applier", () => {
       get: (key) => catalog.get(key),
       range: (bounds) => catalog.range(bounds),
       snapshot: () => catalog.snapshot(),
+      eraseDeleted: (signal) => catalog.eraseDeleted(signal),
       put: (writes) => catalog.put(writes),
       write: (writes, options) => {
         syncs.push(options.sync);
@@ -217,6 +218,7 @@ describe("applier", () => {
       get: (key) => catalog.get(key),
       range: (bounds) => catalog.range(bounds),
       snapshot: () => catalog.snapshot(),
+      eraseDeleted: (signal) => catalog.eraseDeleted(signal),
       put: (writes) => catalog.put(writes),
       write: () => Promise.reject(failure),
     });

@@ -16,6 +16,7 @@ export interface GatedWrite {
 export class GatedLog implements LogStore {
   readonly indexBeforeLast = () => assert.fail("the driver does not choose where to trim");
   readonly positionAt = this.indexBeforeLast;
+  readonly eraseTrimmed = () => assert.fail("the driver does not erase");
   readonly recovered: LogStore["recovered"] = {
     hardState: { term: term(1), votedFor: undefined },
     base: { index: logIndex(1), term: term(1) },

@@ -431,6 +431,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
     collect: (blobIds, upTo) => store.collect(blobIds, upTo),
     reclaimableBytes: () => store.reclaimableBytes(),
     eraseRemoved: () => store.eraseRemoved(),
+    eraseIndex: (signal) => store.eraseIndex(signal),
     reclaimSpace: (freeBytes) => store.reclaimSpace(freeBytes),
     get isCounted() {
       return store.isCounted;

@@ -113,6 +113,11 @@ export class SimulatedLevelDbHandle implements LevelDbHandle {
     return this.#enqueue(() => this.#runSync((last) => this.#db.syncThrough(last)));
   }
 
+  async eraseDeleted(): Promise<boolean> {
+    await this.sync();
+    return true;
+  }
+
   snapshot(): LevelDbSnapshot {
     if (this.#isClosed) throw new LevelDbClosedError("it was closed");
     let isClosed = false;

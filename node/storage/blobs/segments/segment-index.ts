@@ -195,6 +195,11 @@ export class SegmentIndex {
     await this.#db.sync();
   }
 
+  async eraseDeleted(signal: AbortSignal): Promise<boolean> {
+    await this.flush();
+    return this.#db.eraseDeleted(signal);
+  }
+
   /** Durably records that all segments before `segment` are indexed. The caller must have `put` all their rows. */
   async checkpoint(segment: number): Promise<void> {
     await this.sync();

@@ -298,6 +298,10 @@ export class SegmentStore {
     return this.#compactor.eraseRemoved();
   }
 
+  eraseIndex(signal: AbortSignal): Promise<boolean> {
+    return this.#index.eraseDeleted(signal);
+  }
+
   usage(): { readonly files: number; readonly bytes: number } {
     return this.#usage.total();
   }
