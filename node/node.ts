@@ -64,6 +64,7 @@ import { openStores } from "./startup/open-stores.ts";
 import { EncryptionSetup } from "./startup/prepare-encryption.ts";
 import { prepareService } from "./startup/prepare-service.ts";
 import { RememberedMembers } from "./startup/remembered-members.ts";
+import { openBackupCoverage } from "./storage/backup-coverage.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { findCopiedDirectory } from "./storage/copied-directory.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
@@ -399,6 +400,8 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const erasureFile = await openErasureFile(storeOptions);
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
+  const coverage = await openBackupCoverage(storeOptions);
+  resources.defer(() => coverage.saved());
   const copied = await findCopiedDirectory(storeOptions);
   const reclaimableBytes = () => space.reclaimableBytes();
   const totalBytes = () => space.totalBytes();
@@ -412,6 +415,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     setAside,
     erasureFile,
     counts,
+    coverage,
     uploadFiles,
     copied,
   };
@@ -487,7 +491,12 @@ async function openApis(
   late.remotes = remotes;
   late.trustedPrograms = () => service.trustedPrograms();
   const { snapshots } = replicated;
-  const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
+  const backups = new BackupSource({
+    store: () => replicated.catalog,
+    barrier: () => replicated.barrier(),
+    clock,
+    onRead: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
+  });
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
   const joining = createJoinServices(context, { ...cluster, service, audit });

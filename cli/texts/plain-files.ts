@@ -8,6 +8,12 @@ export const englishPlainFiles = {
     `still plain: ${counted(files, "file", "files")} and ${counted(versions, "older version", "older versions")}, ${size}`,
   howTo: "to encrypt them: deposito encryption existing --start",
   running: "they are being encrypted in the background; to see how far: deposito encryption existing",
+  outdatesBackups:
+    "earlier metadata backups cannot bring back the files that this job encrypts, so a downgrade that needs such a backup loses them too. " +
+    "When the job has ended or is stopped, make a new backup on a server: deposito backup DIR --out FILE",
+  confirmStart: "Encrypt the existing files?",
+  backUpAfterStop:
+    "the files that the job has encrypted so far need a new metadata backup: deposito backup DIR --out FILE",
   failed: (count: number) => `${count} could not be encrypted:`,
 };
 
@@ -17,5 +23,11 @@ export const portuguesePlainFiles: typeof englishPlainFiles = {
     `ainda sem criptografia: ${counted(files, "arquivo", "arquivos")} e ${counted(versions, "versão anterior", "versões anteriores")}, ${size}`,
   howTo: "para criptografá-los: deposito encryption existing --start",
   running: "a criptografia está em andamento em segundo plano; para acompanhar: deposito encryption existing",
+  outdatesBackups:
+    "os backups anteriores dos metadados não recuperam os arquivos que esta tarefa criptografar, então voltar a uma versão que exija um deles também os perde. " +
+    "Quando a tarefa terminar ou for parada, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",
+  confirmStart: "Criptografar os arquivos existentes?",
+  backUpAfterStop:
+    "os arquivos que a tarefa já criptografou precisam de um novo backup dos metadados: deposito backup DIR --out ARQUIVO",
   failed: (count) => `não foi possível criptografar ${count}:`,
 };

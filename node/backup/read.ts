@@ -23,6 +23,9 @@ import {
 
 export type BackupRow = Row;
 
+/** Reads and verifies a whole backup, as `readBackup` does. */
+export type ReadRows = (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
+
 /**
  * Reads and verifies a whole backup, and passes its rows to `onRows` in batches, in key order. The rows can be trusted
  * only after the returned promise resolves.

@@ -3,6 +3,7 @@
 import { readWebhooks } from "../catalog/events/webhooks.ts";
 import { decodeFolder } from "../catalog/folders/folder.ts";
 import type { CatalogView, MemberRecord } from "../catalog/model/types.ts";
+import { readRemotes } from "../catalog/remotes/read-remotes.ts";
 import { decodeAccessKey } from "../catalog/tables/access-keys.ts";
 import { type ClusterKeysRow, readClusterKeys } from "../catalog/tables/cluster-keys.ts";
 import { table } from "../catalog/tables/key-space.ts";
@@ -10,6 +11,7 @@ import { keyText, parseAccessKeyKey, textAfterClient } from "../catalog/tables/k
 import { type Lineage, readLineage } from "../catalog/tables/lineage.ts";
 import { decodePublications, type PublicationSettings } from "../catalog/tables/publications.ts";
 import { readMembers } from "../catalog/tables/read-rows.ts";
+import { isRemotesKey } from "../catalog/tables/remote-keys.ts";
 import type { BackupRow } from "./read.ts";
 
 /** The credentials, publications and webhooks that a restore brings back. */
@@ -37,6 +39,7 @@ export class BackupSurvey {
       const [kind] = key;
       if (kind === table.members || kind === table.ancestors || kind === table.meta || kind === table.clusterKeys)
         this.#rows.set(keyText(key), value);
+      else if (isRemotesKey(key)) this.#rows.set(keyText(key), value);
       else if (kind === table.webhooks) this.#addWebhooks(value);
       else if (kind === table.client) this.access.clients += 1;
       else if (kind === table.accessKey) this.#addKey({ key, value });
@@ -47,6 +50,10 @@ export class BackupSurvey {
 
   get members(): readonly MemberRecord[] {
     return readMembers(this.#view);
+  }
+
+  get hasRemotes(): boolean {
+    return readRemotes(this.#view).length > 0;
   }
 
   get lineage(): Lineage {

@@ -43,6 +43,8 @@ export interface ReplicatedCatalogOptions {
   readonly blankNodes: () => readonly NodeId[];
   /** Called when the leader lacks an entry that this node has committed. Nothing has been overwritten. */
   readonly onContradicted: () => void;
+  /** Called with the index of an applied entry that gave an existing version another blob. */
+  readonly onRewritten?: (index: number) => void;
   readonly settings: RaftSettings;
   readonly clock: Clock;
   readonly random: RandomSource;

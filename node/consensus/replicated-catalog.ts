@@ -432,6 +432,7 @@ export class ReplicatedCatalog implements Replication {
   #applied(batch: AppliedBatch): void {
     const { applied, results, tasks } = batch;
     this.#options.observer?.applied(batch, this.#applier);
+    if (batch.rewrittenAt !== undefined) this.#options.onRewritten?.(batch.rewrittenAt);
     if (batch.members !== undefined) this.#membersChanged(batch.members);
     this.#logMembership.applied(this.#appliedMembership);
     if (batch.members !== undefined || batch.configurationChanged || batch.jobsChanged === true)

@@ -105,6 +105,7 @@ export async function joinCluster(
     refusal: () => rosters.refusal,
     blankNodes: () => [...rosters.blankNodes, ...(listed?.blankNodes() ?? [])],
     onContradicted: () => copies.contradicted(),
+    onRewritten: (rewrittenAt) => disk.coverage.raise({ rewrittenAt }),
     settings: config.raft,
     clock,
     random,
@@ -190,6 +191,7 @@ export async function joinCluster(
     copies.check(from, status);
     if (late.isDirectoryForeign) return;
     gossip.markSeen(from, status);
+    if (status.coverage !== undefined) disk.coverage.raise(status.coverage);
     if (isFirst) sendStatus(currentStatus(), from);
     // Digests also differ after a fork, and that must not cost either side its catalog.
     const { term } = replicated.meta.applied;
@@ -267,6 +269,7 @@ function buildLocalStatus(
   const { meta } = replicated;
   const freeBytes = disk.freeBytes();
   const { rulesResumeAtMs = 0 } = disk.setAside;
+  const coverage = disk.coverage.current();
   const remotes = late.remotes?.states() ?? [];
   const trustedPrograms = late.trustedPrograms?.() ?? [];
   const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(nodeConfig.id));
@@ -290,6 +293,7 @@ function buildLocalStatus(
     isCounted,
     isCompared: late.isCompared,
     setAside: disk.setAside.tally,
+    ...(coverage && { coverage }),
     ...(rulesResumeAtMs > environment.clock.wallMs() && { rulesResumeAtMs }),
     freeBytes,
     reclaimableBytes: disk.reclaimableBytes(),

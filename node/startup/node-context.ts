@@ -24,6 +24,7 @@ import type { Invitations } from "../service/cluster/invitations.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
+import type { BackupCoverage } from "../storage/backup-coverage.ts";
 import type { CopiedDirectory } from "../storage/copied-directory.ts";
 import type { ErasureFile } from "../storage/erasure-file.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
@@ -172,6 +173,7 @@ export interface LocalDisk {
   readonly setAside: SetAside;
   readonly erasureFile: ErasureFile;
   readonly counts: SavedCounts;
+  readonly coverage: BackupCoverage;
   readonly uploadFiles: UploadStore;
   readonly copied: CopiedDirectory | undefined;
 }

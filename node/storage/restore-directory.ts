@@ -21,6 +21,8 @@ export interface RestoreOptions extends DataDirectoryOptions {
   readonly restored: BackupId;
   /** Allows overwriting the metadata of another cluster in the directory. */
   readonly replace: boolean;
+  /** Called once the directory is locked, before its metadata is replaced or `replace` is demanded. */
+  readonly inspect?: (boots: number) => Promise<void>;
   /** Passes the catalog's rows to `write`. Rejects if the backup turns out to be invalid. */
   readonly fill: (write: (rows: readonly Write[]) => Promise<void>) => Promise<void>;
 }
@@ -39,13 +41,16 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
   try {
     const generation = (await newestGeneration(options)) + 1;
     const previous = await readHardState(context);
+    const { path, nodeId, incarnation, restored } = options;
+    if (previous !== undefined && previous.nodeId !== nodeId) throw wrongNodeError(path, previous.nodeId, nodeId);
+    const boots = previous?.boots ?? 0;
+    await options.inspect?.(boots);
     refuseToReplace(previous, options, generation > 1);
     await fillCatalog(context, generation, options);
-    const { nodeId, incarnation, restored } = options;
     const first = firstHardState(nodeId, incarnation);
     // Keep the boot count, because staging numbers grow with it. If they started over, garbage collection could not
     // reach the blobs that remain on disk.
-    const state = { ...first, catalogGeneration: generation, restored, boots: previous?.boots ?? 0 };
+    const state = { ...first, catalogGeneration: generation, restored, boots };
     const hardState = await createHardState(context.layout, state, context);
     try {
       await removeStrayGenerations(context, hardState);
@@ -73,13 +78,12 @@ async function newestGeneration({ disk, path }: RestoreOptions): Promise<number>
   return Math.max(0, ...kinds.map((kind) => (kind.type === "generation" ? kind.generation : 0)));
 }
 
-/** Throws unless `replace` allows overwriting existing metadata. Another node's metadata is never overwritten. */
+/** Throws unless `replace` allows overwriting existing metadata. */
 function refuseToReplace(
   state: StoredHardState | undefined,
-  { nodeId, path, replace }: RestoreOptions,
+  { path, replace }: RestoreOptions,
   hasGenerations: boolean,
 ): void {
-  if (state !== undefined && state.nodeId !== nodeId) throw wrongNodeError(path, state.nodeId, nodeId);
   const isInUse = state === undefined ? hasGenerations : state.clusterId !== undefined;
   if (!isInUse || replace) return;
   throw new DepositoError(

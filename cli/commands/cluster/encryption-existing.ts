@@ -2,7 +2,14 @@
 
 import { type Command, Option } from "commander";
 import { clusterCommand } from "../../cluster-command.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
+
+interface Flags {
+  readonly start?: true;
+  readonly stop?: true;
+  readonly force?: true;
+}
 
 export function addExistingFiles(encryption: Command): void {
   clusterCommand(
@@ -14,19 +21,26 @@ export function addExistingFiles(encryption: Command): void {
           "It exits with 1 if the job could not encrypt some of them.",
       )
       .option("--start", "encrypt them in the background; they keep their ids, times, ETags and locks")
+      .option("-f, --force", "skip the confirmation that earlier backups lose these files")
       .addOption(new Option("--stop", "stop that; what is encrypted stays so").conflicts("start")),
-    { "--start": "always", "--stop": "always" },
-  ).run(async (session, { start, stop }: { readonly start?: true; readonly stop?: true }) => {
+    { "--start": "always", "--stop": "always", "--force": { needs: ["--start"] } },
+  ).run(async (session, { start, stop, force }: Flags) => {
     const { output, signal } = session;
     const operator = session.operator();
+    const texts = output.texts.plainFiles;
+    if (start) {
+      output.warning({ warning: "outdates-backups" }, texts.outdatesBackups);
+      if (!force && canPrompt(session) && !(await confirm(session, texts.confirmStart))) return;
+    }
     if ((start ?? stop) !== undefined) await operator.encryptPlainFiles(start === true, { signal });
     const plain = await operator.plainFiles({ signal });
     const lines = plainFilesLines(plain, output.texts);
     if (plain.failed > 0 && plain.files + plain.versions > 0) {
-      lines.push(output.texts.plainFiles.failed(plain.failed));
+      lines.push(texts.failed(plain.failed));
       for (const { blob, reason } of plain.failures) lines.push(`  blob ${blob}: ${reason}`);
       if (stop === undefined) session.setExitReason("failed");
     }
     output.result(plain, lines);
+    if (stop) output.note(texts.backUpAfterStop);
   });
 }

@@ -1,4 +1,4 @@
-/** The texts of what a restore leaves to decide. */
+/** The texts of an outdated backup, and of what a restore leaves to decide. */
 
 import { sizeText } from "../sizes.ts";
 
@@ -7,12 +7,15 @@ type Blobs = { readonly node: string; readonly blobs: number; readonly bytes: nu
 
 const en = {
   problems: {
+    "backup-outdated": () =>
+      "Existing files were encrypted, and no metadata backup was made since. An earlier backup cannot bring them back from the nodes.",
     "rules-paused": ({ until }: Pause) =>
       `After the restore, expiry and the other folder rules pause until ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }: Blobs) =>
       `Set aside on ${node}: ${blobs.toLocaleString("en")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "en")}) that the restored backup does not know.`,
   },
   steps: {
+    "back-up-metadata": () => "When the job has ended or is stopped, run deposito backup DIR --out FILE on a server.",
     "review-rules": () => "Review the rules.",
     "restore-newer-backup": () => "Restore a newer backup to get their files back.",
     "prune-nodes": () => "Delete the blobs that are set aside, and end the pause of the rules.",
@@ -21,12 +24,16 @@ const en = {
 
 const pt: typeof en = {
   problems: {
+    "backup-outdated": () =>
+      "Arquivos existentes foram criptografados, e nenhum backup dos metadados foi feito depois. Um backup anterior não consegue recuperá-los dos nós.",
     "rules-paused": ({ until }) =>
       `Após a restauração, a expiração e as outras regras das pastas ficam suspensas até ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }) =>
       `Postos de lado em ${node}: ${blobs.toLocaleString("pt")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "pt")}) que o backup restaurado não conhece.`,
   },
   steps: {
+    "back-up-metadata": () =>
+      "Quando a tarefa terminar ou for parada, execute deposito backup DIR --out ARQUIVO em um servidor.",
     "review-rules": () => "Revise as regras.",
     "restore-newer-backup": () => "Restaure um backup mais recente para recuperar seus arquivos.",
     "prune-nodes": () => "Apague os blobs postos de lado e encerre a pausa das regras.",

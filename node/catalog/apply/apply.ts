@@ -67,6 +67,8 @@ export interface AppliedEntries {
   readonly configured: boolean;
   /** Whether something changed that starts jobs: a remote, a webhook, the cluster's keys, or the request to encrypt files. */
   readonly jobsChanged: boolean;
+  /** The last of the entries that gave an existing version another blob. */
+  readonly rewrittenAt: LogIndex | undefined;
 }
 
 /**
@@ -100,6 +102,7 @@ class ApplyBatch {
   #configuration: Configuration;
   #configured = false;
   #changeCount = 0;
+  #rewrittenAt: LogIndex | undefined;
 
   constructor(view: CatalogView, meta: CatalogMeta, windowEntries: number) {
     this.#windowEntries = windowEntries;
@@ -165,6 +168,7 @@ class ApplyBatch {
       decided: draft.decided,
       members: changes.some(({ key }) => isMembersKey(key)) ? readMembers(draft) : undefined,
       configured: this.#configured,
+      rewrittenAt: this.#rewrittenAt,
       jobsChanged: changes.some(({ key }) => isRemotesKey(key) || jobTables.includes(key[0])),
     };
   }
@@ -172,13 +176,14 @@ class ApplyBatch {
   #outcomeOf(index: LogIndex, proposal: EncodedProposal): Outcome {
     const expired = refuseExpired(proposal, index, this.#windowEntries);
     if (expired !== undefined) return expired;
-    const { outcome, response, changeCount } = decideEncoded(
+    const { outcome, response, changeCount, isRewrite } = decideEncoded(
       this.#draft,
       { index, configuration: this.#configuration },
       proposal.fields,
     );
     this.#journal.add({ index, id: proposal.id }, response);
     this.#changeCount += changeCount;
+    if (isRewrite) this.#rewrittenAt = index;
     return outcome;
   }
 }

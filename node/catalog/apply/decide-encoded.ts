@@ -40,6 +40,8 @@ export interface Decision {
   readonly response: Uint8Array | undefined;
   /** What to add to the meta row's `changes`. */
   readonly changeCount: number;
+  /** Whether an existing version got another blob. */
+  readonly isRewrite: boolean;
 }
 
 export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fields): Decision {
@@ -68,6 +70,7 @@ function decideBatch(draft: Draft, context: DecisionContext, [commands, storesRe
     outcome,
     response: storesResponse === undefined ? response : encodeStoredResponse(context.index, outcome, encodeFile),
     changeCount,
+    isRewrite: false,
   };
 }
 
@@ -89,7 +92,8 @@ function decideOne(
     draft.writeCount > writeCount && isRequested(command) && hasFeature(draft.cluster.level, "changeCount");
   const isStored = "storesResponse" in command && isFinalOutcome(outcome);
   const response = isStored ? encodeStoredResponse(index, outcome, (record) => draft.fileRow(record)) : undefined;
-  return { outcome, response, changeCount: Number(isCounted) };
+  const isRewrite = command.type === "encrypt-blob" && outcome.type !== "refused";
+  return { outcome, response, changeCount: Number(isCounted), isRewrite };
 }
 
 /** The commands that lose somebody's work if they are lost. The cluster makes all others again by itself. */

@@ -26,6 +26,8 @@ export interface AppliedBatch {
   readonly tasks: readonly TaskRow[];
   readonly fileRows: readonly ChangedRow[];
   readonly decided: readonly DecidedChange[];
+  /** The last of the entries that gave an existing version another blob. */
+  readonly rewrittenAt: LogIndex | undefined;
   /** The new member list, if this batch changed it. */
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether this batch changed the Raft configuration. */
@@ -149,6 +151,7 @@ export class Applier {
         tasks: applied.tasks,
         fileRows: applied.fileRows,
         decided: applied.decided,
+        rewrittenAt: applied.rewrittenAt,
         members: applied.members,
         configurationChanged: applied.configured,
         jobsChanged: applied.jobsChanged,

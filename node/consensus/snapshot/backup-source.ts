@@ -6,12 +6,15 @@
 import { writeBackup } from "../../backup/write.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
 import type { CatalogStore } from "../../storage/types.ts";
 
 export interface BackupSourceOptions {
   readonly store: () => Pick<CatalogStore, "snapshot">;
   readonly barrier: () => Promise<void>;
   readonly clock: Clock;
+  /** Called with the last log index in a backup, once the reader has taken all of it. */
+  readonly onRead?: (index: number) => void;
 }
 
 export class BackupSource {
@@ -28,7 +31,7 @@ export class BackupSource {
    * @throws {DepositoError} `too-many-requests` while another backup is being read; `no-quorum`; `catalog-damaged`
    */
   async *read(): AsyncGenerator<Buffer, void, void> {
-    const { store, barrier, clock } = this.#options;
+    const { store, barrier, clock, onRead } = this.#options;
     if (this.#isReading)
       throw new DepositoError("too-many-requests", "a backup of this node is already running; try again later");
     this.#isReading = true;
@@ -37,6 +40,7 @@ export class BackupSource {
       const view = await store().snapshot();
       try {
         yield* writeBackup(view, new Date(clock.wallMs()));
+        onRead?.(readMeta(view).applied.index);
       } finally {
         await view.close();
       }

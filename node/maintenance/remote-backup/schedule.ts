@@ -3,6 +3,7 @@
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { objectOfRow, readRemote, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { allRowsRange } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
@@ -22,15 +23,20 @@ const earlyShare = 1 / 15;
 export class BackupSchedule {
   readonly #options: BackupOptions;
   readonly #remoteId: RemoteId;
+  readonly #rewrittenAt: () => number | undefined;
   #hadBacklog = false;
+  /** Set from a rewrite by the encryption job until the backup that follows the job and its uploads. */
+  #followsRewrite = false;
   /** Set until a backup succeeds, so that retries do not scan the catalog again. */
   #isWanted = false;
   /** The last scan that found nothing to back up. */
   #unchanged = { atMs: Number.NEGATIVE_INFINITY, applied: 0 };
 
-  constructor(options: BackupOptions, remoteId: RemoteId) {
+  /** `rewrittenAt` returns the last log entry with which the encryption job replaced a blob. */
+  constructor(options: BackupOptions, remoteId: RemoteId, rewrittenAt: () => number | undefined = () => undefined) {
     this.#options = options;
     this.#remoteId = remoteId;
+    this.#rewrittenAt = rewrittenAt;
   }
 
   /**
@@ -47,6 +53,15 @@ export class BackupSchedule {
     this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
     const hasDrained = this.#hadBacklog && missingFiles === 0;
     const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
+    // A peer may have reported an entry that this node has not applied.
+    const reported = this.#rewrittenAt() ?? 0;
+    this.#followsRewrite ||=
+      reported <= replication.applied && reported > (record.backups.findLast(isFinished)?.index ?? 0);
+    // A backup from before the uploads could not bring the rewritten files back from the remote.
+    if (this.#followsRewrite && missingFiles === 0 && readEncryptionRun(replication.catalog)?.isRunning !== true) {
+      this.#followsRewrite = false;
+      this.#isWanted = true;
+    }
     if (!this.#isWanted && this.#isDue(record, intervalMs)) {
       const { applied } = replication;
       this.#isWanted = applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal));

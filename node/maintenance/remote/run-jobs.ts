@@ -47,7 +47,8 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
   const context = Object.assign(new RemoteContext(options, record, signal), { proofs, reportLost });
   const collector = new ObjectCollector(context);
   const scrub = new RemoteScrub(context);
-  const backups = new BackupSchedule(options, record.id);
+  const rewrittenAt = () => options.gossip.of(options.self)?.status.coverage?.rewrittenAt;
+  const backups = new BackupSchedule(options, record.id, rewrittenAt);
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: ownerStep(context, new Drain(context, collector, options)) },
     ...uploadJobs(context),

@@ -7,6 +7,7 @@ import { Packr } from "msgpackr";
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBlobId, parseIncarnation, parseNodeId, term } from "../../base/ids.ts";
+import { coverageSchema } from "../../storage/backup-coverage.ts";
 import { erasureMarks } from "../../storage/erasure-file.ts";
 import { blobTally } from "../../storage/set-aside.ts";
 import { unpack } from "../rpc/exchange.ts";
@@ -153,6 +154,8 @@ const status = z.object({
   setAside: lenient(blobTally).optional(),
   /** Set while the sender's restore pauses the folder rules. */
   rulesResumeAtMs: lenient(nonNegativeInt).optional(),
+  /** Omitted until the encryption job has rewritten a file, and by older nodes. */
+  coverage: lenient(coverageSchema).optional(),
   freeBytes: nonNegativeInt,
   /** What compaction can add to `freeBytes`. Older nodes omit it, and the next two fields. */
   reclaimableBytes: lenient(nonNegativeInt).optional(),

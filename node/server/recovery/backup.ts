@@ -19,6 +19,7 @@ import { readMeta } from "../../catalog/apply/apply.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { NodeConfig } from "../../config/config.ts";
 import { readPemFile } from "../../config/settings-file.ts";
+import { openBackupCoverage } from "../../storage/backup-coverage.ts";
 import { migrateCatalogFormat } from "../../storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../storage/data-directory.ts";
 import type { Outdated } from "../../storage/log/hard-state-slot.ts";
@@ -64,9 +65,10 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   const survey = new BackupSurvey();
   const { checked: header, sizeBytes } = await writeBackupFile({ ...options, survey }, async (consume) => {
     if (!options.offline) return await consume(fromNode(options));
-    await withStoredCatalog(options, async ({ bytes, outdated }) => {
+    await withStoredCatalog(options, async ({ bytes, outdated, noteBackup }) => {
       isOlderCopy = outdated === "older" || outdated === "needed";
       await consume(bytes);
+      await noteBackup();
     });
   });
   return { header, sizeBytes, isOlderCopy, keyNotes: describeNeededKey(survey.clusterKeys) };
@@ -150,6 +152,8 @@ interface StoredCatalog {
   /** Its backup. */
   readonly bytes: AsyncIterable<Uint8Array>;
   readonly outdated: Outdated | undefined;
+  /** Records in the directory that `bytes` have been backed up. */
+  readonly noteBackup: () => Promise<void>;
 }
 
 /** @throws {DepositoError} `data-directory-foreign` if the directory holds no store; `no-catalog` */
@@ -186,7 +190,13 @@ export async function withStoredCatalog(
     throwIfAborted();
     const { view, committed } = await withLogTail(upgraded, log);
     const bytes = abortable(writeBackup(view, new Date(), committed), throwIfAborted);
-    await work({ view, bytes, outdated: directory.outdated });
+    const { incarnation } = directory.identity;
+    const noteBackup = async () => {
+      const coverage = await openBackupCoverage({ dataDir: self.dataDir, incarnation, disk: systemDisk, logger });
+      coverage.raise({ backedUpAt: committed.applied.index });
+      await coverage.saved();
+    };
+    await work({ view, bytes, outdated: directory.outdated, noteBackup });
   } finally {
     await directory.close();
   }

@@ -4,7 +4,7 @@
  */
 
 import { type BackupHeader, backupId } from "../../backup/format.ts";
-import { type BackupRow, readBackup } from "../../backup/read.ts";
+import { type ReadRows, readBackup } from "../../backup/read.ts";
 import { type Access, BackupSurvey } from "../../backup/survey.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newIncarnation } from "../../base/ids.ts";
@@ -17,11 +17,9 @@ import { restoreDirectory } from "../../storage/restore-directory.ts";
 import { streamFile } from "../../storage/system/atomic-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
+import { describeAbsentFiles } from "./absent-files.ts";
 import { checkNeededKey } from "./needed-key.ts";
 import { saveNewerMetadata } from "./newer-metadata.ts";
-
-/** Reads and verifies a whole backup, as `readBackup` does. */
-export type ReadRows = (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
 
 export interface RestoreCommandOptions {
   readonly self: Pick<NodeConfig, "id" | "dataDir">;
@@ -34,7 +32,7 @@ export interface RestoreCommandOptions {
   readonly logger: Logger;
   /** Aborts the restore like a failure, provided that the directory has not been changed yet. */
   readonly stop?: AbortSignal;
-  /** Tells the operator what the restore is about to replace. */
+  /** Tells the operator what the restore is about to replace, and what it cannot bring back. */
   readonly warn?: (line: string) => void;
   /** Called before the step that makes the restore count. Whatever a start needs with it must be durable by then. */
   readonly beforeCommit?: (header: BackupHeader, members: readonly MemberRecord[]) => Promise<void>;
@@ -73,6 +71,11 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Resto
     restored: backupId(header),
     replace,
     onReleased: () => chownToDirectoryOwner(self.dataDir, logger, firstCreated),
+    inspect: async (boots) => {
+      // The plan of a restore from a remote has its own count, and another pass would download the backup again.
+      if (typeof from !== "string") return;
+      for (const line of await describeAbsentFiles({ ...options, boots }, read, survey)) warn(line);
+    },
     fill: async (write) => {
       const written = await read(async (rows) => {
         throwIfAborted();

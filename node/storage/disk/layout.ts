@@ -5,6 +5,7 @@
  *   ├── lock/               an empty LevelDB; whoever has it open owns <dir>       (lock-directory.ts)
  *   │   ├── counts          what the node had counted when it last stopped         (saved-counts.ts)
  *   │   ├── erased          how far the traces of encryption are erased            (erasure-file.ts)
+ *   │   ├── coverage        whether a backup has the files that were rewritten     (backup-coverage.ts)
  *   │   ├── place           tells the directory from a copy of it                  (copied-directory.ts)
  *   │   └── ballast-<n>     space that the node releases when the disk is full     (ballast.ts)
  *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
@@ -56,6 +57,7 @@ export function layoutOf(root: string) {
     replaced: join(root, "replaced"),
     counts: join(root, "lock", "counts"),
     erased: join(root, "lock", "erased"),
+    coverage: join(root, "lock", "coverage"),
     place: join(root, "lock", "place"),
     scrub: join(root, "scrub"),
     ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),

@@ -123,6 +123,22 @@ test("Backup schedule: a change is backed up after the interval, and an idle clu
   assert.equal(options.remotes.states()[0]?.backupCurrentAt, cluster.clock.wallMs());
 });
 
+test("Backup schedule: one backup follows at once when the encryption job is stopped after a rewrite", async (t) => {
+  const { options, record } = await clusterWithRemote(t, { keepBackups: 9 });
+  const { replication } = options;
+  let rewrittenAt = 0;
+  const schedule = new BackupSchedule(options, record().id, () => rewrittenAt);
+  const count = () => schedule.step(signal).then(() => record().backups.length);
+  await count();
+  await replication.propose({ type: "request-encryption", isRunning: true });
+  rewrittenAt = replication.applied;
+  assert.equal(await count(), 1);
+
+  await replication.propose({ type: "request-encryption", isRunning: false });
+
+  assert.deepEqual([await count(), await count()], [2, 2]);
+});
+
 test("Backup schedule: an interval of 0 makes no backups", async (t) => {
   const { store, options, record } = await clusterWithRemote(t, { backupEveryMs: 0 });
 

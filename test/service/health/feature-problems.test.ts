@@ -48,6 +48,8 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     [{ evictionCausedAt: nowMs - 1439 * minuteMs }, "warning repair-evicts-trash"],
     [{ evictionCausedAt: nowMs - 1440 * minuteMs }, ""],
     [{ build: { version: "9.0.0", level: healthy.level + 1 } }, "info upgrade-pending"],
+    [{ coverage: { rewrittenAt: 5, backedUpAt: 4 } }, "warning backup-outdated"],
+    [{ coverage: { rewrittenAt: 5, backedUpAt: 5 } }, ""],
     [{ setAside: { blobs: 0, bytes: 0 } }, ""],
     [{ setAside: { blobs: 1, bytes: 2 }, rulesResumeAtMs: nowMs + 1 }, "info rules-paused, info blobs-set-aside"],
   ];

@@ -2,6 +2,7 @@
 
 import type { Facts } from "../facts.ts";
 import { alertProblems } from "./alerts.ts";
+import { backupProblems } from "./backups.ts";
 import { diskProblems } from "./disks.ts";
 import { fileProblems } from "./files.ts";
 import { keyProblems } from "./keys.ts";
@@ -24,6 +25,7 @@ const sources: readonly ProblemSource[] = [
   diskProblems,
   fileProblems,
   remoteProblems,
+  backupProblems,
   webhookProblems,
   reportedProblems,
   policyProblems,

@@ -23,7 +23,8 @@ test("encryption existing: turning encryption on counts the plain files, and an 
   assert.match((await existing("--start")).stdout, /being encrypted in the background/);
   assert.match((await existing("--stop")).stdout, /to encrypt them/);
 
-  await existing("--start");
+  assert.match((await existing("--stop")).stderr, /need a new metadata backup/);
+  assert.match((await existing("--start", "--force")).stderr, /earlier metadata backups cannot .* downgrade/);
   const { replication } = api.cluster.node(0);
   const { since } = readEncryptionRun(replication.catalog) ?? assert.fail("no request");
   const { clientId, blob } = await api.cluster.record(0, "other");
