@@ -86,9 +86,11 @@ export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, se
     throw new S3Error("AccessDenied", `signature version 2 does not cover ?${subresource}: sign with version 4`);
   // boto3 signs a bucket path with a trailing slash, but sends it without one.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
-  const texts = (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
-    parsed.dates.map((date) => stringToSign(signed, date, pathSuffix)),
-  );
+  const textsWithout = (omitted: readonly string[]) =>
+    (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
+      parsed.dates.map((date) => stringToSign(signed, date, pathSuffix, omitted)),
+    );
+  const texts = textsWithout([]);
   // Node decodes headers as Latin-1, one character per byte. Python signs the UTF-8 encoding of those characters.
   const isValid = (text: string) =>
     [Buffer.from(text, "latin1"), Buffer.from(text)].some((bytes) =>
@@ -102,7 +104,19 @@ export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, se
   };
   if (request.method === "GET" && texts.some((text) => isValid(text.replace(/^GET/, "HEAD"))))
     throw new HeadSentAsGet(details);
-  throw new S3Error("SignatureDoesNotMatch", "the signature does not match: check the secret key", details);
+  const unsigned = likelyUnsigned(signed).find((names) => textsWithout(names).some(isValid));
+  const cause =
+    unsigned === undefined
+      ? "the signature does not match: check the secret key"
+      : `the signature does not cover ${unsigned.join(", ")}: sign every x-amz- header that the request sends`;
+  throw new S3Error("SignatureDoesNotMatch", cause, details);
+}
+
+/** Version 2 does not list what it signs. The user of a link may have added all headers, or only the key of SSE-C. */
+function likelyUnsigned({ request, query }: SignedRequest): readonly (readonly string[])[] {
+  const inLink = new Set(query.keys().map((name) => name.toLowerCase()));
+  const added = Object.keys(request.headers).filter((name) => name.startsWith("x-amz-") && !inLink.has(name));
+  return [added, added.filter((name) => name.includes("-customer-key"))].filter((names) => names.length > 0);
 }
 
 /** The query parameters that the signature covers, as listed in botocore. */
@@ -119,6 +133,7 @@ function stringToSign(
   { request, target, query, bucketOfHost }: SignedRequest,
   date: string,
   pathSuffix: string,
+  omitted: readonly string[],
 ): string {
   const { method = "", headers } = request;
   // A presigned URL carries its signed headers in the query.
@@ -132,7 +147,7 @@ function stringToSign(
       throw new S3Error("SignatureDoesNotMatch", `${name} has different values in the query and in the header`);
     fields.set(name, text);
   }
-  const amzHeaders = [...fields].filter(([name]) => name.startsWith("x-amz-")).sort(byName);
+  const amzHeaders = [...fields].filter(([name]) => name.startsWith("x-amz-") && !omitted.includes(name)).sort(byName);
   const parameters = [...query].filter(([name]) => signedParameters.has(name)).sort(byName);
   const queryParts = parameters.map(([name, value]) =>
     value === "" ? name : `${name}=${Buffer.from(value).toString("latin1")}`,

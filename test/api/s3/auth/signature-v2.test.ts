@@ -126,3 +126,16 @@ test("S3 signature 2: an invalid or skewed date is refused", () => {
   const malformed = requestOf("GET", "/b/a", { authorization: "AWS HAHAHA" });
   assert.throws(() => verify(malformed), refusedWith("InvalidArgument"));
 });
+
+test("S3 signature 2: a link that is sent with unsigned headers names them, unless its secret is wrong too", () => {
+  const sse = "x-amz-server-side-encryption-customer";
+  const headers = { [`${sse}-algorithm`]: "AES256", [`${sse}-key`]: "a2V5", [`${sse}-key-md5`]: "bWQ1" };
+  const withAlgorithm = link("/b/a", `GET\n\n\n1175139620\n${sse}-algorithm:AES256\n/b/a`);
+  for (const [url, message] of [
+    [withAlgorithm, /does not cover \S+-key, \S+-key-md5:/],
+    [`${withAlgorithm}&${sse}-algorithm=AES256`, /does not cover \S+-key, \S+-key-md5:/],
+    [link("/b/a", "GET\n\n\n1175139620\n/b/a"), /does not cover \S+-algorithm, /],
+    [link("/b/a", "another text"), /check the secret key/],
+  ] as const)
+    assert.throws(() => verify(requestOf("GET", url, headers)), message);
+});
