@@ -35,3 +35,16 @@ export const encryptionKeys = z
   })
   .meta({ id: "EncryptionKeys" });
 export type EncryptionKeysJson = z.infer<typeof encryptionKeys>;
+
+/** The response of `rotate` and `start-over`. Release 0.6 sends none of the added fields. */
+export const encryptionKeyChange = z
+  .object({
+    ...encryptionKeys.shape,
+    changed: z.boolean().optional().meta({ description: "False if there was nothing to rotate" }),
+    before: encryptionKeys.shape.keys.optional().meta({ description: "The cluster's keys before the request" }),
+    closedRemotes: z.array(z.string()).optional().meta({
+      description: "After starting over: the remotes that need the lost key, and so take no files or backups",
+    }),
+  })
+  .meta({ id: "EncryptionKeyChange" });
+export type EncryptionKeyChangeJson = z.infer<typeof encryptionKeyChange>;

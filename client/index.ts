@@ -37,7 +37,7 @@ export {
 } from "./deposito-client.ts";
 export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
-export type { EncryptionKeysJson } from "./encryption-keys-wire.ts";
+export type { EncryptionKeyChangeJson, EncryptionKeysJson } from "./encryption-keys-wire.ts";
 export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 export type { DomainCostJson, FailureCostJson, HealthProblemJson, HealthStepJson } from "./health-wire.ts";

@@ -17,7 +17,7 @@ import {
   newSecret,
   storeSettings,
 } from "./connection/response-checks.ts";
-import type { EncryptionKeysJson } from "./encryption-keys-wire.ts";
+import type { EncryptionKeyChangeJson, EncryptionKeysJson } from "./encryption-keys-wire.ts";
 import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 import type { ClusterJobsJson } from "./jobs-wire.ts";
 import { registerClient } from "./operations/register-client.ts";
@@ -243,13 +243,20 @@ export class OperatorClient extends ClusterView {
   }
 
   /** Makes earlier encryption keys invalid, once all nodes have been restarted with the new one. */
-  rotateEncryptionKey(options: Abortable = {}): Promise<EncryptionKeysJson> {
+  rotateEncryptionKey(options: Abortable = {}): Promise<EncryptionKeyChangeJson> {
     return this.#encryptionKeys("POST", "/rotate", options);
   }
 
-  /** Encrypts new files under the nodes' new key, after the previous one was lost. Deletes nothing. */
-  startEncryptionOver(options: Abortable = {}): Promise<EncryptionKeysJson> {
-    return this.#encryptionKeys("POST", "/start-over", options);
+  /**
+   * Encrypts new files under the nodes' new key, after the previous one was lost. Deletes nothing. Refused while a node
+   * is down, unless `gone` names it as gone for good.
+   */
+  startEncryptionOver({
+    gone = [],
+    ...options
+  }: Abortable & { readonly gone?: readonly string[] } = {}): Promise<EncryptionKeyChangeJson> {
+    const query = gone.length === 0 ? "" : `?gone=${encodeURIComponent(gone.join(","))}`;
+    return this.#encryptionKeys("POST", `/start-over${query}`, options);
   }
 
   #encryptionKeys(method: "GET" | "POST", suffix: string, options: Abortable): Promise<EncryptionKeysJson> {

@@ -18,7 +18,7 @@ export class Keyring implements ClusterKeys {
   readonly #catalog: () => CatalogView;
   #opened: { readonly revision: number; readonly keys: readonly FileKey[] } = { revision: 0, keys: [] };
 
-  /** `obstacle` says why the cluster has no key although this node has an operator's key. */
+  /** `obstacle` says why this node has no key for new files, if it has none. */
   constructor(
     catalog: () => CatalogView,
     operatorKeys: readonly OperatorKey[],
@@ -57,9 +57,8 @@ export class Keyring implements ClusterKeys {
     if (key !== undefined) return key;
     const wrapped = this.#wrapped().find(({ id }) => id === keyId);
     if (wrapped === undefined) throw new DepositoError("encryption-key-missing", "this node lacks the encryption key");
-    const isEarlier = this.#operatorKeys.length > 0 && this.trouble() === undefined;
     const earlier = `this needs an earlier encryption key: restart a node with ${wantedText(wrapped)} in DEPOSITO_OTHER_ENCRYPTION_KEY`;
-    throw new DepositoError("encryption-key-missing", isEarlier ? earlier : this.#lackText(wrapped));
+    throw new DepositoError("encryption-key-missing", this.#obstacle() ?? earlier);
   }
 
   /** The bytes of a cluster's key, if one of this node's keys opens it. */
@@ -67,24 +66,12 @@ export class Keyring implements ClusterKeys {
     return this.#operatorKeys.map((key) => key.unwrap(wrapped)).find((bytes) => bytes !== undefined);
   }
 
-  /** Tells the operator what to do if this node cannot open the key for new files. */
-  trouble(): string | undefined {
-    const wrapped = this.#wrapped().at(-1);
-    if (wrapped === undefined || this.all().some(({ id }) => id === wrapped.id)) return undefined;
-    return `${this.#lackText(wrapped)}. Until then it cannot read or write encrypted files. If the key is lost, see deposito encryption start-over`;
-  }
-
-  #lackText(wrapped: WrappedKey): string {
-    const [own] = this.#operatorKeys;
-    const cause = own === undefined ? "has no encryption key" : `has the wrong encryption key, ${labelText(own)}`;
-    return `this node ${cause}: restart it with ${wantedText(wrapped)} in DEPOSITO_ENCRYPTION_KEY or MINIO_KMS_SECRET_KEY`;
-  }
-
   #wrapped(): readonly WrappedKey[] {
     return readClusterKeys(this.#catalog()).keys;
   }
 }
 
-function wantedText({ wraps }: WrappedKey): string {
+/** Names the operator's keys that open a key of the cluster. */
+export function wantedText({ wraps }: WrappedKey): string {
   return wraps.map(labelText).join(" or ");
 }

@@ -9,10 +9,11 @@ import { Keyring } from "../encryption/cluster-keys.ts";
 import {
   type AdoptionOptions,
   adoptOperatorKey,
-  firstKeyObstacle,
   keyedStandIns,
   needsAdoption,
+  waitsForFirstKey,
 } from "../service/cluster/encryption-keys.ts";
+import { keyTrouble, ownKeyNeed } from "../service/cluster/key-trouble.ts";
 import { setStoreSettings } from "../service/cluster/store-settings.ts";
 import type { Service } from "../service/service.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -33,11 +34,11 @@ export class EncryptionSetup {
 
   constructor(context: NodeContext, replication: Replication, gossip: Gossip) {
     const { config, environment, operatorKeys } = context;
-    const options = { replication, gossip, random: environment.random, operatorKey: operatorKeys[0] };
+    const options = { replication, gossip, random: environment.random, operatorKey: operatorKeys[0], operatorKeys };
     this.keyring = new Keyring(
       () => replication.catalog,
       operatorKeys,
-      () => firstKeyObstacle(options),
+      () => keyTrouble(options),
     );
     this.#context = context;
     this.#options = { ...options, keyring: this.keyring };
@@ -56,7 +57,7 @@ export class EncryptionSetup {
   readiness(service: Pick<Service, "forecast">): ReturnType<Replication["readiness"]> {
     const { replication } = this.#options;
     const readiness = replication.readiness();
-    const trouble = this.keyring.trouble();
+    const trouble = this.#lacksKey() ? keyTrouble(this.#options) : undefined;
     if (trouble === undefined) return readiness;
     const leaving = replication.members().flatMap((member) => (isStaying(member) ? [] : member.id));
     const { hasKey } = service.forecast([this.#context.nodeId, ...leaving]);
@@ -69,7 +70,7 @@ export class EncryptionSetup {
     await this.#apply();
     // An obstacle is only believed once each member has been heard or is silent.
     const isUnheard = replication.members().some(({ id }) => gossip.of(id) === undefined && !gossip.isSilent(id));
-    if (needsAdoption(this.#options) && (isUnheard || firstKeyObstacle(this.#options) === undefined))
+    if (needsAdoption(this.#options) && (isUnheard || !waitsForFirstKey(this.#options)))
       throw new DepositoError("node-busy", "waiting to hear which encryption keys the other nodes have");
   }
 
@@ -99,8 +100,7 @@ export class EncryptionSetup {
     const { replication } = this.#options;
     const { nodeId, environment } = this.#context;
     const nowMs = environment.clock.monotonicMs();
-    if (this.keyring.trouble() === undefined || replication.raft().role !== "leader" || nowMs < this.#nextHandOverMs)
-      return;
+    if (!this.#lacksKey() || replication.raft().role !== "leader" || nowMs < this.#nextHandOverMs) return;
     const successor = keyedStandIns(this.#options, nodeId).find((id) =>
       replication.configuration().voters.includes(id),
     );
@@ -122,11 +122,15 @@ export class EncryptionSetup {
   /** A node with a wrong key changes no setting. */
   #lacksSetting(): boolean {
     const { encryption } = readStoreSettings(this.#options.replication.catalog);
-    return this.#wantsSetting && encryption !== "kms" && this.keyring.all().length > 0 && !this.keyring.trouble();
+    return this.#wantsSetting && encryption !== "kms" && this.keyring.all().length > 0 && !this.#lacksKey();
+  }
+
+  #lacksKey(): boolean {
+    return ownKeyNeed(this.#options)?.type === "current-key";
   }
 
   #noteTrouble(): void {
-    const trouble = this.keyring.trouble() ?? firstKeyObstacle(this.#options);
+    const trouble = keyTrouble(this.#options);
     if (trouble !== undefined && trouble !== this.trouble) this.#context.logger.error(trouble);
     this.trouble = trouble;
   }

@@ -20,6 +20,7 @@ import { backupSourceOf, restoreServer } from "../../node/server/recovery/server
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
+import { environmentOf, runCommand } from "../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
@@ -37,8 +38,9 @@ function operatorOf({ apiUrl, directory }: InProcessServer): OperatorClient {
 /** A server with the root key, another key and a remote. */
 async function startWithSecrets(t: TestContext, variables: NodeJS.ProcessEnv): Promise<InProcessServer> {
   const server = await InProcessServer.create(t);
-  const store = new MemoryRemote();
-  const network = { ...server.environment.network, remoteStore: async () => store };
+  const [store, second] = [new MemoryRemote(), new MemoryRemote()];
+  const remoteStore = async ({ bucket }: { readonly bucket: string }) => (bucket === "second" ? second : store);
+  const network = { ...server.environment.network, remoteStore };
   server.environment = { ...server.environment, network };
   await server.start({ ...variables, DEPOSITO_BUCKETS: "files" });
   await server.client().addKey({ keyId: program.id, secret: program.secret, can: "read" });
@@ -113,6 +115,41 @@ test("Encrypted secrets: a server with a missing or wrong key names the cause, l
   await server.start({ ...withKey(key), ...rootVariables(newRoot) });
   assert.deepEqual(await server.buckets(newRoot), ["files"]);
   await assertUsable(server);
+});
+
+test("Encrypted secrets: starting over names the remotes that stop, and its advice resumes the backups", async (t) => {
+  const server = await startWithSecrets(t, withKey(key));
+  const run = async (line: string) => {
+    const { code, stdout, stderr } = await runCommand(line.split(" "), {
+      ...environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret }),
+      AWS_ACCESS_KEY_ID: "id",
+      AWS_SECRET_ACCESS_KEY: "secret",
+    });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const problems = async () =>
+    ((await operatorOf(server).cluster()).problems ?? []).filter(({ code }) => code.startsWith("remote-"));
+  await run("rule set files/ --remote offsite --replicas 2");
+  await server.start(withKey(otherKey));
+
+  assert.match(await run("encryption start-over"), /remote offsite .* deposito remote add /);
+  await assert.rejects(operatorOf(server).remotes.backUp("offsite"));
+  await until("the status repeats the advice", async () =>
+    (await problems()).some(({ steps }) => steps[0]?.code === "replace-closed-remote"),
+  );
+
+  await server.start(withKey(otherKey));
+  assert.deepEqual(await server.buckets(root), ["files"]);
+  await assert.rejects(server.buckets(program), /not known to S3 yet/);
+  await Array.fromAsync(server.client(program).list());
+  await until("S3 accepts the key again", async () => (await server.buckets(program)).includes("files"));
+  await run(`remote add second ${server.s3Url}/second`);
+  await run("rule set files/ --remote second");
+  await run("remote backup second");
+  await run("remote remove offsite --dry-run");
+  await run("remote remove offsite --accept-data-loss --wait");
+  await until("no remote has a problem", async () => (await problems()).length === 0);
 });
 
 test("Encrypted secrets: a backup names its key, also after a rotation, and needs no other secret", async (t) => {

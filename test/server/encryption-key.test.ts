@@ -26,8 +26,8 @@ const automatic = { MINIO_KMS_AUTO_ENCRYPTION: "on" };
 
 const operatorOf = ({ apiUrl }: InProcessServer) =>
   new OperatorClient({ endpoints: [apiUrl], clientId: root.id, secret: root.secret });
-const command = ({ apiUrl }: InProcessServer, name: string) =>
-  runCommand(["encryption", name], environmentOf([apiUrl], { clientId: root.id, secret: root.secret }));
+const command = ({ apiUrl }: InProcessServer, ...words: string[]) =>
+  runCommand(["encryption", ...words], environmentOf([apiUrl], { clientId: root.id, secret: root.secret }));
 const read = async (server: InProcessServer, name: string) => (await server.s3("GET", `/files/${name}`)).text();
 const reads = (server: InProcessServer, name: string) =>
   server.until(`${name} is read`, async () => (await read(server, name)) === `text of ${name}`);
@@ -83,11 +83,13 @@ test("Encryption key: a wrong or lost key is named and destroys nothing, and new
   assert.match(status.stdout, /need the key old [^]* wrong key/);
   assert.notEqual(status.code, 0);
   assert.match((await command(server, "start-over")).stdout, /need the key new .*\nEarlier files need old /);
-  assert.equal((await command(server, "rotate")).code, 0);
+  await operatorOf(server).rotateEncryptionKey();
   await server.start(withKeys(newKey));
   await write(server, "second");
   assert.match(await read(server, "first"), /needs an earlier encryption key: restart a node with old /);
 
+  await server.start(withKeys(oldKey));
+  await reports(server, /restart it with new .*, and keep old .* in DEPOSITO_OTHER_ENCRYPTION_KEY/);
   await server.start(withKeys(newKey, oldKey));
   await server.start(withKeys(newKey));
   assert.deepEqual([await read(server, "first"), await read(server, "second")], ["text of first", "text of second"]);
@@ -96,6 +98,51 @@ test("Encryption key: a wrong or lost key is named and destroys nothing, and new
   const traces = tracesOf(server);
   for (const secret of ["text of", ...keys, ...keys.map((key) => Buffer.from(key, "base64"))])
     assert.ok(!traces.includes(secret), String(secret));
+});
+
+test("Encryption key: rotate fails if it changes nothing, and the key that it calls unneeded can go", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...withKeys(oldKey), ...automatic });
+  await write(server, "first");
+  const unchanged = await command(server, "rotate");
+  assert.equal(unchanged.code, 1);
+  assert.match(unchanged.stdout, /Nothing was rotated: .* old \(\w+\)/);
+  assert.doesNotMatch(unchanged.stdout, /no longer need/);
+
+  await server.start(withKeys(newKey, oldKey));
+  const { code, stdout } = await command(server, "rotate");
+  assert.equal(code, 0);
+  assert.match(stdout, /Before: old \(\w+\), new \(\w+\)\. Now: new \(\w+\)\.\n.*no longer need old \(\w+\)\./);
+  await server.start(withKeys(newKey));
+  assert.equal(await read(server, "first"), "text of first");
+});
+
+test("Encryption key: starting over waits for a node that is down, unless it is named as gone", async (t) => {
+  const machines = await Promise.all([1, 2, 3].map(() => InProcessServer.create(t)));
+  const [one, two, away] = machines;
+  assert.ok(one && two && away);
+  const launch = async (servers: readonly InProcessServer[], key: string) => {
+    for (const server of servers) await server.launch(machines, withKeys(key));
+    for (const server of servers) await server.until("it serves", async () => server.logged.includes("serving"));
+    await one.until("all are voters that are up", async () => {
+      const { nodes } = await operatorOf(one).cluster();
+      return (
+        nodes.filter(({ membership, state }) => membership === "voter" && state === "up").length === servers.length
+      );
+    });
+  };
+  const idOf = ({ directory }: InProcessServer) => readServerDirectory(directory).manifest.nodeId;
+  await launch(machines, oldKey);
+  await write(one, "first");
+  for (const server of [away, two, one]) await server.stop();
+  await launch([one, two], newKey);
+
+  assert.match((await command(one, "start-over")).stderr, new RegExp(`is unknown.* --gone ${idOf(away)}`));
+  await reports(one, new RegExp(`first start ${idOf(away)}, which may have`));
+  assert.match((await command(one, "start-over", "--gone", idOf(away), idOf(two))).stderr, /not a node that is down/);
+  assert.equal((await operatorOf(one).encryptionKeys()).keys.length, 1);
+  assert.equal((await command(one, "start-over", "--gone", idOf(away))).code, 0);
+  assert.equal((await operatorOf(one).encryptionKeys()).keys.length, 2);
 });
 
 test("Encryption key: a file without it is unreachable, lost after starting over, and safe when it returns", async (t) => {

@@ -29,22 +29,49 @@ export function addEncryptionKeyCommands(encryption: Command): void {
     "finish a change of the key",
     "First restart the nodes one at a time, with the new key in DEPOSITO_ENCRYPTION_KEY and the previous one in " +
       "DEPOSITO_OTHER_ENCRYPTION_KEY. This command then checks that all have the new key, and makes the previous one " +
-      "invalid. No file is rewritten.",
-    async (session) => {
-      const state = await session.operator().rotateEncryptionKey({ signal: session.signal });
-      await show(session, state, [session.output.texts.encryptionKeys.rotated]);
-    },
+      "invalid. No file is rewritten. Exits with an error if there was nothing to rotate.",
+    rotate,
   );
-  add(
-    "start-over",
-    "go on with a new key after the key was lost",
-    "First restart all nodes with a new key. This command then makes the cluster encrypt new files with it. Files " +
-      "under the lost key stay, and can be read again if that key is found.",
-    async (session) => {
-      const state = await session.operator().startEncryptionOver({ signal: session.signal });
-      await show(session, state, [session.output.texts.encryptionKeys.startedOver]);
-    },
-  );
+  const command = encryption
+    .command("start-over")
+    .summary("go on with a new key after the key was lost")
+    .description(
+      "First restart all nodes with a new key, and keep a copy of any key that it replaces. This command then makes " +
+        "the cluster encrypt new files with the new key. Files under the lost key stay, and can be read again if that " +
+        "key is found. Until then, the present remotes take no files and no backups.",
+    )
+    .option("--gone <nodes...>", "go on without these nodes, which are down and will never return");
+  clusterCommand(command, { "--gone": "always" }).run(startOver, hints);
+}
+
+async function rotate(session: Session): Promise<void> {
+  const texts = session.output.texts.encryptionKeys;
+  const state = await session.operator().rotateEncryptionKey({ signal: session.signal });
+  const openers = (keys: EncryptionKeysJson["keys"]) => keys.flatMap(({ openedBy }) => openedBy);
+  const listed = (keys: readonly NodeKeys["key"][]) => [...new Set(keys.map(keyText))].join(", ");
+  const needed = openers(state.keys);
+  if (state.changed === false) {
+    session.setExitReason("failed");
+    return await show(session, state, [texts.notRotated(listed(needed))]);
+  }
+  const unneeded = state.nodes
+    .flatMap(({ otherKey }) => otherKey ?? [])
+    .filter((other) => needed.every(({ fingerprint }) => fingerprint !== other.fingerprint));
+  await show(session, state, [
+    ...(state.before === undefined ? [] : [texts.rotated(listed(openers(state.before)), listed(needed))]),
+    ...(unneeded.length === 0 ? [] : [texts.unneeded(listed(unneeded))]),
+    texts.keepForBackups,
+  ]);
+}
+
+async function startOver(session: Session, { gone = [] }: { readonly gone?: readonly string[] }): Promise<void> {
+  const texts = session.output.texts.encryptionKeys;
+  const state = await session.operator().startEncryptionOver({ gone, signal: session.signal });
+  await show(session, state, [
+    texts.startedOver,
+    texts.secretsLost,
+    ...(state.closedRemotes ?? []).map(texts.remoteClosed),
+  ]);
 }
 
 async function show({ output }: Session, state: EncryptionKeysJson, closing: readonly string[]): Promise<void> {

@@ -37,12 +37,15 @@ const en = {
     "wait-for-repair": () => "Wait: the replicas are being created.",
     "abort-uploads": () =>
       "Abort the uploads that no program will finish. aws s3api list-multipart-uploads --bucket all-files lists a client's uploads.",
-    "restart-with-key": ({ nodes, keys }: Names<"nodes" | "keys">) =>
-      `Restart ${nodes.join(", ")} with the key ${keys.join(" or ")} in DEPOSITO_ENCRYPTION_KEY or MINIO_KMS_SECRET_KEY.`,
+    "restart-with-key": ({ nodes, keys, keep }: Names<"nodes" | "keys"> & Partial<Names<"keep">>) =>
+      `Restart ${nodes.join(", ")} with the key ${keys.join(" or ")} in DEPOSITO_ENCRYPTION_KEY or MINIO_KMS_SECRET_KEY. ` +
+      (keep === undefined
+        ? "Keep a copy of any key that it replaces."
+        : `The present key ${keep.join(", ")} opens stored files: keep it, in DEPOSITO_OTHER_ENCRYPTION_KEY.`),
     "add-earlier-key": ({ keys }: Names<"keys">) =>
       `If you find the key ${keys.join(" or ")}, restart one node with it in DEPOSITO_OTHER_ENCRYPTION_KEY.`,
     "start-over": () =>
-      "If the key is lost for good, restart every node with the same new key, and start over. The encrypted files stay unreadable.",
+      "If the key is lost for good, restart every node with the same new key, and start over. Keep a copy of any key that it replaces. The encrypted files stay unreadable, and the remotes must be replaced.",
     "upgrade-for-encryption": () => "Upgrade all nodes, give them the same key, and raise the level.",
   },
 };
@@ -78,12 +81,15 @@ const pt: typeof en = {
     "wait-for-repair": () => "Aguarde: as réplicas estão sendo criadas.",
     "abort-uploads": () =>
       "Cancele os envios que nenhum programa vai concluir. aws s3api list-multipart-uploads --bucket all-files lista os envios de um cliente.",
-    "restart-with-key": ({ nodes, keys }) =>
-      `Reinicie ${nodes.join(", ")} com a chave ${keys.join(" ou ")} em DEPOSITO_ENCRYPTION_KEY ou MINIO_KMS_SECRET_KEY.`,
+    "restart-with-key": ({ nodes, keys, keep }) =>
+      `Reinicie ${nodes.join(", ")} com a chave ${keys.join(" ou ")} em DEPOSITO_ENCRYPTION_KEY ou MINIO_KMS_SECRET_KEY. ` +
+      (keep === undefined
+        ? "Guarde uma cópia de qualquer chave que ela substitua."
+        : `A chave atual ${keep.join(", ")} abre arquivos armazenados: mantenha-a, em DEPOSITO_OTHER_ENCRYPTION_KEY.`),
     "add-earlier-key": ({ keys }) =>
       `Se encontrar a chave ${keys.join(" ou ")}, reinicie um nó com ela em DEPOSITO_OTHER_ENCRYPTION_KEY.`,
     "start-over": () =>
-      "Se a chave se perdeu de vez, reinicie todos os nós com a mesma chave nova e recomece. Os arquivos criptografados continuam ilegíveis.",
+      "Se a chave se perdeu de vez, reinicie todos os nós com a mesma chave nova e recomece. Guarde uma cópia de qualquer chave que ela substitua. Os arquivos criptografados continuam ilegíveis, e os remotos precisam ser substituídos.",
     "upgrade-for-encryption": () => "Atualize todos os nós, dê a eles a mesma chave e eleve o nível.",
   },
 };

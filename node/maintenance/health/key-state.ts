@@ -1,8 +1,9 @@
 /** Which nodes can open each of the cluster's encryption keys, judged by the fingerprints that the nodes gossip. */
 
 import type { NodeId } from "../../base/ids.ts";
-import { type OperatorKeyLabel, readClusterKeys, type WrappedKey } from "../../catalog/tables/cluster-keys.ts";
+import { readClusterKeys, type WrappedKey } from "../../catalog/tables/cluster-keys.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
+import { opensKey } from "../../encryption/key-needs.ts";
 
 export interface KeyView extends WrappedKey {
   /** The running nodes that can open the key. */
@@ -25,10 +26,6 @@ export function currentKeys(
     const openedBy = nodes.filter((node) => gossip.of(node)?.alive === true);
     return { ...key, openedBy, isGivenUp: nodes.length === 0 && key !== keys.at(-1) };
   });
-}
-
-export function opensKey(operatorKeys: readonly OperatorKeyLabel[], { wraps }: WrappedKey): boolean {
-  return operatorKeys.some(({ fingerprint }) => wraps.some((wrap) => wrap.fingerprint === fingerprint));
 }
 
 /** The keys as they would be if these nodes were down. */

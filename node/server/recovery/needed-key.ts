@@ -34,10 +34,11 @@ export function checkNeededKey(
   const problem = `${needOf(current)}, but ${cause}`;
   if (isRehearsal)
     throw refusal(
-      `${problem}: set DEPOSITO_ENCRYPTION_KEY to that key, or pass --encryption-key-lost if it is gone for good`,
+      `${problem}: set DEPOSITO_ENCRYPTION_KEY to that key and keep any key that it replaces, or pass --encryption-key-lost if it is gone for good`,
     );
   return [
-    `${problem}. Start every node with that key in DEPOSITO_ENCRYPTION_KEY. A node without it destroys nothing, but ` +
+    `${problem}. Start every node with that key in DEPOSITO_ENCRYPTION_KEY, and keep any key that it replaces. ` +
+      "A node without the needed key destroys nothing, but " +
       "cannot serve encrypted files or S3, and reads from remotes only after a restore with --encryption-key-lost",
     ...earlier,
   ];

@@ -10,24 +10,25 @@ import type { NodeId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import {
   type ClusterKeysRow,
   type OperatorKeyLabel,
   readClusterKeys,
   type WrappedKey,
 } from "../../catalog/tables/cluster-keys.ts";
-import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Keyring } from "../../encryption/cluster-keys.ts";
 import { FileKey, keyBytes } from "../../encryption/file-key.ts";
+import { nodesWithout, opensKey, type ReportedKeys } from "../../encryption/key-needs.ts";
 import { labelText, type OperatorKey } from "../../encryption/operator-key.ts";
-import { opensKey } from "../../maintenance/health/key-state.ts";
 import { type ErasureState, erasureStateOf } from "../encryption/erasure-state.ts";
 import type { ServiceOptions } from "../options.ts";
 import { proposeOnce } from "../request/propose-once.ts";
+import { type KeyTroubleOptions, ownKeyNeed, reportedKeys } from "./key-trouble.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "gossip" | "random" | "operatorKey">;
-export type AdoptionOptions = Options & { readonly keyring: Keyring };
+export type AdoptionOptions = Options & KeyTroubleOptions & { readonly keyring: Keyring };
 
 export interface NodeKeys {
   readonly id: NodeId;
@@ -43,6 +44,13 @@ export interface EncryptionKeysState {
   readonly nodes: readonly (NodeKeys & { readonly erasure: ErasureState })[];
 }
 
+export interface KeyChange extends EncryptionKeysState {
+  readonly before: readonly WrappedKey[];
+  readonly changed: boolean;
+  /** After starting over: the remotes whose secrets are sealed under the lost key. */
+  readonly closedRemotes?: readonly string[];
+}
+
 export interface EncryptionKeyOperations {
   /** Uses only local state, so it also works without a majority. */
   state(): EncryptionKeysState;
@@ -50,12 +58,12 @@ export interface EncryptionKeyOperations {
    * Drops the wraps of earlier operator's keys. A key of the cluster that the new one has not wrapped keeps its wraps.
    * @throws {DepositoError} `precondition-failed` unless all nodes are up with the same key, which opens the cluster's
    */
-  finishRotation(): Promise<EncryptionKeysState>;
+  finishRotation(): Promise<KeyChange>;
   /**
    * Adds a key for new files, because no node opens the present one. That one stays, for when its key is found.
-   * @throws {DepositoError} `precondition-failed`
+   * @throws {DepositoError} `precondition-failed`, also while a node is down that is not among those `gone` for good
    */
-  startOver(): Promise<EncryptionKeysState>;
+  startOver(gone?: readonly string[]): Promise<KeyChange>;
 }
 
 export function encryptionKeyOperations(options: Options): EncryptionKeyOperations {
@@ -63,14 +71,28 @@ export function encryptionKeyOperations(options: Options): EncryptionKeyOperatio
     keys: readClusterKeys(options.replication.catalog).keys,
     nodes: nodeKeys(options).map((node) => ({ ...node, erasure: erasureStateOf(options, node.id) })),
   });
-  const change = async (decide: (options: Options, row: ClusterKeysRow) => readonly WrappedKey[]) => {
+  const change = async (decide: (row: ClusterKeysRow) => readonly WrappedKey[]) => {
     await options.replication.barrier();
     const row = readClusterKeys(options.replication.catalog);
     if (row.keys.length === 0) throw refusal("the cluster has no encryption key: see deposito encryption status");
-    await replaceKeys(options, row, decide(options, row));
-    return state();
+    const keys = decide(row);
+    const changed = wrapCount(keys) !== wrapCount(row.keys);
+    if (changed) await replaceKeys(options, row, keys);
+    return { ...state(), before: row.keys, changed };
   };
-  return { state, finishRotation: () => change(withoutEarlierWraps), startOver: () => change(withNewKey) };
+  return {
+    state,
+    finishRotation: () => change((row) => withoutEarlierWraps(options, row)),
+    async startOver(gone = []) {
+      const result = await change((row) => withNewKey(options, row, gone));
+      const remotes = readRemotes(options.replication.catalog).filter((remote) => remote.state !== "lost");
+      return { ...result, closedRemotes: remotes.map(({ name }) => name) };
+    },
+  };
+}
+
+function wrapCount(keys: readonly WrappedKey[]): number {
+  return keys.flatMap(({ wraps }) => wraps).length;
 }
 
 function withoutEarlierWraps(options: Options, { keys }: ClusterKeysRow): readonly WrappedKey[] {
@@ -86,40 +108,44 @@ function withoutEarlierWraps(options: Options, { keys }: ClusterKeysRow): readon
   return keys.map((key) => (newWraps(key).length === 0 ? key : { ...key, wraps: newWraps(key) }));
 }
 
-function withNewKey(options: Options, { keys }: ClusterKeysRow): readonly WrappedKey[] {
-  const nodes = nodeKeys(options);
-  const opening = nodes.filter(({ opens }) => opens);
-  if (opening.length > 0) throw refusal(`the key is not lost: copy it from ${idsOf(opening)} to the other nodes`);
-  const up = nodes.filter(({ isUp }) => isUp);
+function withNewKey(options: Options, { keys }: ClusterKeysRow, gone: readonly string[]): readonly WrappedKey[] {
+  // A node that is leaving may have the last copy of the key too.
+  const members = options.replication.members().filter(({ state }) => state !== "lost");
+  const nodes = reportedKeys(options.gossip, members);
+  const opening = nodes.filter((node) => node.isUp && keys.slice(-1).some((key) => opensKey(node.keys ?? [], key)));
+  if (opening.length > 0)
+    throw refusal(`the key is not lost: copy it from ${idsOf(opening)} to the other nodes, ${keepAdvice}`);
+  const down = nodes.filter(({ isUp }) => !isUp);
+  const mistaken = gone.find((name) => down.every(({ id }) => id !== name));
+  if (mistaken !== undefined) throw refusal(`${mistaken} is not a node that is down, so it cannot be gone`);
+  const unknown = down.filter(({ id }) => !gone.includes(id));
+  if (unknown.length > 0)
+    throw refusal(
+      `the key of ${idsOf(unknown)} is unknown, and may be the missing one: start each node that is down, with the key that it has. ` +
+        `If they are gone for good, run deposito encryption start-over --gone ${down.map(({ id }) => id).join(" ")}`,
+    );
+  const up = nodeKeys(options).filter(({ isUp }) => isUp);
   return [...keys, newKey(sharedKey(options, up), options)];
 }
 
+const keepAdvice = "and keep any key that it replaces in DEPOSITO_OTHER_ENCRYPTION_KEY";
+
 /** @throws {DepositoError} `precondition-failed` unless this node's key is the own key of all `nodes` */
 function sharedKey({ operatorKey }: Options, nodes: readonly NodeKeys[]): OperatorKey {
-  if (operatorKey === undefined) throw refusal("restart every node with the new key in DEPOSITO_ENCRYPTION_KEY first");
-  const others = withoutKey(nodes, operatorKey);
+  const advice = `restart every node with the new key in DEPOSITO_ENCRYPTION_KEY, ${keepAdvice}`;
+  if (operatorKey === undefined) throw refusal(`this node has no key: ${advice}`);
+  const others = nodesWithout(nodes, operatorKey);
   if (others.length > 0)
     throw refusal(
-      `the nodes' keys differ: this one has ${labelText(operatorKey)}, unlike ${idsOf(others)}. ` +
-        "Restart every node with the new key in DEPOSITO_ENCRYPTION_KEY first",
+      `the nodes' keys differ: this one has ${labelText(operatorKey)}, unlike ${others.join(", ")}. First ${advice}`,
     );
   return operatorKey;
 }
 
-/**
- * Why this node does not make the cluster's first key yet, if so. Stored secrets are sealed under that key at once, so
- * a store in use waits for the end of the rolling restart that brings the operator's key.
- */
-export function firstKeyObstacle(options: Options): string | undefined {
-  const { replication, operatorKey } = options;
-  const { catalog } = replication;
-  if (operatorKey === undefined || readClusterKeys(catalog).keys.length > 0) return undefined;
-  if (!hasFeature(readLevel(catalog), "encryption"))
-    return "encryption needs level 6: upgrade all nodes, and run deposito node raise-level";
-  if (!readMeta(catalog).changes && replication.totals().files === 0) return undefined;
-  const others = withoutKey(nodeKeys(options), operatorKey);
-  if (others.length === 0) return undefined;
-  return `encryption begins when all nodes have the same key: start ${idsOf(others)} with ${labelText(operatorKey)} in DEPOSITO_ENCRYPTION_KEY`;
+/** Whether this node must not make the cluster's first key yet. */
+export function waitsForFirstKey(options: KeyTroubleOptions): boolean {
+  const type = ownKeyNeed(options)?.type;
+  return type === "level" || type === "same-key";
 }
 
 /** Whether the row lacks something that this node can add, as of its own catalog. */
@@ -137,7 +163,7 @@ export async function adoptOperatorKey(options: AdoptionOptions): Promise<void> 
   const { replication, keyring, random, operatorKey: own } = options;
   if (own === undefined || !needsAdoption(options)) return;
   await replication.barrier();
-  if (!needsAdoption(options) || firstKeyObstacle(options) !== undefined) return;
+  if (!needsAdoption(options) || waitsForFirstKey(options)) return;
   const row = readClusterKeys(replication.catalog);
   const keys = row.keys.map((key) => {
     const bytes = own.unwrap(key) === undefined ? keyring.unwrap(key) : undefined;
@@ -162,10 +188,6 @@ export function keyedStandIns(options: Options, self: NodeId): readonly NodeId[]
   return keyed.includes(self) ? [] : keyed;
 }
 
-function withoutKey(nodes: readonly NodeKeys[], { fingerprint }: OperatorKeyLabel): readonly NodeKeys[] {
-  return nodes.filter(({ keys: [own] }) => own?.fingerprint !== fingerprint);
-}
-
 function newKey(own: OperatorKey, { random }: Options): WrappedKey {
   const bytes = random.secret(keyBytes);
   return { id: new FileKey(bytes).id, wraps: [own.wrap(bytes, random)] };
@@ -177,7 +199,7 @@ async function replaceKeys({ replication }: Options, seen: ClusterKeysRow, keys:
   if (outcome.type === "refused") throw refusalError(outcome);
 }
 
-function idsOf(nodes: readonly NodeKeys[]): string {
+function idsOf(nodes: readonly ReportedKeys[]): string {
   return nodes.map(({ id }) => id).join(", ");
 }
 

@@ -5,11 +5,8 @@ import { systemRandom as random } from "../../../node/base/random-source.ts";
 import { readClusterKeys } from "../../../node/catalog/tables/cluster-keys.ts";
 import { Keyring } from "../../../node/encryption/cluster-keys.ts";
 import { OperatorKey } from "../../../node/encryption/operator-key.ts";
-import {
-  adoptOperatorKey,
-  encryptionKeyOperations,
-  firstKeyObstacle,
-} from "../../../node/service/cluster/encryption-keys.ts";
+import { adoptOperatorKey, encryptionKeyOperations } from "../../../node/service/cluster/encryption-keys.ts";
+import { keyTrouble } from "../../../node/service/cluster/key-trouble.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
@@ -24,8 +21,14 @@ function nodeOf(log: InProcessLog, id: string, keys: readonly OperatorKey[]) {
     lastSeenWallMs: 0,
     alive: node === id,
   });
-  const options = { replication, gossip: { of, isSilent: () => false }, random, operatorKey: keys[0] };
-  const obstacle = () => firstKeyObstacle(options);
+  const options = {
+    replication,
+    gossip: { of, isSilent: () => false },
+    random,
+    operatorKey: keys[0],
+    operatorKeys: keys,
+  };
+  const obstacle = () => keyTrouble(options);
   return { ...options, keyring: new Keyring(() => replication.catalog, keys, obstacle) };
 }
 

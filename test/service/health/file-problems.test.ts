@@ -62,3 +62,18 @@ test("Key problems: each node without the key is named, and starting over is not
   cluster.takeDown(2);
   assert.deepEqual(problemsOf(await facts()), ["key-unavailable cluster: start-nodes restart-with-key", ...lacking]);
 });
+
+test("Key problems: a node whose key is unknown is started first, and a key that opens stored files is kept", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const earlier = withKeyOnN3(await cluster.node(0).service.clusterStatus());
+  const wraps = [{ name: "new", fingerprint: "ef", sealed: Buffer.alloc(0) }];
+  const keys = [...earlier.keys, { id: "01", wraps, openedBy: [], isGivenUp: false }];
+  const [restart] = keyProblems.find({ ...earlier, keys }).find(({ subject }) => subject === "n3")?.steps ?? [];
+  assert.match(stepText(restart ?? assert.fail(), "en"), /main .* opens stored files: .*OTHER_ENCRYPTION_KEY/);
+
+  cluster.takeDown(2);
+  const facts = withKeyOnN3(await cluster.node(0).service.clusterStatus());
+  const nodes = facts.nodes.map((node) => (node.state === "up" ? node : { ...node, status: undefined }));
+  const [first] = keyProblems.find({ ...facts, nodes })[0]?.steps ?? [];
+  assert.deepEqual([first?.code, first?.values], ["start-nodes", { nodes: ["n3"] }]);
+});

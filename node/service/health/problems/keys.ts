@@ -1,11 +1,11 @@
 /** The problems of nodes that lack the cluster's encryption key, and of a cluster that cannot make its first one. */
 
 import type { NodeId } from "../../../base/ids.ts";
-import { hasFeature } from "../../../catalog/model/level.ts";
 import { isStaying } from "../../../catalog/placement/members.ts";
+import { type KeyFacts, keyNeed, nodesToStart, type ReportedKeys } from "../../../encryption/key-needs.ts";
 import { labelText } from "../../../encryption/operator-key.ts";
-import { type KeyView, opensKey } from "../../../maintenance/health/key-state.ts";
-import type { Facts, NodeFacts } from "../facts.ts";
+import type { KeyView } from "../../../maintenance/health/key-state.ts";
+import type { Facts } from "../facts.ts";
 import { forecast } from "../forecast.ts";
 import { startableNodes } from "./nodes.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
@@ -20,8 +20,8 @@ const startOver: Step = {
 export const keyProblems = problemSource(["key-unavailable", "node-lacks-key", "encryption-waiting"], (facts) => {
   const key = facts.keys.at(-1);
   if (key === undefined) return waiting(facts);
-  const lacking = members(facts).filter(({ member, state }) => state === "up" && !key.openedBy.includes(member.id));
-  return [...(forecast(facts).hasKey ? [] : [unavailable(facts, key)]), ...lacking.map((node) => lacksKey(node, key))];
+  const lacking = keyFacts(facts).nodes.flatMap((node) => (node.isUp ? lacksKey(facts, node, key) : []));
+  return [...(forecast(facts).hasKey ? [] : [unavailable(facts, key)]), ...lacking];
 });
 
 /** The operator's keys that open this key of the cluster. Any one suffices. */
@@ -31,35 +31,37 @@ export function keyNames({ wraps }: KeyView): readonly string[] {
 
 /** The ways to get a running node that opens the key. */
 export function stepsToReturn(facts: Facts, key: KeyView): readonly Step[] {
-  const holders = idsOf(members(facts).filter(({ status }) => opensKey(status?.encryptionKeys ?? [], key)));
+  const holders = nodesToStart(keyFacts(facts).nodes, key);
   const nodes = startableNodes(facts).filter((id) => holders.includes(id));
   const keys = keyNames(key);
   return [
     ...(nodes.length > 0 ? [{ code: "start-nodes", values: { nodes }, reversible: true }] : []),
     key === facts.keys.at(-1)
-      ? restartWithKey(facts.quorums.up, keys)
+      ? restartWithKey(facts, facts.quorums.up, keys)
       : { code: "add-earlier-key", values: { keys }, reversible: true },
   ];
 }
 
 function unavailable(facts: Facts, key: KeyView): Finding<"key-unavailable"> {
   // A node that is down may have the key.
-  const mayStartOver = members(facts).every(({ state }) => state === "up") && forecast(facts).hasMajority;
+  const mayStartOver =
+    facts.nodes.every(({ member, state }) => state === "up" || member.state === "lost") && forecast(facts).hasMajority;
   const steps = [...stepsToReturn(facts, key), ...(mayStartOver ? [startOver] : [])];
   return { code: "key-unavailable", severity: "critical", subject: "cluster", values: {}, steps, forClients: true };
 }
 
-function lacksKey({ member: { id }, status }: NodeFacts, key: KeyView): Finding<"node-lacks-key"> {
-  const own = status?.encryptionKeys?.[0];
+function lacksKey(facts: Facts, { id, keys = [] }: ReportedKeys, key: KeyView): readonly Finding<"node-lacks-key">[] {
+  if (keyNeed(keyFacts(facts), keys) === undefined) return [];
+  const [own] = keys;
   const values = { node: id, ...(own && { wrongKey: labelText(own) }) };
-  const steps = [restartWithKey([id], keyNames(key))];
-  return { code: "node-lacks-key", severity: "warning", subject: id, values, steps, forClients: true };
+  const steps = [restartWithKey(facts, [id], keyNames(key))];
+  return [{ code: "node-lacks-key", severity: "warning", subject: id, values, steps, forClients: true }];
 }
 
 function waiting(facts: Facts): readonly Finding<"encryption-waiting">[] {
-  const ownKey = ({ status }: NodeFacts) => status?.encryptionKeys?.[0];
-  const [key] = members(facts).flatMap((node) => ownKey(node) ?? []);
-  if (key === undefined) return [];
+  const known = keyFacts(facts);
+  const [need] = known.nodes.flatMap(({ keys = [] }) => keyNeed(known, keys) ?? []);
+  if (need === undefined) return [];
   const about = {
     code: "encryption-waiting",
     severity: "warning",
@@ -67,22 +69,32 @@ function waiting(facts: Facts): readonly Finding<"encryption-waiting">[] {
     values: {},
     forClients: true,
   } as const;
-  if (!hasFeature(facts.level, "encryption")) {
-    const command = "deposito node raise-level";
-    return [{ ...about, steps: [{ code: "upgrade-for-encryption", values: {}, command, reversible: false }] }];
-  }
-  const others = idsOf(members(facts).filter((node) => ownKey(node)?.fingerprint !== key.fingerprint));
-  return others.length === 0 ? [] : [{ ...about, steps: [restartWithKey(others, [labelText(key)])] }];
+  if (need.type === "same-key")
+    return [{ ...about, steps: [restartWithKey(facts, need.nodes, [labelText(need.key)])] }];
+  const command = "deposito node raise-level";
+  return [{ ...about, steps: [{ code: "upgrade-for-encryption", values: {}, command, reversible: false }] }];
 }
 
-function restartWithKey(nodes: readonly NodeId[], keys: readonly string[]): Step {
-  return { code: "restart-with-key", values: { nodes, keys }, reversible: true };
+function restartWithKey(facts: Facts, nodes: readonly NodeId[], keys: readonly string[]): Step {
+  const known = keyFacts(facts);
+  const needs = known.nodes.filter(({ id }) => nodes.includes(id)).map((node) => keyNeed(known, node.keys ?? []));
+  const keep = new Set(
+    needs.flatMap((need) => (need?.type === "current-key" && need.keep ? labelText(need.keep) : [])),
+  );
+  return {
+    code: "restart-with-key",
+    values: { nodes, keys, ...(keep.size > 0 && { keep: [...keep] }) },
+    reversible: true,
+  };
 }
 
-function members({ nodes }: Facts): readonly NodeFacts[] {
-  return nodes.filter(({ member }) => isStaying(member));
-}
-
-function idsOf(nodes: readonly NodeFacts[]): readonly NodeId[] {
-  return nodes.map(({ member }) => member.id);
+function keyFacts({ level, keys, nodes }: Facts): KeyFacts {
+  const reports = nodes
+    .filter(({ member }) => isStaying(member))
+    .map(({ member: { id }, state, status }) => ({
+      id,
+      isUp: state === "up",
+      keys: status && (status.encryptionKeys ?? []),
+    }));
+  return { level, keys, nodes: reports };
 }

@@ -14,11 +14,16 @@ const codes = [
   "remote-backlog",
 ] as const;
 
-export const remoteProblems = problemSource(codes, ({ remotes }) => remotes.flatMap((each) => [...problemsOf(each)]));
+export const remoteProblems = problemSource(codes, ({ remotes, keys }) => {
+  const isKeyLost = keys.some(({ isGivenUp }) => isGivenUp);
+  return remotes.flatMap((each) => [...problemsOf(each, isKeyLost)]);
+});
+
+const replaceClosed: Step = { code: "replace-closed-remote", values: {}, reversible: true };
 
 const repairs = { unreachable: "reach-remote", refused: "renew-remote-key", full: "free-remote-space" } as const;
 
-function* problemsOf(status: RemoteStatus): Generator<Finding<(typeof codes)[number]>> {
+function* problemsOf(status: RemoteStatus, isKeyLost: boolean): Generator<Finding<(typeof codes)[number]>> {
   const { record, condition: state, lastError, damagedFiles, backlog } = status;
   const { name: remote, unknown, contestedAt } = record;
   const warning = { severity: "warning", subject: remote, values: { remote }, steps: [], forClients: true } as const;
@@ -38,7 +43,10 @@ function* problemsOf(status: RemoteStatus): Generator<Finding<(typeof codes)[num
       ...warning,
       code: "remote-failing",
       values: { remote, state, ...(lastError && { error: lastError.message }) },
-      steps: [state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true }],
+      steps: [
+        ...(state === "refused" && isKeyLost ? [replaceClosed] : []),
+        state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true },
+      ],
       // The error may contain the remote's address.
       forClients: { values: { remote, state } },
     };
