@@ -521,6 +521,7 @@ async function openApis(
     self: nodeConfig.id,
     replication: replicated,
     file: disk.erasureFile,
+    limits: config.limits,
     clients: clientTraffic,
     jobs: context.jobs,
     clock,

@@ -85,6 +85,9 @@ test("Encryption key: a wrong or lost key is named and destroys nothing, and new
   assert.match((await command(server, "start-over")).stdout, /need the key new .*\nEarlier files need old /);
   await operatorOf(server).rotateEncryptionKey();
   await server.start(withKeys(newKey));
+  await server.until("the status says erased", async () =>
+    /OLD DATA\n.* ok +erased/.test((await command(server, "status")).stdout),
+  );
   await write(server, "second");
   assert.match(await read(server, "first"), /needs an earlier encryption key: restart a node with old /);
 

@@ -78,6 +78,7 @@ export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
       const snapshot = level.snapshot();
       return { ...readsOf(snapshot), close: () => snapshot.close(), ...spy.snapshots(snapshot) };
     },
+    eraseDeleted: (signal) => level.eraseDeleted(signal),
     close: () => level.close(),
     write: (writes, options) => watch("level-write", path, 0, () => level.write(writes, options)),
     sync: () => watch("level-sync", path, 0, () => level.sync()),

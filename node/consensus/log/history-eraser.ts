@@ -18,7 +18,7 @@ export interface HistoryEraserOptions {
 /** LevelDB rewrites no more than this at once. */
 const maxCompactionBytes = 128 << 20;
 
-/** Each method resolves to false if it must be called again later. */
+/** A step that resolves to false must be called again later. */
 export class HistoryEraser {
   readonly #options: HistoryEraserOptions;
   /** The catalog has synced the entries up to this one. */
@@ -28,11 +28,11 @@ export class HistoryEraser {
     this.#options = options;
   }
 
-  /** Whether a compaction fits on the disk. One that does not would stop the node. */
-  async hasSpace(): Promise<boolean> {
+  /** The space that a compaction may take while it runs. */
+  async compactionBytes(): Promise<number> {
     const { diskUsage, log } = this.#options;
-    const { catalogBytes, freeBytes } = await diskUsage();
-    return freeBytes >= Math.min(maxCompactionBytes, 2 * (catalogBytes + log.size.sizeBytes));
+    const { catalogBytes } = await diskUsage();
+    return Math.min(maxCompactionBytes, 2 * (catalogBytes + log.size.sizeBytes));
   }
 
   async eraseCatalog(signal: AbortSignal): Promise<boolean> {

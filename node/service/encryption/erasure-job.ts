@@ -15,6 +15,7 @@ import { parseTaskKey, taskRange } from "../../catalog/tables/keys.ts";
 import { type Row, readFileByBlob, readTask } from "../../catalog/tables/read-rows.ts";
 import type { ReplicatedCatalog } from "../../consensus/replicated-catalog.ts";
 import type { Replication } from "../../consensus/types.ts";
+import { hasRoomForOptionalWork } from "../../maintenance/disk/capacity.ts";
 import { compareDisk } from "../../maintenance/holder/disk-comparison.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { MaintenanceOptions } from "../../maintenance/options.ts";
@@ -26,10 +27,11 @@ import { type DueErasure, dueErasures } from "./erasure-state.ts";
 export interface ErasureOptions
   extends Pick<
     MaintenanceOptions,
-    "self" | "holder" | "setAside" | "clients" | "clock" | "jobs" | "logger" | "onFatal"
+    "self" | "holder" | "setAside" | "clients" | "clock" | "limits" | "jobs" | "logger" | "onFatal"
   > {
   readonly replication: Replication & Pick<ReplicatedCatalog, "history">;
-  readonly blobs: Pick<BlobStore, "eraseRemoved" | "eraseIndex">;
+  readonly blobs: Pick<BlobStore, "eraseRemoved" | "eraseIndex" | "usage">;
+  readonly freeBytes: () => number;
   readonly file: ErasureFile;
 }
 
@@ -41,6 +43,7 @@ interface Wait {
 /** Yields whenever it must wait, so that the erasure of keys does not wait behind that of files. */
 type Steps = AsyncGenerator<Wait, void, void>;
 
+const waitForSpace: Wait = { task: "waiting for space", isOverdue: false };
 const pollMs = 500;
 /** After a longer wait for one thing the job counts as failing, which becomes a problem of the cluster. */
 const usualWaitMs = 60_000;
@@ -81,6 +84,7 @@ export class ErasureJob {
       name: "erasure",
       step: (signal) => this.#step(signal),
       backoff: () => ({ firstMs: pollMs, maxMs: 10_000 }),
+      waitsForSpace: () => this.#task === waitForSpace.task,
       details: () => ({ task: this.#task }),
     });
     this.#job.wake(pollMs);
@@ -164,11 +168,13 @@ export class ErasureJob {
   }
 
   async *#compact(what: string, erase: () => Promise<boolean>): Steps {
-    const { history } = this.#options.replication;
-    yield* this.#until(
-      `compacting ${what}, which needs free space and the end of backups in progress`,
-      async () => (await history.hasSpace()) && (await erase()),
-    );
+    const { replication, blobs, freeBytes, limits } = this.#options;
+    for (;;) {
+      const sizeBytes = await replication.history.compactionBytes();
+      if (hasRoomForOptionalWork({ freeBytes: freeBytes(), usedBytes: blobs.usage().bytes }, sizeBytes, limits)) break;
+      yield waitForSpace;
+    }
+    yield* this.#until(`compacting ${what}, which a backup in progress delays`, erase);
   }
 
   async *#until(task: string, isDone: () => boolean | Promise<boolean>, usualMs = usualWaitMs): Steps {
