@@ -202,6 +202,10 @@ const recordFields = {
     description:
       "How the file is encrypted at rest; omitted if it is not. An `sse-c` file can be read only through S3, with its customer's key, and its `sha256` and `etag` identify its bytes without being their digest",
   }),
+  masked: z.boolean().optional().meta({
+    description:
+      "True if `sha256` and `etag` are not the file's digest, because the node that answers lacks the file's encryption key",
+  }),
   version: nonNegativeInt.meta({
     description: "Increases with every change to the file. Version numbers are cluster-wide",
   }),

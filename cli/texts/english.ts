@@ -53,9 +53,14 @@ export const english = {
     "deposito rm --forever deletes files with their versions; an operator can raise the quota with deposito client set --quota",
   noSpaceOrQuotaHint:
     "deposito rm --forever deletes files with their versions; an operator can raise the quota or add a node",
-  findings: { same: "same", different: "different", "not-deposited": "not deposited" },
-  checkSummary: (same: number, different: number, missing: number, unsafe: number) =>
-    `${same} identical, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} identical but not safe`}`,
+  findings: { same: "same", different: "different", "not-deposited": "not deposited", "not-compared": "not compared" },
+  notComparedWithout: {
+    cluster:
+      "the node lacks the encryption key of some files; keep their originals, and have an operator run: deposito encryption status",
+    customer: "to compare a file that has a customer's key (SSE-C), download it through S3 with that key",
+  },
+  checkSummary: (same: number, different: number, missing: number, unsafe: number, notCompared: number) =>
+    `${same} identical, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} identical but not safe`}${notCompared === 0 ? "" : `, ${notCompared} not compared`}`,
   failureSummary: (count: number) => (count === 1 ? "1 failure:" : `${count} failures:`),
   would: { copy: "would copy", recount: "would change replicas", remove: "would remove" },
   syncSummary: (copied: number, same: number) =>

@@ -49,9 +49,19 @@ export const portuguese: Texts = {
     "deposito rm --forever exclui arquivos e suas versões; um operador pode aumentar a cota com deposito client set --quota",
   noSpaceOrQuotaHint:
     "deposito rm --forever exclui arquivos e suas versões; um operador pode aumentar a cota ou adicionar um nó",
-  findings: { same: "igual", different: "diferente", "not-deposited": "não depositado" },
-  checkSummary: (same, different, missing, unsafe) =>
-    `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais, mas não seguros`}`,
+  findings: {
+    same: "igual",
+    different: "diferente",
+    "not-deposited": "não depositado",
+    "not-compared": "não comparado",
+  },
+  notComparedWithout: {
+    cluster:
+      "o nó não tem a chave de criptografia de alguns arquivos; guarde os originais e peça a um operador que execute: deposito encryption status",
+    customer: "para comparar um arquivo com chave do cliente (SSE-C), baixe-o pelo S3 com essa chave",
+  },
+  checkSummary: (same, different, missing, unsafe, notCompared) =>
+    `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais, mas não seguros`}${notCompared === 0 ? "" : `, ${notCompared} não comparados`}`,
   failureSummary: (count) => (count === 1 ? "1 falha:" : `${count} falhas:`),
   would: { copy: "copiaria", recount: "mudaria as réplicas", remove: "removeria" },
   syncSummary: (copied, same) =>

@@ -30,8 +30,8 @@ export async function depositIfUnchanged(
   if (isUnreadable(entry.record)) return undefined;
   const { signal } = session;
   const { file } = entry;
-  const { record, isSame, bytes } = await compareBytes(session, entry);
-  if (record === undefined || !isSame || isUnreadable(record)) return undefined;
+  const { record, finding, bytes } = await compareBytes(session, entry);
+  if (record === undefined || finding !== "same" || isUnreadable(record)) return undefined;
   const contentType = settings.contentType ?? (await detectContentType(file, record, bytes, signal));
   // Send the content type only to change it, because another program may have set one since the record was read.
   const isTypeKept = settings.contentType === undefined && contentType === record.contentType;
@@ -83,9 +83,9 @@ export async function findMatchingDeposit(
   settings: DepositSettings,
 ): Promise<DepositResult | undefined> {
   const current = await unlessNotFound(session.client().stat(file.name, { signal: session.signal }));
-  const { record, isSame } = await compareBytes(session, { file, record: current, fetchedAtMs: performance.now() });
+  const { record, finding } = await compareBytes(session, { file, record: current, fetchedAtMs: performance.now() });
   // Empty files are used as locks, so a matching empty file means that another program holds the lock.
-  if (record === undefined || !isSame || isUnreadable(record) || record.size === 0) return undefined;
+  if (record === undefined || finding !== "same" || isUnreadable(record) || record.size === 0) return undefined;
   return hasMetadata(record, withoutSourceMetadata(settings)) ? { ...record, outcome: "unchanged" } : undefined;
 }
 

@@ -5,6 +5,7 @@
 
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
+import { hasMaskedDigest } from "../../client/base/masked-digest.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { hashFile, type LocalFile, readIfSmall } from "../fs/local-files.ts";
 import { unlessNotFound } from "../remote/resolve-name.ts";
@@ -16,6 +17,14 @@ export interface FileWithRecord {
   readonly record: FileRecordJson | undefined;
   /** When the record was requested, by `performance.now()`. */
   readonly fetchedAtMs: number;
+}
+
+/** The result of comparing a local file with the cluster's. */
+interface Comparison extends Pick<FileWithRecord, "record"> {
+  /** `not-compared`: the node cannot show the digest of an encrypted file, and the sizes do not decide. */
+  readonly finding: "same" | "different" | "not-deposited" | "not-compared";
+  /** The contents of a small file that is the same. */
+  readonly bytes?: Uint8Array | undefined;
 }
 
 const maxRecords = 1000;
@@ -56,19 +65,18 @@ export async function* withRecords(session: Session, files: readonly LocalFile[]
 
 /**
  * Returns the file's record and whether the cluster has the same bytes. A stale record is fetched again, because the
- * file may have been deleted or lost its replicas. With `verify`, the nodes re-read their replicas. `bytes` holds the
- * contents of a small file that matches.
+ * file may have been deleted or lost its replicas. With `verify`, the nodes re-read their replicas.
  */
 export async function compareBytes(
   session: Session,
   { file, record, fetchedAtMs }: FileWithRecord,
   { verify = false }: { readonly verify?: boolean | undefined } = {},
-): Promise<Pick<FileWithRecord, "record"> & { readonly isSame: boolean; readonly bytes?: Uint8Array | undefined }> {
-  if (record === undefined) return { record, isSame: false };
+): Promise<Comparison> {
+  if (record === undefined) return { record, finding: "not-deposited" };
   const { signal } = session;
   // The size of a stream is unknown until its end, and special files report 0.
   const sizeBytes = file.sizeBytes === undefined ? 0 : statSync(file.path).size;
-  if (sizeBytes !== 0 && sizeBytes !== record.size) return { record, isSame: false };
+  if (sizeBytes !== 0 && sizeBytes !== record.size) return { record, finding: "different" };
   const bytes = await readIfSmall(file.path, sizeBytes, signal);
   const sha256 = bytes === undefined ? await hashFile(file.path, signal) : hash("sha256", bytes);
   const isFresh = performance.now() - fetchedAtMs < recordTtlMs;
@@ -76,7 +84,9 @@ export async function compareBytes(
   const shouldVerify = verify && sha256 === record.sha256;
   const fetchRecord = () => (shouldVerify ? client.verify(file.name, { signal }) : client.stat(file.name, { signal }));
   const current = isFresh && !shouldVerify ? record : await unlessNotFound(fetchRecord());
-  return sha256 === current?.sha256 ? { record: current, isSame: true, bytes } : { record: current, isSame: false };
+  if (current === undefined) return { record: current, finding: "not-deposited" };
+  if (sha256 === current.sha256) return { record: current, finding: "same", bytes };
+  return { record: current, finding: hasMaskedDigest(current) ? "not-compared" : "different" };
 }
 
 function commonPrefix(one: string, other: string): string {

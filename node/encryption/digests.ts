@@ -35,6 +35,11 @@ export function shownSha256(keys: ClusterKeys, { sha256, seal }: FileBlob): Sha2
   return seal === undefined ? sha256 : (findKey(keys, seal)?.unmask(seal.sha256) ?? seal.sha256);
 }
 
+/** Whether `shownSha256` stays masked, and so is not the digest of the file's bytes. */
+export function staysMasked(keys: ClusterKeys, seal: Seal | undefined): boolean {
+  return seal !== undefined && findKey(keys, seal) === undefined;
+}
+
 /** The ETag that S3 shows, without quotes. One that stays masked has a dash, so that no client takes it for an MD5. */
 export function shownS3Tag(keys: ClusterKeys, record: Pick<FileRecord, "attributes" | "blob">): string {
   const tag = s3Tag(record).slice(1, -1);
@@ -43,9 +48,12 @@ export function shownS3Tag(keys: ClusterKeys, record: Pick<FileRecord, "attribut
   return findKey(keys, seal)?.unmask(tag) ?? (tag.includes("-") ? tag : `${tag}-1`);
 }
 
-/** The ETag for new bytes whose plain one is `tag`. As at Amazon, only SSE-S3 keeps the MD5. */
+/**
+ * The ETag for new bytes whose plain one is `tag`. Unlike at Amazon, SSE-KMS keeps the MD5: a rule or a setting encrypts
+ * without the program's knowledge, and programs such as rclone take any 32 hex digits for an MD5.
+ */
 export function newS3Tag({ kind, key }: FileEncryption, tag: string): string {
-  return kind === "customer" || (kind === "kms" && !tag.includes("-")) ? key.opaqueTag(tag) : tag;
+  return kind === "customer" ? key.opaqueTag(tag) : tag;
 }
 
 /** Turns attributes as readers see them into those to store. A customer's ETag stays, because listings lack the key. */

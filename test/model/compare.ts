@@ -293,13 +293,12 @@ export class Comparison {
     const hasTags = headers["x-amz-tagging-count"] !== undefined;
     assertSame("tags", path, hasTags ? text((await this.#s3(`${path}&tagging`)).text, "Value") : undefined, tag);
     if (isS3Only) return;
-    // As at Amazon, only SSE-S3 keeps the MD5.
     const md5 = `"${createHash("md5").update(bytes).digest("hex")}"`;
     assertSame(
       "ETag",
       `${path}: looks like an MD5, is the MD5`,
       [!String(headers["etag"]).includes("-"), headers["etag"] === md5],
-      [version.etag === "md5", version.etag === "md5" && (encryption ?? "sse-s3") === "sse-s3"],
+      [version.etag === "md5", version.etag === "md5" && encryption !== "sse-c"],
     );
     const storageClass = this.#model.isCold(version) ? remoteName.toUpperCase() : `REPLICAS_${version.replicas}`;
     assertSame("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", storageClass);

@@ -1,5 +1,6 @@
 /** Fixed keys for tests of encrypted files. */
 
+import { DepositoError } from "../../node/base/errors.ts";
 import { FileKey } from "../../node/encryption/file-key.ts";
 import type { ClusterKeys } from "../../node/encryption/types.ts";
 
@@ -11,3 +12,10 @@ export const testKeys: ClusterKeys = {
   require: () => testKey,
   all: () => [testKey],
 };
+
+/** The keys of a node that was started without the operator's key. */
+export const missingKeys: ClusterKeys = { name: undefined, all: () => [], current: missing, require: missing };
+
+function missing(): never {
+  throw new DepositoError("encryption-key-missing", "this node lacks the key");
+}

@@ -32,7 +32,8 @@ export function addCheck(program: Command): void {
           "Standard input (-) is compared with the file given by --name.\n" +
           "`same` means that the contents match and all requested replicas are on available nodes.\n" +
           "Nodes scrub their replicas periodically. With --verify they reread them now, and only intact replicas count.\n" +
-          "Exits with 7 if a file differs, with 3 if a file is not deposited, and with 8 or 6 if a file is not safe.",
+          "Exits with 7 if a file differs, with 3 if a file is not deposited, and with 8 or 6 if a file is not safe.\n" +
+          "An encrypted file whose key the node lacks is `not compared`. The exit code is then 6, or 1 for a customer's key.",
       )
       .option("-n, --name <name>", "the name in the cluster, for a single file")
       .option("--prefix <text>", "prepend this to every name, such as photos/")
@@ -46,13 +47,14 @@ async function check(session: Session, paths: readonly string[], options: CheckO
   const { output } = session;
   const { texts } = output;
   const files = await findLocalFiles(paths, options, searchOptionsFor(session, options));
-  const counts = { same: 0, different: 0, "not-deposited": 0, unsafe: 0 };
+  const counts = { same: 0, different: 0, "not-deposited": 0, "not-compared": 0, unsafe: 0 };
   const remedies = new Set<Remedy>();
+  const missingKeys = new Set<"cluster" | "customer">();
   await inParallel(withRecords(session, files), concurrency, (entry) =>
     session.attempt(entry.file.path, async () => {
       const { file } = entry;
-      const { record, isSame } = await compareBytes(session, entry, options);
-      const compared = record === undefined ? "not-deposited" : isSame ? "same" : "different";
+      const { record, finding: compared } = await compareBytes(session, entry, options);
+      if (compared === "not-compared") missingKeys.add(record?.encryption === "sse-c" ? "customer" : "cluster");
       const isUnsafe = compared === "same" && record !== undefined && record.state !== "safe";
       const finding = isUnsafe ? record.state : compared;
       const remedy = isUnsafe ? record.remedy : undefined;
@@ -63,8 +65,12 @@ async function check(session: Session, paths: readonly string[], options: CheckO
       output.result({ path: file.path, name: file.name, finding, remedy }, `${styledText}  ${file.path}`);
     }),
   );
-  output.note(texts.checkSummary(counts.same, counts.different, counts["not-deposited"], counts.unsafe));
+  output.note(
+    texts.checkSummary(counts.same, counts.different, counts["not-deposited"], counts.unsafe, counts["not-compared"]),
+  );
   if (counts.different > 0) session.setExitReason("different");
   if (counts["not-deposited"] > 0) session.setExitReason("notFound");
   reportRemedies(session, remedies);
+  for (const key of missingKeys) output.note(`${texts.labels.hint} ${texts.notComparedWithout[key]}`);
+  if (missingKeys.size > 0) session.setExitReason(missingKeys.has("customer") ? "failed" : "unavailable");
 }

@@ -1,6 +1,7 @@
 /** `deposito stat`: shows a file's metadata, its health, and the node and state of each replica. */
 
 import type { Command } from "commander";
+import { hasMaskedDigest } from "../../../client/base/masked-digest.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -38,7 +39,7 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
   const rows = [
     [fields.size, `${sizeText(record.size, texts.locale)} (${record.size.toLocaleString(texts.locale)} B)`],
     // Only the customer's key reveals the digest of such a file.
-    ...(record.encryption === "sse-c" ? [] : [["sha256", record.sha256] as const]),
+    ...(hasMaskedDigest(record) ? [] : [["sha256", record.sha256] as const]),
     ...(record.encryption === undefined ? [] : [[columns.encryption, record.encryption] as const]),
     [fields.type, record.contentType],
     [fields.version, String(record.version)],

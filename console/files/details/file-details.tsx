@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { hasMaskedDigest } from "../../../client/base/masked-digest.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
@@ -115,8 +116,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
               {record.encryption === "sse-c" ? strings.withCustomerKey : strings.withClusterKey}
             </Fact>
           )}
-          {/* The cluster does not know the digest of a file that has a customer's key. */}
-          {record.encryption !== "sse-c" && (
+          {!hasMaskedDigest(record) && (
             <div class="digest">
               <dt>
                 sha256 <CopyButton value={record.sha256} label="sha256" />

@@ -1,7 +1,7 @@
 /** Builds the response headers that describe a downloaded file, for both the HTTP API and S3. */
 
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { shownSha256 } from "../../encryption/digests.ts";
+import { shownSha256, staysMasked } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
 import { storedHeaders } from "../../s3-format/object/attributes.ts";
 import { metadataHeadersOf } from "./file-metadata.ts";
@@ -9,13 +9,13 @@ import { formatReprDigest } from "./repr-digest.ts";
 
 const storedHeaderKeys = Object.keys(storedHeaders) as (keyof typeof storedHeaders)[];
 
-/** The headers that every download of the file carries, in either protocol. Call `Retrieval.withKey` first. */
+/** The headers that every download of the file carries, in either protocol. */
 export function fileHeadersOf(keys: ClusterKeys, record: FileRecord): Record<string, string | number> {
   const { blob } = record;
   return {
     "Accept-Ranges": "bytes",
-    // With a customer's key the digest stays masked, and a client that checked it would reject the bytes.
-    ...(blob.seal?.kind !== "customer" && { "Repr-Digest": formatReprDigest(shownSha256(keys, blob)) }),
+    // A client that checked a masked digest would reject the bytes.
+    ...(!staysMasked(keys, blob.seal) && { "Repr-Digest": formatReprDigest(shownSha256(keys, blob)) }),
     "Deposito-Version": record.version,
     // Browsers must use the stored content type instead of guessing one.
     "X-Content-Type-Options": "nosniff",

@@ -128,8 +128,8 @@ export async function waitForClient(
 }
 
 /**
- * Makes HEAD fail whenever GET would for a file that is recorded as lost. It tries to read one byte, because some node
- * may still have the data.
+ * Makes HEAD fail whenever GET would for a file whose replicas are recorded as lost. It tries to read one byte, because
+ * some node may still have the data.
  * @throws {DepositoError} `file-lost`, `not-enough-nodes`
  */
 export async function requireReadable(
@@ -139,9 +139,10 @@ export async function requireReadable(
 ): Promise<void> {
   const { record } = retrieval;
   const sizeBytes = sizeOf(record);
-  if (service.health(record).state !== "lost" || retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined)
+  const { state, isUndecryptable } = service.health(record);
+  if (state !== "lost" || isUndecryptable === true || retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined)
     return;
   const disconnect = new AbortController();
   response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected")));
-  for await (const _ of retrieval.read({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;
+  for await (const _ of retrieval.readBlob({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;
 }

@@ -5,6 +5,7 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { sizeOf } from "../../catalog/model/seal.ts";
+import type { Seal } from "../../catalog/model/types.ts";
 import type { Retrieval } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import { allowsRange } from "../headers/conditions.ts";
@@ -41,8 +42,19 @@ export function selectRange(
   }
 }
 
+/**
+ * Whether a request needs the key of an encrypted file. HEAD needs the cluster's key only to compare ETags. If every HEAD
+ * failed after a key was lost, a backup program would take the files for changed, and drop their last readable copies.
+ */
+export function needsKey(
+  { method, headers }: Pick<Exchange["request"], "method" | "headers">,
+  seal: Seal | undefined,
+): boolean {
+  return method !== "HEAD" || seal?.kind === "customer" || "if-match" in headers || "if-none-match" in headers;
+}
+
 export interface FileResponse {
-  /** A result of `withKey`, so that HEAD and an empty file are refused too if the key is not at hand. */
+  /** A result of `withKey` if `needsKey` holds, so that an empty file is refused too if the key is not at hand. */
   readonly retrieval: Retrieval;
   readonly bytes: SelectedRange;
   /** All headers except `Content-Length` and `Content-Range`. */

@@ -61,9 +61,9 @@ describe("Command line: an original that check or put reports as safe can be del
     const file = { path, name: "read for long", sizeBytes: 5 };
     const record = await client.put(file.name, "bytes");
     const long = { file, record, fetchedAtMs: Number.NEGATIVE_INFINITY };
-    assert.equal((await compareBytes(session, long)).isSame, true);
+    assert.equal((await compareBytes(session, long)).finding, "same");
     await client.remove(file.name);
-    assert.deepEqual(await compareBytes(session, long), { record: undefined, isSame: false });
+    assert.deepEqual(await compareBytes(session, long), { record: undefined, finding: "not-deposited" });
     assert.equal((await depositFile(session, long, {}, silentProgress.start(file.name))).outcome, "created");
   });
 

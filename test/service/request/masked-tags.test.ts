@@ -1,20 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoError } from "../../../node/base/errors.ts";
 import type { Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { contentTag, fileTag } from "../../../node/catalog/model/preconditions.ts";
-import type { ClusterKeys } from "../../../node/encryption/types.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
-import { testKey, testKeys } from "../../support/test-keys.ts";
+import { missingKeys, testKey, testKeys } from "../../support/test-keys.ts";
 
-function missing(): never {
-  throw new DepositoError("encryption-key-missing", "this node lacks the key");
-}
-const lockedKeys: ClusterKeys = { name: undefined, all: () => [], current: missing, require: missing };
-const cluster = await InProcessCluster.start({ nodes: 3, clusterKeys: (id) => (id === "n3" ? lockedKeys : testKeys) });
+const cluster = await InProcessCluster.start({ nodes: 3, clusterKeys: (id) => (id === "n3" ? missingKeys : testKeys) });
 const { grant } = cluster;
 
 const bytes = someBytes(100);

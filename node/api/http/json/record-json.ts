@@ -5,7 +5,7 @@ import { lockedUntil } from "../../../catalog/model/locks.ts";
 import { fileTag } from "../../../catalog/model/preconditions.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
-import { shownSha256 } from "../../../encryption/digests.ts";
+import { shownSha256, staysMasked } from "../../../encryption/digests.ts";
 import type { FileHealth } from "../../../service/health/types.ts";
 import type { Service } from "../../../service/service.ts";
 import { metadataJson } from "../../headers/file-metadata.ts";
@@ -26,6 +26,7 @@ export function recordJson(service: RecordSource, record: FileRecord): FileRecor
     ...metadataJson(record),
     ...lockJson(record),
     ...(blob.seal && { encryption: encryptionNames[blob.seal.kind] }),
+    ...(staysMasked(service.clusterKeys, blob.seal) && { masked: true }),
     version: record.version,
     etag: fileTag(sha256),
     createdAt: isoTime(record.createdAt),

@@ -6,7 +6,7 @@
 import type { FileName } from "../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
-import { shownSha256 } from "../../../encryption/digests.ts";
+import { shownSha256, staysMasked } from "../../../encryption/digests.ts";
 import type { ClusterKeys } from "../../../encryption/types.ts";
 import type { HealthView } from "../../../service/health/types.ts";
 import { createEscaping, DocumentWriter } from "../../document-writer.ts";
@@ -31,6 +31,7 @@ const prefixes = {
   modifiedAt: json('","modifiedAt":"'),
   health: json('",'),
 };
+const masked = json(',"masked":true');
 const comma = json(",");
 
 /**
@@ -76,6 +77,7 @@ function writeFile(
   if (file.hasRecordAttributes && mayRead(file.name))
     writer.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
   if (seal !== undefined) writer.raw(json(`,"encryption":"${encryptionNames[seal.kind]}"`));
+  if (staysMasked(keys, seal)) writer.raw(masked);
   writer.raw(prefixes.version);
   writer.integer(file.version);
   writer.raw(prefixes.etag);

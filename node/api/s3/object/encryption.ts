@@ -13,6 +13,7 @@ import { algorithmByKind } from "../../../s3-format/bucket/encryption.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
+import { needsKey } from "../../transfer/send-file.ts";
 import type { S3Options } from "../exchange.ts";
 import { headerValue } from "../request/header-value.ts";
 
@@ -87,7 +88,7 @@ export function parseServerKind(
  */
 export function keyToRead(
   { service }: Options,
-  request: Request,
+  request: Exchange["request"],
   { blob: { seal } }: Pick<FileRecord, "blob">,
   of: "object" | "source" = "object",
 ): FileKey | undefined {
@@ -97,7 +98,7 @@ export function keyToRead(
   const key = parseCustomerKey(request, of === "object" ? customerPrefix : sourcePrefix);
   if (key !== undefined && seal?.kind !== "customer")
     throw new S3Error("InvalidRequest", `the ${of} is not encrypted with a customer's key (SSE-C): leave the key out`);
-  if (seal !== undefined) requireKey(service.clusterKeys, seal, key);
+  if (seal !== undefined && needsKey(request, seal)) requireKey(service.clusterKeys, seal, key);
   return key;
 }
 
@@ -139,5 +140,6 @@ export function reportEncryption(
     return;
   }
   response.setHeader(algorithmHeader, algorithmByKind[kind]);
-  if (kind === "kms") response.setHeader(keyIdHeader, arnPrefix + service.clusterKeys.name);
+  const { name } = service.clusterKeys;
+  if (kind === "kms" && name !== undefined) response.setHeader(keyIdHeader, arnPrefix + name);
 }

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { crc32 } from "node:zlib";
 import { uploadFileOf } from "../../../../node/service/multipart/upload-store.ts";
 import { collect, InProcessCluster } from "../../../support/in-process-cluster.ts";
+import { missingKeys, testKey, testKeys } from "../../../support/test-keys.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client, type S3Response } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
@@ -46,7 +47,7 @@ const kinds = [
     read: {},
     source: {},
     report: { [sse]: "aws:kms", [`${sse}-aws-kms-key-id`]: "arn:aws:kms:test-key" },
-    hasMd5: false,
+    hasMd5: true,
   },
   { name: "c", write: key, read: key, source: sourceKey, report: keyReport, hasMd5: false },
 ] as const;
@@ -284,4 +285,38 @@ test("S3 encryption: below level 6, where a node may store plain parts, no encry
   const headers = { [sse]: "AES256" };
   assert.equal(codeOf(await client.request("POST", "/old/a?uploads", { headers })), "ServiceUnavailable");
   assert.equal(codeOf(await client.request("PUT", "/old/a", { headers, body: "text" })), "ServiceUnavailable");
+});
+
+test("S3 encryption: an SSE-KMS object that was stored with an opaque ETag keeps it, also in conditions", async () => {
+  const s3Tag = testKey.opaqueTag(hash("md5", body));
+  const encryption = { kind: "kms", key: testKey } as const;
+  await cluster.deposit(0, "vault/opaque", Buffer.from(body), { encryption, computedAttributes: () => ({ s3Tag }) });
+  const ifMatch = { "if-match": `"${s3Tag}"` };
+  assert.equal((await send("GET", "/vault/opaque", ifMatch)).headers.etag, `"${s3Tag}"`);
+  assert.equal((await send("PUT", "/vault/opaque", ifMatch, "new")).status, 200);
+});
+
+test("S3 encryption: without the cluster's key HEAD has no digest, and is refused only if it compares ETags", async () => {
+  const keys = { ...testKeys };
+  const node = await InProcessCluster.start({
+    nodes: 1,
+    clusterSecret: "the secret of the cluster",
+    clusterKeys: () => keys,
+  });
+  const client = await S3Client.open(node, 0);
+  await client.request("PUT", "/vault");
+  const stored = { [sse]: "AES256", "x-amz-meta-mtime": "1", "x-amz-checksum-crc32": crcOf(body) };
+  await client.request("PUT", "/vault/a", { headers: stored, body });
+  Object.assign(keys, missingKeys);
+
+  const { status, headers } = await client.request("HEAD", "/vault/a", { headers: withChecksum });
+  assert.deepEqual([status, headers["content-length"], headers["x-amz-meta-mtime"]], [200, "140000", "1"]);
+  assert.deepEqual([headers["repr-digest"], headers["x-amz-checksum-crc32"]], [undefined, undefined]);
+  assert.match(String(headers.etag), /-1"$/);
+  assert.ok((await client.request("GET", "/vault")).text.includes(String(headers.etag).slice(1, -1)));
+  for (const condition of ["if-match", "if-none-match"])
+    assert.equal((await client.request("HEAD", "/vault/a", { headers: { [condition]: md5Tag } })).status, 503);
+  const copy = { "x-amz-copy-source": "vault/a", "x-amz-copy-source-if-match": md5Tag };
+  assert.equal((await client.request("PUT", "/vault/b", { headers: copy })).status, 503);
+  assert.equal((await client.request("GET", "/vault/a")).status, 503);
 });

@@ -9,6 +9,7 @@ import { DepositoError } from "../../../../base/errors.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
+import { staysMasked } from "../../../../encryption/digests.ts";
 import type { ClusterKeys } from "../../../../encryption/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Retrieval } from "../../../../service/types.ts";
@@ -19,7 +20,7 @@ import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditi
 import { shownFileTag } from "../../../headers/entity-tags.ts";
 import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../../headers/file-headers.ts";
 import { type HeaderList, sendEmpty, varyBy } from "../../../response.ts";
-import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
+import { needsKey, type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
 import { fileHeaders, fileNameParameter, optionalHeader, versionNumber } from "../../openapi/common-schemas.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
@@ -55,7 +56,7 @@ async function retrieve(options: RouteOptions, exchange: Exchange, grant: Grant)
   const found = await (version === undefined
     ? service.retrieve(grant, name)
     : service.versions.retrieve(grant, { name, version }));
-  const retrieval = found.withKey(undefined);
+  const retrieval = needsKey(request, found.record.blob.seal) ? found.withKey(undefined) : found;
   const { record } = retrieval;
   const nowMs = options.clock.wallMs();
   const { bytesTag, displayTag, modifiedMs, validators, representation, disposition, coding } = headersOf(
@@ -143,7 +144,8 @@ function headersOf(keys: ClusterKeys, record: FileRecord, nowMs: number): FileHe
     disposition: disposition === undefined ? inlineDisposition(record) : String(disposition),
     coding: coding === undefined ? undefined : String(coding),
   };
-  if (modifiedMs <= nowMs) headerCache.set(record, headers);
+  // A lost key may come back while the record stays the same.
+  if (modifiedMs <= nowMs && !staysMasked(keys, record.blob.seal)) headerCache.set(record, headers);
   return headers;
 }
 

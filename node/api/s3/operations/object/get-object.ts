@@ -17,7 +17,7 @@ import type { Exchange } from "../../../exchange.ts";
 import { linkSecurityPolicyOf } from "../../../headers/browser-display.ts";
 import { allowsRange, floorToSecondMs } from "../../../headers/conditions.ts";
 import { cacheHeadersOf, fileHeadersOf } from "../../../headers/file-headers.ts";
-import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
+import { needsKey, type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
 import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { taggingHeader } from "../../minio-compat.ts";
 import { addAttributeHeaders } from "../../object/attributes.ts";
@@ -69,7 +69,8 @@ export function openObject(
     selectPart(sizeOf(found.record), found.record.attributes ?? {}, partNumber);
   const key = keyToRead(options, exchange.request, found.record);
   reportEncryption(options, exchange, found.record.blob.seal);
-  return { retrieval: found.withKey(key), attributes: attributesOf(options, found.record, key) };
+  const retrieval = needsKey(exchange.request, found.record.blob.seal) ? found.withKey(key) : found;
+  return { retrieval, attributes: attributesOf(options, found.record, key) };
 }
 
 /**

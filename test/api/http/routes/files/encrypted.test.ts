@@ -5,10 +5,11 @@ import { parseFileName } from "../../../../../node/catalog/model/names.ts";
 import { FileKey } from "../../../../../node/encryption/file-key.ts";
 import { collect, someBytes } from "../../../../support/in-process-cluster.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
-import { testKey } from "../../../../support/test-keys.ts";
+import { missingKeys, testKey, testKeys } from "../../../../support/test-keys.ts";
 import { startApi } from "../../../support/running-api.ts";
 
-const { cluster, client, port, service } = await startApi();
+const keys = { ...testKeys };
+const { cluster, client, port, service } = await startApi({ cluster: { clusterKeys: () => keys } });
 await service.setStoreSettings({ encryption: "s3" }, {});
 
 const send = (method: string, path: string, headers: object = {}, body: Uint8Array | string | null = null) =>
@@ -84,4 +85,18 @@ test("Encrypted files: S3's headers for encryption are refused, and nothing is s
     assert.match(String(refused.type), /invalid-header$/);
   }
   assert.equal((await send("HEAD", "files/asked")).status, 404);
+});
+
+test("Encrypted files: HEAD and records answer without the key, and have the digest again once it is back", async (t) => {
+  await send("PUT", "files/keyless", {}, bytes);
+  const returnKey = () => void Object.assign(keys, testKeys);
+  t.after(returnKey);
+  Object.assign(keys, missingKeys);
+  const { status, headers } = await send("HEAD", "files/keyless");
+  assert.deepEqual([status, headers.get("content-length"), headers.get("repr-digest")], [200, "70000", null]);
+  const record = await jsonOf(send("GET", "records/keyless"));
+  assert.deepEqual([record.masked, record.etag], [true, headers.get("etag")]);
+  assert.deepEqual((await jsonOf(send("GET", "records?prefix=keyless"))).records, [record]);
+  returnKey();
+  assert.equal((await send("HEAD", "files/keyless")).headers.get("etag"), etag);
 });
