@@ -2,25 +2,25 @@
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
+import { test } from "node:test";
 import { promisify } from "node:util";
-import type { ClusterNode } from "../../cli/local/cluster-file.ts";
-import type { ApiClient, RecordBody } from "../support/api-client.ts";
-import { type Cluster, startCluster } from "../support/cluster.ts";
+import type { RecordBody } from "../support/api-client.ts";
 import { hangTimeoutMs } from "../support/cluster-options.ts";
-import { freePorts } from "../support/free-ports.ts";
+import {
+  quickRunOptions,
+  rcloneEnvironment,
+  type S3Cluster,
+  shellBlockStartingWith,
+  startS3Cluster,
+} from "../support/file-backup.ts";
 import { metricValue } from "../support/metric-value.ts";
 import { bundled } from "../support/node-bundle.ts";
-import { environmentOf as commandEnvironment, runDeposito } from "../support/run-deposito.ts";
+import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const run = promisify(execFile);
-const page = readFileSync(fileURLToPath(new URL("../../docs/backup.md", import.meta.url)), "utf8");
-const section = page.slice(page.indexOf("\n## Back up the files\n"));
-const storageClass = /^storage_class = (.+)$/m.exec(section)?.[1] ?? "";
 
 /** Unusual names. The second and third files have the same size. */
 const names = [
@@ -38,13 +38,6 @@ const names = [
 ];
 const sizes = [5, 40_000, 40_000, 1, 2, 3, 4, 5, 6, 0, 9_000_000];
 
-/** A cluster, one of its clients, and its S3 endpoint for rclone. */
-interface S3Cluster {
-  readonly cluster: Cluster;
-  readonly client: ApiClient;
-  readonly endpoint: string;
-}
-
 test("Backup: rclone copies changes to a second cluster, from which a third cluster gets every file", async (t) => {
   for (const program of ["rclone", "jq"])
     if (spawnSync(program, ["--version"]).status !== 0) return t.skip(`NOT RUN: ${program} is not installed`);
@@ -53,10 +46,8 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
   const folder = temporaryFolder(t);
   const script = join(folder, "backup-files");
   writeFileSync(script, shellBlockStartingWith("#!/bin/sh"));
-  const quick = /backup-files (--.+)\n/.exec(section)?.[1]?.split(" ") ?? [];
-  assert.notDeepEqual(quick, []);
   const shell = (from: S3Cluster, args: readonly string[]) =>
-    run("sh", args, { env: environmentOf({ live: from, backup }), timeout: 5 * hangTimeoutMs });
+    run("sh", args, { env: rcloneEnvironment({ live: from, backup }), timeout: 5 * hangTimeoutMs });
 
   for (const [at, name] of names.entries()) {
     const contentType = `image/x-${at}; q=1`;
@@ -64,7 +55,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
     const { status } = await live.client.deposit("n1", name, randomBytes(sizes[at] ?? 0), options);
     assert.equal(status, 201, name);
   }
-  await shell(live, [script, ...quick]);
+  await shell(live, [script, ...quickRunOptions()]);
   assert.deepEqual(await filesOf(backup, "files/"), await filesOf(live));
 
   await t.test("the next run reads only changed files, and keeps the files that it replaces", async () => {
@@ -82,7 +73,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
     assert.equal(renamed.status, 200, renamed.bytes.toString());
 
     const before = await readsOf(live);
-    await shell(live, [script, ...quick]);
+    await shell(live, [script, ...quickRunOptions()]);
     assert.equal((await readsOf(live)) - before, 3);
     assert.deepEqual(await filesOf(backup, "files/"), await filesOf(live));
     const kept = [...(await filesOf(backup, "replaced/")).keys()].find((name) => name.endsWith(`/${replaced}`));
@@ -102,8 +93,8 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
   const restoreFiles = async (): Promise<void> => {
     const deposito = `deposito() { '${process.execPath}' '${bundled("main")}' "$@"; }`;
     const env = {
-      ...environmentOf({ live, backup }),
-      ...commandEnvironment([live.cluster.node("n1").api], live.client.credentials),
+      ...rcloneEnvironment({ live, backup }),
+      ...environmentOf([live.cluster.node("n1").api], live.client.credentials),
     };
     await run("sh", ["-e", "-c", `${deposito}\n${shellBlockStartingWith("deposito ls")}`], {
       cwd: folder,
@@ -112,7 +103,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
     });
   };
   await t.test("the restore drill copies every byte, name and content type into a fresh cluster", async () => {
-    const env = environmentOf({ drill: fresh, backup });
+    const env = rcloneEnvironment({ drill: fresh, backup });
     await run("sh", ["-e", "-c", shellBlockStartingWith("rclone copy --metadata --fast-list backup")], {
       env,
       timeout: 5 * hangTimeoutMs,
@@ -130,7 +121,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
       assert.deepEqual(await filesOf(live), safe);
       assert.deepEqual(await countsOf(live), counts);
       await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
-        env: environmentOf({ live, backup }),
+        env: rcloneEnvironment({ live, backup }),
         timeout: 5 * hangTimeoutMs,
       });
     },
@@ -148,39 +139,11 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
   await t.test("a source that has lost its files does not empty the backup", async () => {
     const client = await fresh.cluster.registerClient();
     await client.deposit("n1", "the only one", "");
-    const emptied = shell({ ...fresh, client }, [script, ...quick, "--max-delete", "4"]);
+    const emptied = shell({ ...fresh, client }, [script, ...quickRunOptions(), "--max-delete", "4"]);
     await assert.rejects(emptied, /--max-delete threshold reached/);
     assert.ok((await filesOf(backup, "files/")).size > safe.size - 4);
   });
 });
-
-/** The manual's shell block that starts with `start`. */
-function shellBlockStartingWith(start: string): string {
-  const block = section.split("```sh\n").find((each) => each.startsWith(start));
-  assert.ok(block !== undefined, `the manual has no shell block that starts with ${start}`);
-  return block.slice(0, block.indexOf("```"));
-}
-
-async function startS3Cluster(t: TestContext, nodes: number): Promise<S3Cluster> {
-  const [port = 0] = await freePorts(1);
-  const s3 = { host: "127.0.0.1", port };
-  const mapNodes = ([first, ...others]: readonly ClusterNode[]) => (first ? [{ ...first, s3 }, ...others] : []);
-  const cluster = await startCluster(t, { nodes, mapNodes });
-  return { cluster, client: await cluster.registerClient(), endpoint: `http://127.0.0.1:${port}` };
-}
-
-/** Environment variables equivalent to rclone's configuration file. */
-function environmentOf(remotes: Readonly<Record<string, S3Cluster>>): NodeJS.ProcessEnv {
-  const { AWS_CA_BUNDLE: _, AWS_PROFILE: __, ...inherited } = process.env;
-  const settings = Object.entries(remotes).flatMap(([name, { client, endpoint }]) => {
-    const { clientId, secret } = client.credentials;
-    const keys = { access_key_id: clientId, secret_access_key: secret };
-    const remoteConfig = { type: "s3", provider: "Other", endpoint, storage_class: storageClass, ...keys };
-    return Object.entries(remoteConfig).map(([key, value]) => [`RCLONE_CONFIG_${name}_${key}`.toUpperCase(), value]);
-  });
-  const direct = { no_proxy: "127.0.0.1", NO_PROXY: "127.0.0.1", RCLONE_CONFIG: "/dev/null" };
-  return { ...inherited, ...direct, ...Object.fromEntries(settings) };
-}
 
 /** Runs `backup` or `restore` for one node. */
 async function operate(
