@@ -308,8 +308,8 @@ export const english = {
     unchanged: (count: number) => (count === 1 ? "1 file is unchanged" : `${count} files are unchanged`),
     lost: (count: number) =>
       count === 1
-        ? "1 file was not reverted: its old version is no longer kept, or its current version would be lost"
-        : `${count} files were not reverted: their old versions are no longer kept, or their current versions would be lost`,
+        ? "1 file was not reverted: its old version is no longer kept or readable, or its current version would be lost"
+        : `${count} files were not reverted: their old versions are no longer kept or readable, or their current versions would be lost`,
     busy: (count: number) =>
       count === 1
         ? "1 file was not reverted, because it changed during the revert"

@@ -308,8 +308,8 @@ export const portuguese: Texts = {
     unchanged: (count) => (count === 1 ? "1 arquivo sem mudança" : `${count} arquivos sem mudança`),
     lost: (count) =>
       count === 1
-        ? "1 arquivo não foi restaurado: a versão antiga não existe mais, ou a versão atual seria perdida"
-        : `${count} arquivos não foram restaurados: as versões antigas não existem mais, ou as versões atuais seriam perdidas`,
+        ? "1 arquivo não foi restaurado: a versão antiga não existe mais ou está ilegível, ou a versão atual seria perdida"
+        : `${count} arquivos não foram restaurados: as versões antigas não existem mais ou estão ilegíveis, ou as versões atuais seriam perdidas`,
     busy: (count) =>
       count === 1
         ? "1 arquivo não foi restaurado, porque foi alterado durante a restauração"

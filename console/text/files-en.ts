@@ -173,7 +173,7 @@ export const filesEn = {
     },
     refused: {
       remove: "Not deleted, because they were replaced after you selected them:",
-      restore: "Not restored, because they are no longer kept, or an existing file would be lost:",
+      restore: "Not restored, because they are no longer kept or readable, or an existing file would be lost:",
       move: "Not moved, because they were replaced or deleted after you selected them, or the new name is taken:",
       keep: "Not updated, because they were replaced after you selected them:",
     },

@@ -185,6 +185,23 @@ test("Encryption key: a file without it is unreachable, lost after starting over
   assert.deepEqual(await health(), { states: "safe,safe", unreadable: 0, lost: 0 });
 });
 
+test("Encryption key: no revert replaces a restored file with its version under the lost key", async (t) => {
+  const server = await InProcessServer.create(t);
+  const client = () => new DepositoClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
+  await server.start({ ...withKeys(oldKey), ...automatic });
+  await write(server, "a");
+  await server.s3("PUT", "/files?versioning", { body: versioning("Enabled") });
+  const { version, updatedAt } = await client().stat("files/a");
+  await server.start(withKeys(newKey));
+  await operatorOf(server).startEncryptionOver();
+  await client().put("files/a", Buffer.from("text of a"));
+
+  const { lostNames, revertedNames } = await client().versions.revertFolder({ to: new Date(updatedAt) });
+  assert.deepEqual({ lostNames, revertedNames }, { lostNames: ["files/a"], revertedNames: [] });
+  await assert.rejects(client().versions.revert("files/a", version), /no running node can decrypt/);
+  assert.equal((await client().stat("files/a")).state, "safe");
+});
+
 test("Encryption key: a cluster in use gets it and changes it one machine at a time, and keeps serving", async (t) => {
   const { machines, launch } = await twoMachines(t, withKeys());
   const [one, other] = machines;

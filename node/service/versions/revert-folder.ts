@@ -115,7 +115,7 @@ function planStep(
   const nothing = (result: Result): Step => ({ type: "nothing", result });
   const { type, source, current } = pastStateOf(options, { grant, folder, to }, { name, past }, "get");
   if (type === "same") return nothing("unchanged");
-  if (type !== "differs" || checkRevertLoss(options, grant, name) !== undefined) return nothing("lost");
+  if (type !== "differs" || checkRevertLoss(options, grant, name, source) !== undefined) return nothing("lost");
   const preconditions = ifUnchanged(current);
   if (source === undefined) {
     const keeps = hasFolderAndVersionRows(readLevel(catalog))

@@ -10,8 +10,11 @@ import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import { refuse } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { lacksKey } from "../../maintenance/health/file-state.ts";
+import { currentCondition } from "../health/file-health.ts";
 import type { Grant } from "../request/grant.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
@@ -47,7 +50,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       const source = readVersion(replication.catalog, grant, { name: request.from ?? name, version: request.version });
       if (source.name === name) return source;
       requireStorable(grant, name, source.attributes);
-      const loss = checkRevertLoss(options, grant, name);
+      const loss = checkRevertLoss(options, grant, name, source);
       if (loss?.type === "refused") throw refusalError(loss);
       const command = restoreCommand(options, source, { name });
       if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });
@@ -59,9 +62,25 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
   });
 }
 
-/** Returns the refusal that the catalog would give if reverting this name would lose its current content. */
-export function checkRevertLoss(options: RestoreOptions, grant: Grant, name: FileName): Outcome | undefined {
-  return refuseLossyRevert(revertTargetOf(options, grant, name));
+/**
+ * Returns a refusal if reverting this name to `source` would lose its current content. That includes replacing a file
+ * with a version whose key is missing, because the last readable copy would then expire from the history.
+ */
+export function checkRevertLoss(
+  options: RestoreOptions,
+  grant: Grant,
+  name: FileName,
+  source: FileRecord | undefined,
+): Outcome | undefined {
+  const target = revertTargetOf(options, grant, name);
+  const isUndecryptable = (file: FileRecord) =>
+    file.blob.seal !== undefined && lacksKey(currentCondition(options, file));
+  if (source && target.current && isUndecryptable(source) && !isUndecryptable(target.current))
+    return refuse(
+      "precondition-failed",
+      "no running node can decrypt that version, so it does not replace the current file; to see which key it needs, run: deposito encryption status",
+    );
+  return refuseLossyRevert(target);
 }
 
 /** The name as the catalog would see it in a revert now. */
