@@ -663,3 +663,22 @@ test("Placement scan: a file keeps its last holder until another node can be ass
   await cluster.passAll();
   assert.equal(files.holders("f"), `${n2}?`);
 });
+
+test("Placement scan: a raised count does not become a repair, which could cause an eviction", async () => {
+  const { cluster, files } = await PlacementHarness.open();
+  await files.deposit("f", [n1], 1);
+  const { clientId, name } = files.record("f");
+  const fields = { replicas: 2 as ReplicaCount, contentType: undefined, preconditions: noPreconditions, at: 1 };
+  await cluster.replication.propose({ type: "edit", clientId, name, ...fields, ranking: [n2] });
+  assert.deepEqual(await cluster.passAll(), []);
+});
+
+test("Rebalancing: no replica moves to a disk that it would leave nearly full", async () => {
+  const { cluster, files } = await PlacementHarness.open("a", "a", "a", "b");
+  await files.deposit("f", [n1, n2], 2, 100);
+  cluster.usedBytes.set(n4, 860);
+  assert.deepEqual(await cluster.passAll(), []);
+  cluster.usedBytes.set(n4, 800);
+  cluster.clock.advance(60_000);
+  assert.deepEqual(await cluster.passAll(), ["move-replicas"]);
+});
