@@ -122,7 +122,7 @@ export class EncryptionJob {
     const isRunning = encrypted > 0 || passingError !== undefined;
     await replication.propose({ type: "note-encryption", since, isRunning, failed, failures });
     if (encrypted === 0 && passingError !== undefined) throw passingError;
-    return failed > 0 ? passPauseMs : 0;
+    return failed > 0 || pass.lacksRoom === true ? passPauseMs : 0;
   }
 
   async #encrypt(options: EncryptOptions, blobId: BlobId, pass: Pass): Promise<void> {
@@ -159,8 +159,12 @@ export class EncryptionJob {
 }
 
 function noteFailure(pass: Pass, { clientId, blob: { blobId } }: FileRecord, error: DepositoError): void {
+  if (error instanceof NoRoomError) {
+    pass.lacksRoom = true;
+    // What this pass has encrypted makes room for the next one.
+    if (pass.encrypted > 0) return;
+  }
   pass.failed += 1;
-  if (error instanceof NoRoomError) pass.lacksRoom = true;
   if (error instanceof NoRoomError || !finalCodes.includes(error.code)) pass.passingError = error;
   const reason = error.message.slice(0, maxReasonLength).toWellFormed();
   if (pass.failures.length < maxFailuresListed) pass.failures.push({ clientId, blobId, reason });
