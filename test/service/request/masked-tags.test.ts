@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoError } from "../../../node/base/errors.ts";
+import type { DepositoError } from "../../../node/base/errors.ts";
 import type { Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { contentTag, fileTag } from "../../../node/catalog/model/preconditions.ts";
