@@ -32,6 +32,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --copies      corrupts replicas and fails disks, if an intact replica remains; --no-copies: never (default: 2 in 5 seeds)
   --remotes     keeps replicas on faulty remotes too; --no-remotes: never (default: 1 in 4 seeds)
   --claims      acts on what the nodes say about their health; --no-claims: never (default: 1 in 12 seeds)
+  --encryption  encrypts a nearly full store, rotates and restores; --no-encryption: never (default: 1 in 24 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
   --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds, half of them from level ${currentLevel - 1})
 
@@ -56,6 +57,7 @@ const { values } = readOptions(usage, {
     copies: { type: "boolean" },
     remotes: { type: "boolean" },
     claims: { type: "boolean" },
+    encryption: { type: "boolean" },
     mutants: { type: "boolean", default: false },
     mutant: { type: "string" },
   },
@@ -77,6 +79,7 @@ const overrides: PlanOverrides = {
   without: values.without,
   hurtsCopies: values.copies,
   checksClaims: values.claims,
+  encryptsStore: values.encryption,
   remotes: values.remotes,
   upgradesFrom: integerOption(usage, "upgrade-from", values["upgrade-from"], {
     from: firstLevel,

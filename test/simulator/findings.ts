@@ -17,7 +17,16 @@ export interface Finding {
 
 /** The shell command that reproduces the seed's run. */
 export function replayCommand(seed: number, overrides: PlanOverrides): string {
-  const { nodes, durationMs, without = [], hurtsCopies, remotes, upgradesFrom, checksClaims } = overrides;
+  const {
+    nodes,
+    durationMs,
+    without = [],
+    hurtsCopies,
+    remotes,
+    upgradesFrom,
+    checksClaims,
+    encryptsStore,
+  } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
     durationMs === undefined ? "" : ` --duration ${durationMs}`,
@@ -25,6 +34,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     remotes === undefined ? "" : remotes ? " --remotes" : " --no-remotes",
     upgradesFrom === undefined ? "" : ` --upgrade-from ${upgradesFrom}`,
     checksClaims === undefined ? "" : checksClaims ? " --claims" : " --no-claims",
+    encryptsStore === undefined ? "" : encryptsStore ? " --encryption" : " --no-encryption",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

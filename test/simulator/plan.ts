@@ -13,8 +13,8 @@ import { SeededRandom } from "./runtime/seeded-random.ts";
 /** Each seed enables only some of the faults, because all of them at once would mask the effects of a few. */
 export interface Plan {
   readonly seed: number;
-  /** Whether the run acts on the cluster's reports of its health, instead of running clients under brief faults. */
-  readonly checksClaims: boolean;
+  /** `load` runs clients under brief faults. The other scenarios are in the folders of their names. */
+  readonly scenario: "load" | "claims" | "encryption";
   readonly nodes: number;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
@@ -85,6 +85,8 @@ export type ForkKind = (typeof forkKinds)[number];
 export interface PlanOverrides {
   /** By default, every twelfth seed checks claims, unless an upgrade or damaged copies are asked for. */
   readonly checksClaims?: boolean | undefined;
+  /** Whether to run the scenario `encryption`. By default, one in 24 seeds does, with the same exceptions. */
+  readonly encryptsStore?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -147,9 +149,21 @@ const membershipFaults: ReadonlySet<FaultName> = new Set([
   "drain a node",
 ]);
 
+/** Faults that end a process briefly, and cost no replica. */
+const crashFaults: readonly FaultName[] = [
+  "kill one node",
+  "kill the leader",
+  "stop a node in order",
+  "lose power on one node",
+  "lose power on all nodes",
+];
+
 export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
-  const isDrawn = seed % 12 === 0 && overrides.upgradesFrom === undefined && overrides.hurtsCopies !== true;
-  return (overrides.checksClaims ?? isDrawn) ? drawClaimsPlan(seed, overrides) : drawLoadPlan(seed, overrides);
+  const { checksClaims, encryptsStore, upgradesFrom, hurtsCopies } = overrides;
+  const mayDraw = upgradesFrom === undefined && !hurtsCopies && !checksClaims && !encryptsStore;
+  if (checksClaims ?? (mayDraw && seed % 12 === 0)) return drawClaimsPlan(seed, overrides);
+  if (encryptsStore ?? (mayDraw && seed % 24 === 22)) return drawEncryptionPlan(seed, overrides);
+  return drawLoadPlan(seed, overrides);
 }
 
 /** The same cluster with a reliable network and slow maintenance, so that nothing fails unless a scenario says so. */
@@ -170,13 +184,31 @@ function drawClaimsPlan(seed: number, { nodes, remotes }: PlanOverrides): Plan {
   const plan = drawLoadPlan(seed, { nodes, remotes: hasRemotes, hurtsCopies: false, upgrades: false, others: [] });
   return {
     ...withoutFaults(plan),
-    checksClaims: true,
+    scenario: "claims",
     // Such a run mostly waits, so heartbeats are most of its cost.
     raft: { heartbeatMs: 200, electionTimeoutMs: 1000 },
     // Some drawn tunings keep no log for a peer, so that a new node never catches up while commands are retried.
     tuning: defaultTuning,
     // A cache would serve a file whose replicas are all unreachable.
     blobCacheBytes: 0,
+  };
+}
+
+function drawEncryptionPlan(seed: number, overrides: PlanOverrides): Plan {
+  const plan = drawClaimsPlan(seed, {
+    nodes: overrides.nodes ?? new SeededRandom(seed, "size").pick([1, 3, 3, 3, 5]),
+    remotes: false,
+  });
+  // A segment holds several files, so that it stays mostly live when one of them is rewritten.
+  const sizes = { limitBytes: 1 << 16, segmentBytes: 1 << 17, compactionReserveBytes: 1 << 15 };
+  const random = new SeededRandom(seed, "crashes");
+  return {
+    ...plan,
+    scenario: "encryption",
+    segments: { ...plan.segments, ...sizes },
+    durationMs: overrides.durationMs ?? random.between(20_000, 90_000),
+    faults: crashFaults.filter((name) => random.happens(0.4) && !overrides.without?.includes(name)),
+    faultIntervalMs: random.pick([8000, 20_000]),
   };
 }
 
@@ -226,7 +258,7 @@ function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {
   const drawnFork = new SeededRandom(seed, "kind of fork").pick(forkKinds);
   return {
     seed,
-    checksClaims: false,
+    scenario: "load",
     nodes: count,
     storageNodes,
     durationMs: overrides.durationMs ?? random.between(10_000, 40_000),

@@ -2,9 +2,12 @@
 
 import type { Violation } from "./checkers/violation.ts";
 import { runClaims } from "./claims/run-claims.ts";
+import { runEncryption } from "./encryption/run-encryption.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
 import { World } from "./world.ts";
+
+const scenarios = { load: runScenario, claims: runClaims, encryption: runEncryption };
 
 export interface SeedReport {
   readonly seed: number;
@@ -24,7 +27,7 @@ export async function runSeed(
   options: { readonly keepsTrace: boolean } = { keepsTrace: false },
 ): Promise<SeedReport> {
   const world = new World(drawPlan(seed, overrides), options);
-  await world.run(world.plan.checksClaims ? runClaims(world) : runScenario(world));
+  await world.run(scenarios[world.plan.scenario](world));
   world.stop();
   for (const { disk } of world.nodes) for (const [event, times] of disk.events.all()) world.coverage.disk(event, times);
   return {

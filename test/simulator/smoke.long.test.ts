@@ -31,6 +31,17 @@ test("Simulator: what the nodes say about their health holds when acted on, and 
     );
 });
 
+test("Simulator: a nearly full store is encrypted, rotated and restored without a loss, and replays identically", async () => {
+  const overrides = { encryptsStore: true };
+  const [first, replay] = [await runSeed(2, overrides), await runSeed(2, overrides)];
+
+  assert.equal(first.violation, undefined);
+  assert.equal(replay.traceHash, first.traceHash);
+  const reached = new Map(first.coverage);
+  for (const state of ["encryptions on nearly full disks", "encryption keys rotated", "outdated backups replaced"])
+    assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
+});
+
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
   const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];

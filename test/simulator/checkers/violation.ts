@@ -26,6 +26,7 @@ export type CheckName =
   | "ElectionSafety"
   | "EnoughCopies"
   | "EqualCatalogs"
+  | "ErasedIsGone"
   | "EventsDelivered"
   | "EventsOrdered"
   | "EventsReal"
@@ -77,10 +78,12 @@ export type CheckName =
   | "SoleWinner"
   | "StateMachineSafety"
   | "TermGrows"
+  | "TrashStays"
   | "Uploads"
   | "VersionsFreed"
   | "VersionsKept"
   | "VoteAfterSync"
+  | "WayBack"
   | "WholeStaysIn";
 
 /** A failed check. It ends the run. */

@@ -1,6 +1,7 @@
 /** Checks that acknowledged content can still be read after the faults have healed. */
 
 import { hasCode } from "../../../node/base/errors.ts";
+import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import type { Service } from "../../../node/service/service.ts";
 import type { Retrieval } from "../../../node/service/types.ts";
@@ -19,7 +20,8 @@ interface ExpectedContent {
   readonly check: CheckName;
   /** Describes the content in the violation message. */
   readonly what: string;
-  readonly value: string;
+  /** The bytes, or a value of the workload that stands for them. */
+  readonly value: string | Buffer;
   readonly find: (service: Service, grant: Grant) => Promise<Retrieval>;
 }
 
@@ -30,14 +32,15 @@ export async function assertContentKept(
   { check, what, value, find }: ExpectedContent,
 ): Promise<void> {
   const { timeline, hasDamage } = world;
+  const bytes = typeof value === "string" ? bytesOf(value) : value;
   for (const startedMs = timeline.nowMs; ; await timeline.sleep(pollIntervalMs)) {
     const response = await client.call(async (service, grant) => {
       try {
-        const { record, read } = await find(service, grant);
+        const { record, read } = (await find(service, grant)).withKey(undefined);
         const chunks: Buffer[] = [];
-        const fullRange = { start: 0, end: record.blob.sizeBytes };
+        const fullRange = { start: 0, end: sizeOf(record) };
         for await (const chunk of read(fullRange, new AbortController().signal)) chunks.push(Buffer.from(chunk));
-        return Buffer.concat(chunks).equals(bytesOf(value)) ? "found" : "corrupt";
+        return Buffer.concat(chunks).equals(bytes) ? "found" : "corrupt";
       } catch (error) {
         if (hasCode(error, "file-not-found")) return "gone";
         throw error;

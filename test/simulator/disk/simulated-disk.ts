@@ -193,6 +193,12 @@ export class SimulatedDisk {
     }));
   }
 
+  /** The path of a file or LevelDB that contains `bytes`, if there is one. */
+  find(bytes: Buffer): string | undefined {
+    const entries = this.#machine.tree.contents();
+    return entries.find(({ inode }) => (inode.type === "file" ? inode.bytes : inode).includes(bytes))?.path;
+  }
+
   /** Whether the file has another hard link. */
   hasOtherLink(path: string): boolean {
     const { tree } = this.#machine;

@@ -80,8 +80,9 @@ export class SimulatedFile {
     return this.#layers.length === 0;
   }
 
-  /** The content if a power cut lost all unsynced writes. */
+  /** The content if a power cut lost all unsynced writes, valid until the next change. */
   durableBytes(): Buffer {
+    if (this.isDurable) return this.bytes;
     const bytes = Buffer.from(this.#bytes.subarray(0, this.#size));
     for (const { before } of this.#layers.toReversed())
       for (const [page, previous] of before) {

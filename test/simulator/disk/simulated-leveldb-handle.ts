@@ -114,7 +114,11 @@ export class SimulatedLevelDbHandle implements LevelDbHandle {
   }
 
   async eraseDeleted(): Promise<boolean> {
+    const obsolete = [...this.#db.obsolete];
     await this.sync();
+    await this.#session.perform("table", () => {
+      for (const row of obsolete) this.#db.obsolete.delete(row);
+    });
     return true;
   }
 

@@ -42,6 +42,8 @@ export class SimulatedLevelDb {
   isOpen = false;
   /** The reason why it cannot be opened, if any. */
   damage: string | undefined;
+  /** Replaced and deleted rows. A real LevelDB may keep them in its files until `eraseDeleted`. */
+  readonly obsolete = new Set<Row>();
   #batches: WalBatch[] = [];
   #batchCount = 0;
   #file = 1;
@@ -56,6 +58,7 @@ export class SimulatedLevelDb {
       const before = this.rows.get(key);
       const after = write.value && { key: Buffer.from(write.key), value: Buffer.from(write.value) };
       this.rows.set(key, after);
+      if (before !== undefined) this.obsolete.add(before);
       return { key, before, after };
     });
     const bytes = sizeOfWrites(writes);
@@ -161,6 +164,11 @@ export class SimulatedLevelDb {
   /** The keys in `rows` and in the log's batches, with duplicates. */
   get keys(): readonly string[] {
     return [...this.rows.keys, ...this.#batches.flatMap(({ changes }) => changes.map(({ key }) => key))];
+  }
+
+  /** Whether the value of a current or obsolete row contains `bytes`. */
+  includes(bytes: Buffer): boolean {
+    return [...this.rows.all(), ...this.obsolete].some(({ value }) => Buffer.from(value).includes(bytes));
   }
 
   /** Flips a bit of a row. A damaged table is served unchecked; a damaged log is read only at the next start. */

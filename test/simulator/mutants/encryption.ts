@@ -29,4 +29,27 @@ export const encryptionMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "encryption: the job takes any space, and eviction does not wait for compaction",
+    encryptsStore: true,
+    foundBy: ["TrashStays"],
+    edits: [
+      { file: "service/encryption/job-space.ts", from: "return hasRoomFor", to: "return true || hasRoomFor" },
+      { file: "maintenance/disk/capacity.ts", from: "freeBytes + reclaimableBytes", to: "freeBytes" },
+    ],
+  },
+  {
+    name: "encryption: erasing skips the segments",
+    encryptsStore: true,
+    foundBy: ["ErasedIsGone"],
+    edits: [{ file: "service/encryption/erasure-job.ts", from: "blobs.eraseRemoved()", to: "Promise.resolve(true)" }],
+  },
+  {
+    name: "encryption: erasing trims the log, but does not compact it",
+    encryptsStore: true,
+    foundBy: ["ErasedIsGone"],
+    edits: [
+      { file: "service/encryption/erasure-job.ts", from: "history.eraseLog(signal)", to: "Promise.resolve(true)" },
+    ],
+  },
 ];

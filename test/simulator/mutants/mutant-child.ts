@@ -23,6 +23,7 @@ let found: Detection | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
     checksClaims: mutant.checksClaims ?? false,
+    encryptsStore: mutant.encryptsStore ?? false,
     nodes,
     hurtsCopies,
     others,

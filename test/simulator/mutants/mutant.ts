@@ -18,6 +18,8 @@ export interface Mutant {
   readonly foundBy: readonly CheckName[];
   /** Whether to use runs that check claims. Defaults to false. */
   readonly checksClaims?: boolean;
+  /** Whether to use runs that encrypt a nearly full store. Defaults to false. */
+  readonly encryptsStore?: boolean;
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

@@ -273,9 +273,17 @@ export class SimulatedNode {
     if (this.isDamaged || this.#rottedBlobs.has(blobId)) return true;
     return this.#disk.testIncludingUnmounted(() => {
       if (isDurableCopy(this.#disk, `/${this.id}/blobs/${blobId.slice(0, 2)}/${blobId}`)) return true;
-      const segments = this.#disk.filesIn(`/${this.id}/segments`).toReversed();
-      return segments.some((path) => holdsIntact(this.#disk.durableFile(path) ?? Buffer.alloc(0), blobId));
+      return this.#segmentsToSearch(blobId).some((path) => holdsIntact(this.#disk.durableFile(path) ?? empty, blobId));
     });
+  }
+
+  /** All segments, because the index may be wrong. The one that the index names comes first, to save time. */
+  #segmentsToSearch(blobId: BlobId): readonly string[] {
+    const key = indexKeyOf(blobId);
+    const value = this.#disk.rowOf(this.#indexPath, key);
+    const indexed = value && decodeRow({ key, value })?.segment;
+    const segments = this.#disk.filesIn(`/${this.id}/segments`).toReversed();
+    return [...segments.filter((path) => Number(basename(path)) === indexed), ...segments];
   }
 
   hasIntactCopy(blobId: BlobId, without?: string): boolean {

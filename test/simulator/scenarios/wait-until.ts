@@ -58,3 +58,17 @@ export async function retryUntilDone<T>(world: World, what: string, send: () => 
     );
   }
 }
+
+/** Runs `step` at intervals until `work` has ended. Fails as soon as either does. */
+export async function repeatDuring(
+  { timeline }: World,
+  work: Promise<unknown>,
+  intervalMs: number,
+  step: () => Promise<unknown>,
+): Promise<void> {
+  const ended = work.then(() => true);
+  const repeat = async () => {
+    while (!(await Promise.race([ended, timeline.sleep(intervalMs)]))) await step();
+  };
+  await Promise.all([ended, repeat()]);
+}
