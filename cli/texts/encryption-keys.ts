@@ -25,6 +25,8 @@ export const englishEncryptionKeys = {
   erasure: { none: "-", waiting: "not erased", pending: "not erased", done: "erased" },
   erasing:
     "Some disks may still hold plain bytes, or open with a previous key. Erasing needs every node up: see deposito status --jobs",
+  notCovered:
+    '"erased" does not cover files that are still plain, backups, or the digests in stored responses and waiting events.',
   or: " or ",
   head: ["NODE", "KEY", "OTHER KEY", "STATE"],
   states: { ok: "ok", down: "down", none: "no key", wrong: "wrong key", waiting: "waiting" },
@@ -57,6 +59,8 @@ export const portugueseEncryptionKeys: typeof englishEncryptionKeys = {
   erasure: { none: "-", waiting: "não apagados", pending: "não apagados", done: "apagados" },
   erasing:
     "Alguns discos ainda podem ter bytes sem criptografia, ou abrir com uma chave anterior. Apagá-los exige todos os nós no ar: veja deposito status --jobs",
+  notCovered:
+    '"apagados" não inclui arquivos ainda sem criptografia, backups, nem os hashes em respostas guardadas e eventos pendentes.',
   or: " ou ",
   head: ["NÓ", "CHAVE", "OUTRA CHAVE", "ESTADO"],
   states: { ok: "ok", down: "fora do ar", none: "sem chave", wrong: "chave errada", waiting: "aguardando" },

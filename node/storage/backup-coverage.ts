@@ -27,6 +27,8 @@ export interface BackupCoverage {
   current(): Coverage | undefined;
   /** Takes over the higher indexes, and saves them in the background. */
   raise(seen: Partial<Coverage>): void;
+  /** Calls `listener` whenever `raise` has changed an index. Returns the function that ends this. */
+  onRaised(listener: () => void): () => void;
   /** Waits for the saves so far. A failed save is only logged. */
   saved(): Promise<void>;
 }
@@ -42,6 +44,7 @@ export async function openBackupCoverage(
   let coverage = found?.incarnation === incarnation ? found.coverage : { rewrittenAt: 0, backedUpAt: 0 };
   let saving = Promise.resolve();
   let isQueued = false;
+  const listeners = new Set<() => void>();
   const save = () => {
     isQueued = false;
     return writeCheckedJson(disk, path, { incarnation, coverage }).catch(warn("save"));
@@ -54,9 +57,14 @@ export async function openBackupCoverage(
         rewrittenAt: Math.max(rewrittenAt, coverage.rewrittenAt),
         backedUpAt: Math.max(backedUpAt, coverage.backedUpAt),
       };
+      for (const listener of listeners) listener();
       if (isQueued || coverage.rewrittenAt === 0) return;
       isQueued = true;
       saving = saving.then(save);
+    },
+    onRaised(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
     },
     saved: () => saving,
   };

@@ -7,7 +7,7 @@ import { readCheckedJson, type StateFileOptions, writeCheckedJson } from "./disk
 import { layoutOf } from "./disk/layout.ts";
 
 export const erasureMarks = z.object({
-  /** The `since` of a run that encrypted existing files, or 0. */
+  /** The log entry that began a run of the encryption job, or its last rewrite; or 0. */
   files: z.int().min(0),
   /** The `revision` of the cluster's keys, or 0. */
   keys: z.int().min(0),

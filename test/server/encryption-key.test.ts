@@ -86,7 +86,7 @@ test("Encryption key: a wrong or lost key is named and destroys nothing, and new
   await operatorOf(server).rotateEncryptionKey();
   await server.start(withKeys(newKey));
   await server.until("the status says erased", async () =>
-    /OLD DATA\n.* ok +erased/.test((await command(server, "status")).stdout),
+    /OLD DATA\n.* ok +erased\n"erased" does not cover .* digests/.test((await command(server, "status")).stdout),
   );
   await write(server, "second");
   assert.match(await read(server, "first"), /needs an earlier encryption key: restart a node with old /);

@@ -100,6 +100,7 @@ async function show({ output }: Session, state: EncryptionKeysJson, closing: rea
     ...(current !== undefined && current.length > 1 ? [texts.rotating] : []),
     ...(await tableLines(hasErasure ? [...texts.head, texts.erasureHead] : texts.head, rows)),
     ...(state.nodes.some(({ erasure }) => erasure === "pending") ? [texts.erasing] : []),
+    ...(state.nodes.some(({ erasure }) => erasure === "done") ? [texts.notCovered] : []),
     ...closing,
   ]);
 }

@@ -4,6 +4,7 @@
  */
 
 import type { FileRecord } from "../../catalog/model/types.ts";
+import { isReadable } from "../../catalog/placement/holders.ts";
 import { bytesToEvict, type DiskSpace, hasRoomForOptionalWork } from "../disk/capacity.ts";
 import { hasUndoHistory } from "../leader/eviction.ts";
 import type { MaintenanceOptions } from "../options.ts";
@@ -71,8 +72,9 @@ export class PullAdmission {
   #repairsCurrentFile({ ended, holders }: FileRecord): boolean {
     const own = holders.find(({ node }) => node === this.#options.self);
     if (ended !== undefined || own?.state !== "missing" || own.lane !== "repair") return false;
-    // A move to another machine uses the repair lane too, but no replica is missing.
-    return own.damaged || !holders.some((holder) => holder.state === "present" && holder.yielding);
+    // A move to another machine uses the repair lane too, but no replica is missing while its source is available.
+    const yielding = holders.filter((holder) => holder.state === "present" && holder.yielding);
+    return own.damaged || !isReadable(yielding, this.#options.replication.members());
   }
 
   #disk(): DiskSpace {

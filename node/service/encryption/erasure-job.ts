@@ -20,6 +20,7 @@ import { compareDisk } from "../../maintenance/holder/disk-comparison.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { MaintenanceOptions } from "../../maintenance/options.ts";
 import { existsOnDisk } from "../../maintenance/replica-check.ts";
+import type { BackupCoverage } from "../../storage/backup-coverage.ts";
 import type { ErasureFile } from "../../storage/erasure-file.ts";
 import type { BlobStore } from "../../storage/types.ts";
 import { type DueErasure, dueErasures } from "./erasure-state.ts";
@@ -33,6 +34,7 @@ export interface ErasureOptions
   readonly blobs: Pick<BlobStore, "eraseRemoved" | "eraseIndex" | "usage">;
   readonly freeBytes: () => number;
   readonly file: ErasureFile;
+  readonly coverage: Pick<BackupCoverage, "current" | "onRaised">;
 }
 
 interface Wait {
@@ -56,26 +58,33 @@ export class ErasureJob {
   readonly #running = new Map<DueErasure["kind"], { readonly mark: number; readonly steps: Steps }>();
   #job: Job | undefined;
   #task: string | undefined;
-  #unsubscribe: (() => void) | undefined;
+  #subscriptions: readonly (() => void)[] | undefined;
 
   constructor(options: ErasureOptions) {
     this.#options = options;
   }
 
   start(): void {
-    this.#unsubscribe ??= this.#options.replication.onClusterChange(() => this.#wakeIfDue());
-    this.#wakeIfDue();
+    const { replication, coverage } = this.#options;
+    const wake = () => this.#wakeIfDue();
+    this.#subscriptions ??= [replication.onClusterChange(wake), coverage.onRaised(wake)];
+    wake();
   }
 
   async close(): Promise<void> {
-    this.#unsubscribe?.();
+    for (const unsubscribe of this.#subscriptions ?? []) unsubscribe();
     await this.#job?.close();
   }
 
+  #due(): readonly DueErasure[] {
+    const { replication, file, coverage } = this.#options;
+    return dueErasures(replication.catalog, file.erased, coverage.current()?.rewrittenAt);
+  }
+
   #wakeIfDue(): void {
-    const { replication, file, jobs, onFatal } = this.#options;
+    const { jobs, onFatal } = this.#options;
     try {
-      if (dueErasures(replication.catalog, file.erased).length === 0) return;
+      if (this.#due().length === 0) return;
     } catch (error) {
       if (!hasCode(error, "no-quorum")) onFatal(error);
       return;
@@ -91,9 +100,8 @@ export class ErasureJob {
   }
 
   async #step(signal: AbortSignal): Promise<number | undefined> {
-    const { replication, file } = this.#options;
     const waits: Wait[] = [];
-    for (const due of dueErasures(replication.catalog, file.erased)) {
+    for (const due of this.#due()) {
       const begun = this.#running.get(due.kind);
       const steps = begun?.mark === due.mark ? begun.steps : this.#erase(due, signal);
       // Steps that have thrown cannot go on.
@@ -168,13 +176,20 @@ export class ErasureJob {
   }
 
   async *#compact(what: string, erase: () => Promise<boolean>): Steps {
+    yield* this.#awaitRoom();
+    for await (const wait of this.#until(`compacting ${what}, which a backup in progress delays`, erase)) {
+      yield wait;
+      yield* this.#awaitRoom();
+    }
+  }
+
+  async *#awaitRoom(): Steps {
     const { replication, blobs, freeBytes, limits } = this.#options;
     for (;;) {
       const sizeBytes = await replication.history.compactionBytes();
       if (hasRoomForOptionalWork({ freeBytes: freeBytes(), usedBytes: blobs.usage().bytes }, sizeBytes, limits)) break;
       yield waitForSpace;
     }
-    yield* this.#until(`compacting ${what}, which a backup in progress delays`, erase);
   }
 
   async *#until(task: string, isDone: () => boolean | Promise<boolean>, usualMs = usualWaitMs): Steps {

@@ -15,14 +15,21 @@ export interface DueErasure {
   readonly mark: number;
 }
 
-/** What a node that has erased up to `erased` can erase now. */
-export function dueErasures(view: CatalogView, erased: ErasureMarks | undefined): readonly DueErasure[] {
+/**
+ * What a node that has erased up to `erased` can erase now. `rewrittenAt` is the last entry that replaced a blob: one
+ * that was in flight can commit after the run was stopped.
+ */
+export function dueErasures(
+  view: CatalogView,
+  erased: ErasureMarks | undefined,
+  rewrittenAt = 0,
+): readonly DueErasure[] {
   const run = readEncryptionRun(view);
   const { revision } = readClusterKeys(view);
   const all: readonly DueErasure[] = [
     // The first revision replaces no wrap.
     { kind: "keys", mark: revision > 1 && !isRotating(view) ? revision : 0 },
-    { kind: "files", mark: run?.isRunning === false ? run.since : 0 },
+    { kind: "files", mark: run?.isRunning === false ? Math.max(run.since, rewrittenAt) : 0 },
   ];
   return all.filter(({ kind, mark }) => mark > (erased?.[kind] ?? 0));
 }
@@ -34,8 +41,10 @@ export function erasureStateOf(
   const { catalog } = replication;
   if (readEncryptionRun(catalog)?.isRunning === true || isRotating(catalog)) return "waiting";
   if (dueErasures(catalog, undefined).length === 0) return "none";
+  const rewrites = replication.members().map(({ id }) => gossip.of(id)?.status.coverage?.rewrittenAt ?? 0);
+  const due = dueErasures(catalog, gossip.of(node)?.status.erased, Math.max(0, ...rewrites));
   // A catalog that has not caught up may lack a later run or rotation.
-  const isDone = replication.readiness().ready && dueErasures(catalog, gossip.of(node)?.status.erased).length === 0;
+  const isDone = replication.readiness().ready && due.length === 0;
   return isDone ? "done" : "pending";
 }
 

@@ -34,6 +34,8 @@ export interface ErasableDatabase {
 
 const pollMs = 10;
 const maxReaderWaitMs = 10_000;
+/** Each step also rewrites the upper levels, which other writes keep filling. A node that stops waits for one step. */
+const tablesPerStep = 16;
 const noKey = new Uint8Array();
 
 export class LevelDbEraser {
@@ -45,7 +47,7 @@ export class LevelDbEraser {
     this.#db = db;
   }
 
-  /** Implements `LevelDbHandle.eraseDeleted`. It takes one table's keys at a time, so it needs little space. */
+  /** Implements `LevelDbHandle.eraseDeleted`. LevelDB rewrites a range table by table, so it needs little space. */
   async eraseDeleted(signal: AbortSignal, checker: TableChecker | undefined): Promise<boolean> {
     if (!(await this.#waitForReaders(signal))) return false;
     const earlier = (await readdir(this.#db.location)).filter((name) => /\.(log|ldb)$/.test(name));
@@ -61,12 +63,14 @@ export class LevelDbEraser {
         .map(({ last }) => last)
         .sort(Buffer.compare)
         .at(-1) ?? noKey;
-    for (const [at, start] of starts.entries()) {
+    while (starts[0] !== undefined) {
       if (signal.aborted) return false;
-      await this.#writeAgain(start);
-      await this.#db.compactRange(start, starts[at + 1] ?? end);
+      const [start] = starts;
+      for (const key of starts.splice(0, tablesPerStep)) await this.#writeAgain(key);
+      await this.#db.compactRange(start, starts[0] ?? end);
+      if (signal.aborted) return false;
       // Meanwhile LevelDB may have moved a table below the level at which that call ended.
-      await this.#db.compactRange(start, starts[at + 1] ?? end);
+      await this.#db.compactRange(start, starts[0] ?? end);
     }
     if (!(await this.#waitForReaders(signal))) return false;
     await this.#flush();

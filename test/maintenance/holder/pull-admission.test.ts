@@ -65,3 +65,19 @@ test("Pull admission: the repair of a current file outranks the trash, and is re
   await cluster.until(() => report().evictionCausedAt > 0, "the repair is reported");
   assert.equal(missing(), 0);
 });
+
+test("Pull admission: a move whose source has gone away is a repair", async (t) => {
+  const { cluster, missing } = await start(t);
+  const { id, replication } = cluster.node(0);
+  const [from, to] = [cluster.node(1).id, cluster.node(2).id];
+  cluster.takeDown(2);
+  const { record } = await cluster.deposit(0, "a", someBytes(sizeBytes), { replicas: 2 });
+  cluster.bringUp(2);
+  const file = { clientId: record.clientId, name: record.name, blobId: record.blob.blobId };
+  await replication.propose({ type: "move-replicas", files: [{ ...file, from, to }] });
+  assert.equal(missing(), 1);
+  cluster.takeDown(1);
+  await replication.propose({ type: "note-away", node: from, membershipEpoch: replication.epoch, away: true });
+  await replication.propose({ type: "reassign-replicas", files: [{ ...file, ranking: [to, id] }] });
+  await cluster.until(() => missing() === 0, "the replica is made");
+});

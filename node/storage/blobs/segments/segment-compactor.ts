@@ -170,8 +170,10 @@ export class SegmentCompactor {
     if (appender.currentBytes > firstRecordAt + usage.liveIn(appender.current).recordBytes) await appender.seal();
     const remaining = new Set(files.numbers.filter((segment) => segment < appender.current));
     for (const segment of remaining) {
+      // This pass can take hours, and eviction waits for the space that compaction can free.
+      await this.#compactForSpace();
       const mayContinue = await this.#try(segment, async () => {
-        const hasDead = await this.#hasDeadRecords(segment);
+        const hasDead = files.has(segment) && (await this.#hasDeadRecords(segment));
         if (hasDead) await this.#compact(segment);
         if (!hasDead || !files.has(segment)) remaining.delete(segment);
       });
@@ -189,10 +191,14 @@ export class SegmentCompactor {
   }
 
   async #compactDue(): Promise<void> {
-    const { appender } = this.#options;
     if (this.#needsReconciling && !(await this.#try(undefined, () => this.#reconcileIndex()))) return;
     for (const segment of this.#options.index.compacting.all)
       if (!(await this.#try(segment, () => this.#compact(segment)))) return;
+    await this.#compactForSpace();
+  }
+
+  async #compactForSpace(): Promise<void> {
+    const { appender } = this.#options;
     for (const segment of this.#dirty) {
       if (segment === appender.current && this.#isCurrentSparse(1 / 2)) await appender.seal().catch(() => undefined);
       if (segment >= appender.current) continue; // checked again when it is sealed

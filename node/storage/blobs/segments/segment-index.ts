@@ -203,7 +203,9 @@ export class SegmentIndex {
   /** Durably records that all segments before `segment` are indexed. The caller must have `put` all their rows. */
   async checkpoint(segment: number): Promise<void> {
     await this.sync();
-    await this.#db.write([checkpointRow(segment)], { sync: true });
+    await this.#db.write([checkpointRow(segment)], { sync: false });
+    // A synced write is not enough: `repairLevelDb` drops it if an earlier one is lost.
+    await this.#db.sync();
     this.#checkpoint = segment;
   }
 

@@ -47,7 +47,9 @@ export class SegmentSet {
     const key = this.#keyOf(segment);
     const value = Buffer.alloc(4);
     value.writeUInt32BE(crc32(key));
-    await this.#db.write([{ key, value }], { sync: true });
+    await this.#db.write([{ key, value }], { sync: false });
+    // A synced write is not enough: `repairLevelDb` drops it if an earlier one is lost.
+    await this.#db.sync();
   }
 
   /** Not synced: a power failure may undo the deletion. */

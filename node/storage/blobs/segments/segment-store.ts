@@ -97,6 +97,7 @@ export class SegmentStore {
   /** A snapshot of the index taken at opening, kept until all its rows are counted. */
   #initialSnapshot: ReturnType<SegmentIndex["snapshot"]> | undefined;
   #countedThrough: BlobId | undefined;
+  #hasCountFailed = false;
 
   private constructor(options: SegmentStoreOptions, { files, index, nextSegment, saved }: Recovered) {
     this.#options = options;
@@ -274,9 +275,14 @@ export class SegmentStore {
     if (this.#usage.isCounted) return;
     const snapshot = this.#initialSnapshot;
     if (snapshot !== undefined) {
-      for await (const rows of throttlePages(throttle, signal, snapshot.rows(this.#countedThrough))) {
-        for (const row of rows) this.#usage.recordMove(undefined, row);
-        this.#countedThrough = rows.at(-1)?.blob.blobId ?? this.#countedThrough;
+      try {
+        for await (const rows of throttlePages(throttle, signal, snapshot.rows(this.#countedThrough))) {
+          for (const row of rows) this.#usage.recordMove(undefined, row);
+          this.#countedThrough = rows.at(-1)?.blob.blobId ?? this.#countedThrough;
+        }
+      } catch (error) {
+        this.#hasCountFailed = true;
+        throw error;
       }
       this.#initialSnapshot = undefined;
       await snapshot.close();
@@ -291,7 +297,8 @@ export class SegmentStore {
   }
 
   reclaimableBytes(): number {
-    return this.#compactor.reclaimableBytes();
+    // Compaction waits for the count, and eviction must not wait for one that may never end.
+    return this.#hasCountFailed && !this.#usage.isCounted ? 0 : this.#compactor.reclaimableBytes();
   }
 
   eraseRemoved(): Promise<boolean> {

@@ -396,3 +396,39 @@ test("Segments: a write that fails while the compactor seals a sparse segment is
   await new Promise(setImmediate); // lets the failure reach the compactor's job
   assert.deepEqual(fatal.map(String), ["DepositoError: sealing a segment: EIO: injected"]);
 });
+
+test("Segments: space is reclaimed during an erasure, because eviction waits for it", async (t) => {
+  let onWork = () => Promise.resolve();
+  const throttle: Throttle = { run: (_, work) => onWork().then(work) };
+  const harness = await blobHarness({ segments: tinySegments, throttle });
+  t.after(() => harness.close());
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  await store.eraseRemoved();
+  const first = blobs.slice(0, 15).map(({ info }) => info.blobId);
+  const reclaimable: number[] = [];
+  onWork = async () => {
+    // The erasure has passed the first segment by now.
+    if (reclaimable.length === 5) await store.remove(first);
+    reclaimable.push(store.reclaimableBytes());
+  };
+
+  assert.ok(await store.eraseRemoved());
+
+  assert.ok(Math.max(...reclaimable) > 0);
+  assert.equal(reclaimable.at(-1), 0);
+});
+
+test("Segments: nothing counts as reclaimable while the blobs cannot be counted", async (t) => {
+  let isFailing = false;
+  const throttle: Throttle = { run: (_, work) => (isFailing ? Promise.reject(systemError("EIO")) : work()) };
+  const harness = await blobHarness({ segments: tinySegments, throttle });
+  t.after(() => harness.close());
+  await harness.store.store([blobOf(sizeBytes)]);
+  isFailing = true;
+  const store = await harness.reopen();
+  await harness.counted();
+  assert.deepEqual([store.isCounted, store.reclaimableBytes()], [false, 0]);
+});
