@@ -53,6 +53,8 @@ test("Pull admission: the repair of a version in the trash waits for room", asyn
   const { id } = cluster.node(2);
   cluster.freeBytes.set(id, 0);
   for (const size of [sizeBytes, 1]) await cluster.deposit(0, "a", someBytes(size), { replicas: 3 });
+  // A pull that began while the version was current must fail first.
+  await cluster.settle();
   cluster.freeBytes.set(id, freeBytes);
   await assertWaitsForRoom();
 });

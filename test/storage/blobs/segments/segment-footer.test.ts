@@ -124,7 +124,7 @@ test("Segments: a segment is durably sealed before it is excluded from startup r
     if (previous !== undefined) areSealed.push(machine.durableFile(previous)?.includes("contents") === true);
   };
   for (let count = 0; count < 20; count += 1) await harness.store.store([blobOf(10_000)]);
-  assert.deepEqual(areSealed, [true]);
+  assert.deepEqual(areSealed, [true, true], "one sync precedes the checkpoint, and one follows it");
   await harness.close();
 });
 
