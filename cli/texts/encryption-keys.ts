@@ -6,8 +6,8 @@ export const englishEncryptionKeys = {
   lost: (keys: string) => `Earlier files need ${keys}. To read them again, put it in DEPOSITO_OTHER_ENCRYPTION_KEY.`,
   rotating: "A rotation is under way. When all nodes have the new key, finish it: deposito encryption rotate",
   rotated: (before: string, after: string) => `The key was rotated. Before: ${before}. Now: ${after}.`,
-  notRotated: (keys: string) =>
-    `Nothing was rotated: the cluster needs ${keys}, as it did before. Keep all your keys.\n` +
+  notRotated: (keys: string) => `Nothing was rotated: the cluster needs ${keys}, as it did before. Keep all your keys.`,
+  whyNotRotated:
     "Unless an earlier run finished the rotation, the nodes were not started with the new key. " +
     "docker compose restart keeps the old variables: use docker compose up -d.",
   unneeded: (keys: string) => `The nodes no longer need ${keys}. Remove that key from DEPOSITO_OTHER_ENCRYPTION_KEY.`,
@@ -41,8 +41,8 @@ export const portugueseEncryptionKeys: typeof englishEncryptionKeys = {
   rotating:
     "Há uma rotação em andamento. Quando todos os nós tiverem a nova chave, conclua-a: deposito encryption rotate",
   rotated: (before, after) => `A chave foi trocada. Antes: ${before}. Agora: ${after}.`,
-  notRotated: (keys) =>
-    `Nada foi trocado: o cluster exige ${keys}, como antes. Guarde todas as suas chaves.\n` +
+  notRotated: (keys) => `Nada foi trocado: o cluster exige ${keys}, como antes. Guarde todas as suas chaves.`,
+  whyNotRotated:
     "A menos que uma execução anterior tenha concluído a rotação, os nós não foram iniciados com a nova chave. " +
     "docker compose restart mantém as variáveis antigas: use docker compose up -d.",
   unneeded: (keys) => `Os nós não precisam mais de ${keys}. Remova essa chave de DEPOSITO_OTHER_ENCRYPTION_KEY.`,

@@ -46,19 +46,23 @@ export function addEncryptionKeyCommands(encryption: Command): void {
 
 async function rotate(session: Session): Promise<void> {
   const texts = session.output.texts.encryptionKeys;
-  const state = await session.operator().rotateEncryptionKey({ signal: session.signal });
+  // The response alone does not tell: 0.6.0 omits `changed`, and a retry finds the rotation finished.
+  const earlier = await session.operator().encryptionKeys({ signal: session.signal });
+  const answer = await session.operator().rotateEncryptionKey({ signal: session.signal });
   const openers = (keys: EncryptionKeysJson["keys"]) => keys.flatMap(({ openedBy }) => openedBy);
   const listed = (keys: readonly NodeKeys["key"][]) => [...new Set(keys.map(keyText))].join(", ");
-  const needed = openers(state.keys);
-  if (state.changed === false) {
+  const needed = openers(answer.keys);
+  const changed = answer.changed === true || needed.length < openers(earlier.keys).length;
+  const state = { ...answer, changed, before: (answer.changed && answer.before) || earlier.keys };
+  if (!changed) {
     session.setExitReason("failed");
-    return await show(session, state, [texts.notRotated(listed(needed))]);
+    return await show(session, state, [texts.notRotated(listed(needed)), texts.whyNotRotated]);
   }
   const unneeded = state.nodes
     .flatMap(({ otherKey }) => otherKey ?? [])
     .filter((other) => needed.every(({ fingerprint }) => fingerprint !== other.fingerprint));
   await show(session, state, [
-    ...(state.before === undefined ? [] : [texts.rotated(listed(openers(state.before)), listed(needed))]),
+    texts.rotated(listed(openers(state.before)), listed(needed)),
     ...(unneeded.length === 0 ? [] : [texts.unneeded(listed(unneeded))]),
     texts.keepForBackups,
   ]);
