@@ -495,7 +495,7 @@ async function openApis(
     store: () => replicated.catalog,
     barrier: () => replicated.barrier(),
     clock,
-    onRead: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
+    onSaved: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
   });
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
@@ -560,6 +560,7 @@ async function openApis(
     readiness: () => encryption.readiness(service),
     endpoints: () => replicated.members().map((member) => endpointOf(member, nodeConfig.id, gossip)),
     backup: () => backups.read(),
+    confirmBackup: (index: number) => backups.confirm(index),
     config,
     self: nodeConfig.id,
     metrics,

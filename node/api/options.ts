@@ -41,6 +41,8 @@ export interface ApiOptions {
    * @throws {DepositoError} `too-many-requests` while this node is streaming another backup; `no-quorum`
    */
   readonly backup: () => AsyncIterable<Uint8Array>;
+  /** Records that a backup up to this log index is saved. @throws {DepositoError} `precondition-failed` */
+  readonly confirmBackup: (index: number) => void;
   readonly invitations: Pick<Invitations, "issue">;
   readonly config: ApiConfig;
   readonly self: NodeId;

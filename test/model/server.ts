@@ -203,6 +203,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
     traffic: { after: () => [] },
     invitations: { issue: unused },
     backup: unused,
+    confirmBackup: unused,
     config: {
       adminToken,
       registration: "open",

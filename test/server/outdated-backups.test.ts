@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
@@ -80,6 +80,25 @@ test("Outdated backups: the problem lasts from a rewrite until the next backup, 
   await server.start(variables);
   assert.ok(!(await isReported(server)));
 });
+
+for (const offline of [false, true])
+  test(`Outdated backups: an ${offline ? "offline" : "online"} backup that is read but not saved does not count`, async (t) => {
+    const server = await loneServer(t);
+    await encrypt(server, "a");
+    if (offline) await server.stop();
+    const out = join(server.folder, "backup");
+    // A folder takes the name in the middle of the backup, so that only the last step fails.
+    const stop = new AbortController().signal;
+    t.mock.method(stop, "throwIfAborted", () => {
+      if (readdirSync(server.folder).some((name) => name.endsWith(".partial"))) mkdirSync(out, { recursive: true });
+    });
+    const source = backupSourceOf(server.directory, {}, offline);
+
+    await assert.rejects(saveBackup({ ...source, out, offline, stop, logger: silentLogger }), { syscall: "rename" });
+
+    await server.start(variables);
+    assert.ok(await isReported(server));
+  });
 
 test("Outdated backups: a restore counts the lost files first, and needs no metadata for that", async (t) => {
   const server = await loneServer(t);

@@ -19,7 +19,7 @@ import { keyRoutes } from "./routes/clients/keys.ts";
 import { sessionRoute, signOutRoute } from "./routes/clients/sessions.ts";
 import { signInRoutes } from "./routes/clients/sign-in.ts";
 import { passwordRoute, userRoutes } from "./routes/clients/users.ts";
-import { backupRoute } from "./routes/cluster/backup.ts";
+import { backupRoute, confirmBackupRoute } from "./routes/cluster/backup.ts";
 import { encryptionKeyRoutes } from "./routes/cluster/encryption-keys.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
 import { inviteRoute } from "./routes/cluster/invitations.ts";
@@ -128,6 +128,7 @@ export function apiRoutes(
     editSettingsRoute(options),
     ...encryptionKeyRoutes(options),
     backupRoute(options),
+    confirmBackupRoute(options),
     livezRoute(options),
     readyzRoute(options),
     stopzRoute(options),

@@ -61,17 +61,21 @@ export interface SavedBackup {
 
 /** @throws {DepositoError} with advice for the operator; the output file is then unchanged */
 export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
-  let isOlderCopy = false;
   const survey = new BackupSurvey();
-  const { checked: header, sizeBytes } = await writeBackupFile({ ...options, survey }, async (consume) => {
-    if (!options.offline) return await consume(fromNode(options));
-    await withStoredCatalog(options, async ({ bytes, outdated, noteBackup }) => {
-      isOlderCopy = outdated === "older" || outdated === "needed";
-      await consume(bytes);
+  const save = async (bytes: AsyncIterable<Uint8Array>, isOlderCopy = false): Promise<SavedBackup> => {
+    const { checked: header, sizeBytes } = await writeBackupFile({ ...options, survey }, (consume) => consume(bytes));
+    return { header, sizeBytes, isOlderCopy, keyNotes: describeNeededKey(survey.clusterKeys) };
+  };
+  if (options.offline)
+    return await withStoredCatalog(options, async ({ bytes, outdated, noteBackup }) => {
+      const saved = await save(bytes, outdated === "older" || outdated === "needed");
       await noteBackup();
+      return saved;
     });
-  });
-  return { header, sizeBytes, isOlderCopy, keyNotes: describeNeededKey(survey.clusterKeys) };
+  const saved = await save(fromNode(options));
+  // Only the encryption job makes a store wait for a backup.
+  if (survey.clusterKeys.keys.length > 0) await confirmToNode(options, saved.header);
+  return saved;
 }
 
 export async function writeBackupFile(
@@ -91,8 +95,8 @@ export async function writeBackupFile(
   );
 }
 
-async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
-  const { self, adminToken, certificate, ca, isOnThisMachine, stop } = options;
+/** The caller must destroy the dispatcher. */
+function connectionTo({ self, adminToken, certificate, ca, isOnThisMachine }: BackupSource) {
   const url = `${baseUrlOf(self.api, { isSecure: certificate !== undefined })}/v1/cluster/backup`;
   // Trust the node's certificate directly, because this machine may not know its issuer.
   const connect = certificate && {
@@ -101,7 +105,33 @@ async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
     ...(isOnThisMachine === true && { checkServerIdentity: () => undefined }),
   };
   const dispatcher = new Agent(connect ? { connect } : {});
-  const headers = { authorization: `Bearer ${adminToken}` };
+  return { url, dispatcher, headers: { authorization: `Bearer ${adminToken}` } };
+}
+
+/** A failure is only logged, because the backup itself is good. */
+async function confirmToNode(options: BackupOptions, { applied: { index } }: BackupHeader): Promise<void> {
+  const { url, dispatcher, headers } = connectionTo(options);
+  try {
+    const { statusCode, body } = await request(`${url}/confirm`, {
+      method: "POST",
+      headers: { ...headers, "content-type": "application/json" },
+      body: JSON.stringify({ index }),
+      dispatcher,
+      signal: options.stop ?? null,
+    });
+    const text = await body.text();
+    // Release 0.6.0 lacks the route.
+    if (statusCode !== 204 && statusCode !== 404) throw refusalError(options.self, statusCode, text);
+  } catch (error) {
+    options.logger.warn({ error: String(error) }, "the backup is saved, but the node may still report backup-outdated");
+  } finally {
+    await dispatcher.destroy();
+  }
+}
+
+async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
+  const { self, isOnThisMachine, stop } = options;
+  const { url, dispatcher, headers } = connectionTo(options);
   try {
     const response = await request(url, { headers, dispatcher, signal: stop ?? null });
     if (response.statusCode !== 200) throw refusalError(self, response.statusCode, await response.body.text());
@@ -157,10 +187,10 @@ interface StoredCatalog {
 }
 
 /** @throws {DepositoError} `data-directory-foreign` if the directory holds no store; `no-catalog` */
-export async function withStoredCatalog(
+export async function withStoredCatalog<T>(
   { self, logger, stop }: StoppedNode,
-  work: (catalog: StoredCatalog) => Promise<void>,
-): Promise<void> {
+  work: (catalog: StoredCatalog) => Promise<T>,
+): Promise<T> {
   const directory = await openDataDirectory({
     path: self.dataDir,
     nodeId: self.id,
@@ -196,7 +226,7 @@ export async function withStoredCatalog(
       coverage.raise({ backedUpAt: committed.applied.index });
       await coverage.saved();
     };
-    await work({ view, bytes, outdated: directory.outdated, noteBackup });
+    return await work({ view, bytes, outdated: directory.outdated, noteBackup });
   } finally {
     await directory.close();
   }

@@ -114,6 +114,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/cluster/encryption-keys/rotate", "operator"],
   ["post", "/v1/cluster/encryption-keys/start-over", "operator"],
   ["get", "/v1/cluster/backup", "operator"],
+  ["post", "/v1/cluster/backup/confirm", "operator"],
   ["get", "/livez", "none"],
   ["get", "/readyz", "none"],
   ["get", "/stopz", "none"],

@@ -147,6 +147,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     invitations: { issue: () => Promise.reject(new DepositoError("node-mismatch", "this node has no peer port")) },
     consolePage: async () => running.page,
     backup: () => running.backup(),
+    confirmBackup: () => undefined,
     config,
     self,
     metrics: createMetrics(),

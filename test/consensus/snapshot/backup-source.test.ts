@@ -69,3 +69,10 @@ test("Backup source: a backup fails without a majority, and does not block the n
   isAlone = false;
   await piecesOf(source);
 });
+
+test("Backup source: nobody can confirm a later backup than was read", async () => {
+  const { source, meta } = sourceOf(1);
+  await piecesOf(source);
+  source.confirm(meta.applied.index);
+  assert.throws(() => source.confirm(meta.applied.index + 1), { code: "precondition-failed" });
+});

@@ -477,6 +477,7 @@ const cluster = [
   route("POST /v1/cluster/encryption-keys/start-over", undefined, { ...operator, refusal: "the key is not lost" }),
   route("POST /v1/cluster/level", undefined, operator),
   route("GET /v1/cluster/backup", undefined, operator),
+  route("POST /v1/cluster/backup/confirm", () => withJson({ index: 0 }), operator),
 ];
 
 const pages = [

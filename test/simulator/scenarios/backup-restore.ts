@@ -1,5 +1,6 @@
 /** Takes a backup during a run, and restores a new cluster from it. */
 
+import type { ApiOptions } from "../../../node/api/options.ts";
 import { type BackupHeader, backupId } from "../../../node/backup/format.ts";
 import { type BackupRow, readBackup } from "../../../node/backup/read.ts";
 import { newIncarnation } from "../../../node/base/ids.ts";
@@ -27,7 +28,7 @@ export async function takeBackup(world: World, isDone: () => boolean): Promise<B
     const cancel = api?.process.onExit(() => resolve(undefined));
     world.timeline.after(10_000, () => resolve(undefined));
     if (api === undefined) resolve(undefined);
-    else api.process.run(() => void collectChunks(api.options.backup()).then(resolve, () => resolve(undefined)));
+    else api.process.run(() => void saveBackup(api.options).then(resolve, () => resolve(undefined)));
     const backup = await promise;
     cancel?.();
     if (backup !== undefined) {
@@ -37,6 +38,14 @@ export async function takeBackup(world: World, isDone: () => boolean): Promise<B
     await world.timeline.sleep(200);
   }
   return undefined;
+}
+
+/** Reads, verifies and confirms a backup, as `deposito backup` does. */
+async function saveBackup(api: ApiOptions): Promise<Backup> {
+  const backup = await collectChunks(api.backup());
+  const { applied } = await sourceOf(backup).read(async () => undefined);
+  api.confirmBackup(applied.index);
+  return backup;
 }
 
 /**

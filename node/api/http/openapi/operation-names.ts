@@ -109,6 +109,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "post /v1/cluster/encryption-keys/start-over": "startEncryptionOver",
   "patch /v1/cluster/settings": "editSettings",
   "get /v1/cluster/backup": "readBackup",
+  "post /v1/cluster/backup/confirm": "confirmBackup",
   "get /livez": "readLiveness",
   "get /readyz": "readReadiness",
   "get /stopz": "readStoppability",

@@ -53,6 +53,7 @@ export class HttpClient {
       traffic: { after: unused },
       invitations: { issue: unused },
       backup: unused,
+      confirmBackup: unused,
       consolePage: async () => undefined,
       config: {
         adminToken: operatorToken,

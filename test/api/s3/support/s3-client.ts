@@ -72,6 +72,7 @@ export class S3Client {
       traffic: { after: unused },
       invitations: { issue: unused },
       backup: unused,
+      confirmBackup: unused,
       config: {
         adminToken: "",
         trustedProxies,

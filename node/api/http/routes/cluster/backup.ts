@@ -1,12 +1,14 @@
 /**
- * The HTTP route with which an operator downloads a backup of the cluster's metadata as a single file. The file format
+ * The HTTP routes with which an operator downloads a backup of the cluster's metadata as a single file. The file format
  * is defined in `node/backup/format.ts`.
  */
 
+import { z } from "zod";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { startResponse } from "../../../response.ts";
+import { sendEmpty, startResponse } from "../../../response.ts";
 import { waitForClient } from "../../../transfer/send-bytes.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
 import type { Route } from "../../route.ts";
 
 export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "limits">): Route {
@@ -26,6 +28,29 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
     },
     async handle(exchange) {
       await sendChunks(exchange, backup(), limits.downloadIdleMs);
+    },
+  };
+}
+
+const confirmation = z.strictObject({
+  index: z.int().min(0).meta({ description: "The last log entry in the backup" }),
+});
+
+export function confirmBackupRoute({ confirmBackup, config }: Pick<ApiOptions, "confirmBackup" | "config">): Route {
+  return {
+    method: "post",
+    path: "/v1/cluster/backup/confirm",
+    auth: "operator",
+    doc: {
+      summary:
+        "Confirm that a backup from this node is saved and verified, which can end the problem `backup-outdated`",
+      request: { body: jsonBody(confirmation) },
+      responses: { 204: { description: "The backup is recorded" } },
+      problems: ["precondition-failed"],
+    },
+    async handle(exchange) {
+      confirmBackup((await readJson(exchange, confirmation, config.limits)).index);
+      sendEmpty(exchange, 204);
     },
   };
 }
