@@ -202,6 +202,22 @@ test("Encryption key: no revert replaces a restored file with its version under 
   assert.equal((await client().stat("files/a")).state, "safe");
 });
 
+test("Encryption key: a file under the lost key can be moved and copied, but not over a readable one", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...withKeys(oldKey), ...automatic });
+  await write(server, "a");
+  await server.start(withKeys(newKey));
+  await operatorOf(server).startEncryptionOver();
+  const client = new DepositoClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
+  await client.put("files/good", Buffer.from("text of a"));
+
+  await assert.rejects(client.copy("files/a", "files/good"), /no running node can decrypt/);
+  await assert.rejects(client.move("files/a", "files/good", { overwrite: true }), /no running node can decrypt/);
+  await client.copy("files/a", "files/b");
+  await client.move("files/a", "files/b", { overwrite: true });
+  assert.equal((await client.move("files/good", "files/b", { overwrite: true })).state, "safe");
+});
+
 test("Encryption key: a cluster in use gets it and changes it one machine at a time, and keeps serving", async (t) => {
   const { machines, launch } = await twoMachines(t, withKeys());
   const [one, other] = machines;

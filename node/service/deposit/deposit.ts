@@ -19,6 +19,7 @@
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../../base/ids.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileMetadata, pickMetadata } from "../../catalog/model/file-metadata.ts";
 import { PartSealer } from "../../encryption/sealed-file.ts";
 import { sealedSize } from "../../remote/format/sealed-blob.ts";
@@ -28,6 +29,7 @@ import type { SpaceLedger } from "../placement/space-ledger.ts";
 import { reserveRefusal } from "../placement/undo-reserve.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import { ReadConsistency, runChange } from "../request/run-change.ts";
+import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { DepositResult } from "../types.ts";
 import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
@@ -101,6 +103,8 @@ async function attemptDeposit(
   const pending = new PendingDeposit(options, request, consistency);
   const { existing, encryption } = pending;
   const { copySource: source, parts } = pending.request;
+  const loss = refuseUndecryptableSource(options, source, existing);
+  if (loss?.type === "refused") throw refusalError(loss);
   // If the client sends the body anyway, the body is verified first, because the declared digest may be wrong.
   const canSkipBody = (request.expectsContinue || source !== undefined) && declaredSha256 !== undefined;
   if (canSkipBody && existing !== undefined && pending.isIdentical(declaredSha256, declaredBytes)) {

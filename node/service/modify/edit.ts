@@ -14,7 +14,7 @@ import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { refuseByRecord } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type CopyPlan, discardCopies } from "../deposit/copies.ts";
 import { withCurrentHolders } from "../deposit/replay-deposit.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -41,6 +41,7 @@ import {
   runChange,
   type StoredSuccess,
 } from "../request/run-change.ts";
+import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { EditPlan } from "../types.ts";
 import { fileToCopy, makeCopy, planCopy } from "./move-copy.ts";
 
@@ -202,6 +203,8 @@ function prepareEdit(
   const { grant, newName } = request;
   if (newName === undefined || newName === record.name)
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
+  const loss = refuseUndecryptableSource(options, record, readFile(replication.catalog, record.clientId, newName));
+  if (loss?.type === "refused") throw refusalError(loss);
   const isCopied = fileToCopy(replication.catalog, grant, request, at) !== undefined;
   // A move without a copy may start from a stale catalog, and so leaves these checks to the log.
   if (isCopied || (isDryRun && hasFolderAndVersionRows(readLevel(replication.catalog)))) {

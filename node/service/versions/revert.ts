@@ -10,14 +10,12 @@ import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import { refuse } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { lacksKey } from "../../maintenance/health/file-state.ts";
-import { currentCondition } from "../health/file-health.ts";
 import type { Grant } from "../request/grant.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
+import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { RequestContext } from "../types.ts";
 import { readVersion, type VersionRef } from "./list-versions.ts";
 import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
@@ -73,14 +71,7 @@ export function checkRevertLoss(
   source: FileRecord | undefined,
 ): Outcome | undefined {
   const target = revertTargetOf(options, grant, name);
-  const isUndecryptable = (file: FileRecord) =>
-    file.blob.seal !== undefined && lacksKey(currentCondition(options, file));
-  if (source && target.current && isUndecryptable(source) && !isUndecryptable(target.current))
-    return refuse(
-      "precondition-failed",
-      "no running node can decrypt that version, so it does not replace the current file; to see which key it needs, run: deposito encryption status",
-    );
-  return refuseLossyRevert(target);
+  return refuseUndecryptableSource(options, source, target.current) ?? refuseLossyRevert(target);
 }
 
 /** The name as the catalog would see it in a revert now. */
