@@ -272,7 +272,8 @@ function buildLocalStatus(
   const coverage = disk.coverage.current();
   const remotes = late.remotes?.states() ?? [];
   const trustedPrograms = late.trustedPrograms?.() ?? [];
-  const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(nodeConfig.id));
+  const totals = replicated.totals().nodes.get(nodeConfig.id);
+  const { files, bytes, isCounted } = diskUsage(disk.blobs, totals);
   return {
     node: nodeConfig.id,
     build: { version, level: environment.level },
@@ -297,6 +298,7 @@ function buildLocalStatus(
     ...(rulesResumeAtMs > environment.clock.wallMs() && { rulesResumeAtMs }),
     freeBytes,
     reclaimableBytes: disk.reclaimableBytes(),
+    ...((totals?.pendingDeletion ?? 0) > 0 && { isDeleting: true }),
     totalBytes: disk.totalBytes(),
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,
     checkpoint: replicated.checkpoints.latest,

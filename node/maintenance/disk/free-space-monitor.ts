@@ -33,6 +33,8 @@ interface Volume {
   readonly totalBytes: number;
   readonly reservedBytes?: number;
   readonly reclaimableBytes: number;
+  /** The size of all replicas of the node when the measurement began. */
+  readonly replicaBytes: number;
 }
 
 const refreshMs = 1000;
@@ -82,9 +84,12 @@ export class FreeSpaceMonitor {
     return Math.min(...this.#volumes.map(({ freeBytes }) => freeBytes));
   }
 
-  /** How much `bytes` would rise through compaction, as of the same measurement. */
+  /** How much `bytes` would rise through compaction, and through the deletions since it was measured. */
   reclaimableBytes(): number {
-    return Math.min(...this.#volumes.map((volume) => volume.freeBytes + volume.reclaimableBytes)) - this.bytes();
+    const usedBytes = this.#options.usedBytes();
+    const expectedBytes = ({ freeBytes, reclaimableBytes, replicaBytes }: Volume) =>
+      freeBytes + reclaimableBytes + Math.max(0, replicaBytes - usedBytes);
+    return Math.min(...this.#volumes.map(expectedBytes)) - this.bytes();
   }
 
   /** The used and the available bytes of that file system together, on which `df` bases its percentage too. */
@@ -142,11 +147,17 @@ export class FreeSpaceMonitor {
   }
 }
 
-async function measureVolumes({ folders, disk, reclaimable }: FreeSpaceMonitorOptions): Promise<readonly Volume[]> {
+async function measureVolumes({
+  folders,
+  disk,
+  reclaimable,
+  usedBytes,
+}: FreeSpaceMonitorOptions): Promise<readonly Volume[]> {
+  const replicaBytes = usedBytes();
   const bytesBefore = reclaimable?.bytes() ?? 0;
   const volumes = await Promise.all(
     Object.entries(folders).map(async ([folder, path]) => {
-      return { folder, path, ...(await disk.space(path)) };
+      return { folder, path, replicaBytes, ...(await disk.space(path)) };
     }),
   );
   // A segment that is deleted during the measurement must count as free or as reclaimable.

@@ -114,7 +114,7 @@ export async function hasUndoHistory(cluster: Pick<ClusterView, "catalog" | "tot
   return false;
 }
 
-/** The bytes that each nearly full disk must free. Skips nodes that still have pending deletions. */
+/** The bytes that each nearly full disk must free. Skips nodes whose report may be out of date, or soon will be. */
 function deficitByNode({
   cluster,
   gossipOf,
@@ -123,9 +123,9 @@ function deficitByNode({
   const { nodes } = cluster.totals();
   const bytes = new Map<NodeId, number>();
   for (const { id } of cluster.members()) {
-    const status = gossipOf(id)?.status;
-    if (status === undefined || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
-    const { freeBytes, bytes: usedBytes, reclaimableBytes = 0 } = status;
+    const peer = gossipOf(id);
+    if (peer?.alive !== true || peer.status.isDeleting === true || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
+    const { freeBytes, bytes: usedBytes, reclaimableBytes = 0 } = peer.status;
     const deficitBytes = bytesToEvict({ freeBytes, usedBytes }, reclaimableBytes, limits);
     if (deficitBytes > 0) bytes.set(id, deficitBytes);
   }

@@ -157,8 +157,10 @@ const status = z.object({
   /** Omitted until the encryption job has rewritten a file, and by older nodes. */
   coverage: lenient(coverageSchema).optional(),
   freeBytes: nonNegativeInt,
-  /** What compaction can add to `freeBytes`. Older nodes omit it, and the next two fields. */
+  /** What compaction and the latest deletions add to `freeBytes`. Older nodes omit it, and the next three fields. */
   reclaimableBytes: lenient(nonNegativeInt).optional(),
+  /** Set while deletions are pending. The leader can learn of their end before it gets the next status. */
+  isDeleting: lenient(z.boolean()).optional(),
   /** The names of the jobs that wait so as not to cause an eviction. */
   waitingForSpace: lenient(z.array(z.string()).readonly()).optional(),
   /** When a repair last took space that eviction must free. */

@@ -182,3 +182,22 @@ test("Free space: dead space counts only on its own volume, also if it is reclai
     space.close();
   }
 });
+
+test("Free space: deleted replicas count as reclaimable until the next measurement", async () => {
+  const { clock, fire } = manualTimers();
+  let usedBytes = 90;
+  const space = await FreeSpaceMonitor.open({
+    ...quiet,
+    folders: { data: "data" },
+    disk: { space: async () => ({ freeBytes: 100 - usedBytes, totalBytes: 100 }) },
+    usedBytes: () => usedBytes,
+    clock,
+    onMeasured: () => {},
+  });
+  usedBytes = 60;
+  assert.deepEqual([space.bytes(), space.reclaimableBytes()], [10, 30]);
+  await fire();
+  usedBytes = 70;
+  assert.deepEqual([space.bytes(), space.reclaimableBytes()], [40, 0]);
+  space.close();
+});

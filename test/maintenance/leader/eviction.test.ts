@@ -31,7 +31,8 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
     propose: replication.propose.bind(replication),
     totals,
   };
-  const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
+  const peer = { lastSeenWallMs: 0, alive: true };
+  const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), ...peer });
   const expiry = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
   let sent = 0;
   return {
@@ -39,6 +40,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
     s3,
     http,
     disk,
+    peer,
     service,
     async round() {
       cluster.clock.advance(10_000);
@@ -206,3 +208,20 @@ test("Eviction: nothing is evicted for space that compaction can free", async ()
     assert.equal(node.undoBytes(), undoBytes);
   }
 });
+
+for (const [what, outdated] of [
+  ["is down", { alive: false, isDeleting: undefined }],
+  ["has deleted replicas since", { alive: true, isDeleting: true }],
+] as const)
+  test(`Eviction: nothing is evicted for the last report of a node that ${what}`, async () => {
+    const node = await start();
+    for (let at = 0; at < 2; at++) await node.put("a", 100);
+    const undoBytes: number[] = [];
+    for (const { alive, isDeleting } of [outdated, { alive: true, isDeleting: undefined }]) {
+      node.peer.alive = alive;
+      Object.assign(node.disk, { freeBytes: 0, isDeleting });
+      for (let at = 0; at < 3; at++) await node.round();
+      undoBytes.push(node.undoBytes());
+    }
+    assert.deepEqual(undoBytes, [100, 0]);
+  });
