@@ -26,7 +26,7 @@ export const englishEncryptionKeys = {
   erasing:
     "Some disks may still hold plain bytes, or open with a previous key. Erasing needs every node up: see deposito status --jobs",
   notCovered:
-    '"erased" does not cover files that are still plain, backups, or the digests in stored responses and waiting events.',
+    '"erased" does not cover files that are still plain, blobs that a restore has set aside, backups, remotes, nodes that are not listed, or the digests in stored responses and waiting events.',
   or: " or ",
   head: ["NODE", "KEY", "OTHER KEY", "STATE"],
   states: { ok: "ok", down: "down", none: "no key", wrong: "wrong key", waiting: "waiting" },
@@ -60,7 +60,7 @@ export const portugueseEncryptionKeys: typeof englishEncryptionKeys = {
   erasing:
     "Alguns discos ainda podem ter bytes sem criptografia, ou abrir com uma chave anterior. Apagá-los exige todos os nós no ar: veja deposito status --jobs",
   notCovered:
-    '"apagados" não inclui arquivos ainda sem criptografia, backups, nem os hashes em respostas guardadas e eventos pendentes.',
+    '"apagados" não inclui arquivos ainda sem criptografia, blobs postos de lado por uma restauração, backups, remotos, nós fora da lista, nem os hashes em respostas guardadas e eventos pendentes.',
   or: " ou ",
   head: ["NÓ", "CHAVE", "OUTRA CHAVE", "ESTADO"],
   states: { ok: "ok", down: "fora do ar", none: "sem chave", wrong: "chave errada", waiting: "aguardando" },
