@@ -25,6 +25,8 @@ const alias = (name: string) =>
   `mc alias set ${name} http://127.0.0.1:9000 "$DEPOSITO_ROOT_USER" "$DEPOSITO_ROOT_PASSWORD"`;
 const remote = "DEPOSITO_BUCKETS=bucket start 1 server /mnt/remote";
 const rclone = "test/cluster/rclone-backup.test.ts";
+const rcloneSection = (name: string, server: number) =>
+  `export RCLONE_CONFIG_${name}_{TYPE=s3,PROVIDER=Other,ENV_AUTH=true,ENDPOINT=http://127.0.0.1:$(port ${server} 0)}`;
 const peers = [0, 1, 2].map((each) => `"http://127.0.0.1:$(port ${each} 0)$HOME/mnt/${each}"`).join(" ");
 
 export const pages: Readonly<Record<string, Page>> = {
@@ -77,7 +79,11 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/encryption.md": {
     startsServer: true,
-    before: { "deposito rule": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}` },
+    before: {
+      "deposito rule": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}`,
+      "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote
+        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; deposito remote add offsite https://s3.example.com/bucket`,
+    },
   },
   "docs/events.md": {
     before: { "deposito webhook": `echo a-token > token.txt; ${alias("store")}; mc mb store/photos` },
@@ -103,8 +109,18 @@ export const pages: Readonly<Record<string, Page>> = {
     after: { "deposito publish": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]' },
   },
   "docs/recovery.md": {
-    before: { "deposito backup": `${storedCat}; stop 0` },
-    after: { "deposito restore": "deposito server /data; holds photos/cat.jpg miaow" },
+    placeholders: { "mv /data/": "mv /mnt/other/" },
+    before: {
+      "rclone copy --metadata other": `start 1 server /mnt/other; echo woof > dog.jpg
+        DEPOSITO_SERVER_DIR=/mnt/other deposito put dog.jpg --prefix pets/
+        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; ${rcloneSection("KEPT", 0)}; ${rcloneSection("OTHER", 1)}`,
+      mkdir: "stop 1",
+      "deposito backup": `${storedCat}; stop 0`,
+    },
+    after: {
+      "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
+      "deposito restore": "deposito server /data; holds photos/cat.jpg miaow",
+    },
   },
   "docs/remotes.md": {
     // The page asks for this if the backup is less than a day old.

@@ -142,4 +142,23 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^request s3 (?:GET|HEAD) .*, with (?:header|query) x-amz-server-side-encryption-customer-[\w-]+: 20[06] became 400\b/,
     ],
   },
+  // No comparison sends the requests of the next three.
+  {
+    from: ["0.6.0"],
+    reason: "It reported a rotation that had not happened, and advised removing the only key that worked.",
+    changelog: "exits with 1 if it rotated nothing",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It gave up a key that a stopped node still had.",
+    changelog: "`encryption start-over` refuses while a node is down",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It destroyed the only readable bytes of a name.",
+    changelog: "A revert, a move or a copy could replace a readable file",
+    matches: [],
+  },
 ];

@@ -57,11 +57,11 @@ export class LevelDbEraser {
     const names = [...live.tables.keys()].map(tableName);
     if (!(await this.#areIntact(names, signal, checker))) return false;
     const tables = [...live.tables.values()];
-    const starts = tables.map(({ first }) => first).sort(Buffer.compare);
+    const starts = tables.map(({ first }) => first).sort((one, other) => one.compare(other));
     const end =
       tables
         .map(({ last }) => last)
-        .sort(Buffer.compare)
+        .sort((one, other) => one.compare(other))
         .at(-1) ?? noKey;
     while (starts[0] !== undefined) {
       if (signal.aborted) return false;

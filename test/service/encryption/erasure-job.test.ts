@@ -43,7 +43,7 @@ async function start(t: TestContext) {
   } as unknown as ErasureOptions).start();
   const state = async () => {
     cluster.statusOverrides.set(id, { erased: file.erased, coverage: coverage.current() });
-    return (await service.encryptionKeys.state()).nodes[0]?.erasure;
+    return service.encryptionKeys.state().nodes[0]?.erasure;
   };
   return { cluster, node, coverage, disk, state };
 }
