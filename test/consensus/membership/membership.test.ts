@@ -4,6 +4,7 @@ import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { seatOf } from "../../../node/catalog/placement/members.ts";
 import { Applier } from "../../../node/consensus/log/applier.ts";
 import type { Entry } from "../../../node/raft/types.ts";
+import { SimulatedLevelDb } from "../../simulator/disk/simulated-leveldb.ts";
 import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
 import { register, registerMany } from "../support/clients.ts";
 
@@ -102,6 +103,11 @@ describe("membership: nodes are removed", () => {
       world.world.checks.forget(returning.id);
       await world.add(leader, returning);
       await seated(world, back, returning, "voter");
+      // A power cut loses a random part of the unsynced batches. This one must lose them all.
+      const loseUnsynced = Reflect.get(SimulatedLevelDb.prototype, "loseUnsynced");
+      t.mock.method(SimulatedLevelDb.prototype, "loseUnsynced", function (this: SimulatedLevelDb) {
+        return loseUnsynced.call(this, () => 0, 1);
+      });
       back.machine.crash("power-cut");
       world.disconnect(back);
       const { mock: replay } = t.mock.method(Applier.prototype, "enqueue", () => undefined);
