@@ -42,10 +42,12 @@ export const problemKinds = {
   "external-user": "the policies and keys of these identities are left out",
   "shut-out-user": "these users are imported without rights",
   "user-file": "the users and service accounts in these files are left out",
-  "policy-file": "the policies, groups and attachments in these files are left out",
+  "policy-file":
+    "the policies, groups and attachments in these files are left out, so people from a provider may lose a Deny",
   "user-policy": "these policies are narrowed or left out, so whoever has one may do less",
   "own-accounts": "users with these policies can make service accounts, with at most their own rights",
   group: "these groups are left out",
+  "lost-denial": "these policies are left out with their Deny, so people whose provider names one may do more",
   "user-rights": "these users may do less than in MinIO",
 
   "config-file": "whatever was set with mc admin config is left out",

@@ -10,7 +10,7 @@ import { provenByField, type SecretFingerprint } from "../model/secret-fingerpri
 import type { WallMs } from "../model/types.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import { groupNameField } from "../tables/groups.ts";
-import { policyDocumentField, policyNameField, rightsField } from "../tables/policies.ts";
+import { levelOfPolicyNames, policyDocumentField, policyNameField, rightsField } from "../tables/policies.ts";
 import { sealedSecretOf } from "../tables/row-codec.ts";
 
 interface ClientRequest {
@@ -87,7 +87,8 @@ const groupLevel = featureLevels.accounts;
 const id: Field<ClientId> = { write: uuidField, read: idOf };
 const secretHash: Field<Sha256> = { write: sha256Field, read: sha256Of };
 const flag = { level, ...verbatim(flagOf) };
-const policyNames = { level, ...repeated(policyNameField) };
+const policyName: Field<string> = { ...policyNameField, levelOf: (name) => levelOfPolicyNames([name]) };
+const policyNames = { level: levelOfPolicyNames, ...repeated(policyNameField) };
 const request = { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, ...flag } };
 
 export const userCommandLayouts = {
@@ -111,10 +112,10 @@ export const userCommandLayouts = {
   },
   "set-policy": {
     level,
-    fields: { clientId: id, policy: policyNameField, document: policyDocumentField, rights: rightsField, at: integer },
+    fields: { clientId: id, policy: policyName, document: policyDocumentField, rights: rightsField, at: integer },
     extras: { ...request, isExact: { number: 3, ...flag, level: featureLevels.exactPolicies } },
   },
-  "remove-policy": { level, fields: { clientId: id, policy: policyNameField }, extras: request },
+  "remove-policy": { level, fields: { clientId: id, policy: policyName }, extras: request },
   "end-sessions": {
     level,
     fields: { clientId: id, keyId: id },

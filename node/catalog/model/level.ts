@@ -180,6 +180,8 @@ export const featureLevels = {
   storeSettings: 6,
   /** Webhooks, subscriptions and the outbox (`events/`). File commands say how their request came. */
   events: 6,
+  /** A policy's name may be long, and have spaces and characters beyond ASCII. */
+  freePolicyNames: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -40,7 +40,7 @@ import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, WallMs } from "../model/types.ts";
 import { groupNameField } from "./groups.ts";
 import { accessKeyKey, externalKeyKey, keyByNameKey, keyBySecretKey, rootKeyKey } from "./keys.ts";
-import { policyDocumentField, policyNameField, rightsField } from "./policies.ts";
+import { levelOfPolicyNames, policyDocumentField, policyNameField, rightsField } from "./policies.ts";
 import { sealedSecretOf } from "./row-codec.ts";
 
 /** The id of a key. A client's own id is the id of its first key. */
@@ -143,7 +143,7 @@ export const maxDescriptionLength = 1024;
 export const userKeyFields = {
   isUser: { number: 6, ...flag, level: featureLevels.users },
   rights: { number: 7, level: featureLevels.users, ...rightsField },
-  policies: { number: 8, level: featureLevels.users, ...repeated(policyNameField) },
+  policies: { number: 8, level: levelOfPolicyNames, ...repeated(policyNameField) },
   isDisabled: { number: 9, ...flag, level: featureLevels.users },
   hasPublishedPassword: { number: 10, ...flag, level: featureLevels.users },
   parent: { number: 11, level: featureLevels.users, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },

@@ -8,6 +8,7 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, type Fields, flagOf, malformed, textOf } from "../codec/fields.ts";
 import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf } from "../codec/optional-fields.ts";
+import { featureLevels } from "../model/level.ts";
 import { maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import { actions, allRights, type Right, type Rights } from "../model/rights.ts";
@@ -27,10 +28,15 @@ export interface StoredPolicy {
 export const maxAttachedPolicies = 10;
 
 /** What `isPolicyName` accepts, for error messages. A comma separates names in MinIO's admin calls. */
-export const policyNameRule = "must have 1 to 128 ASCII characters without spaces or commas";
+export const policyNameRule = `must have 1 to ${maxNameBytes} bytes, without commas, and without a space at either end`;
 
 export function isPolicyName(text: string): boolean {
-  return /^[!-+\--~]{1,128}$/.test(text);
+  return text !== "" && !/^ |,| $/.test(text) && text.isWellFormed() && Buffer.byteLength(text) <= maxNameBytes;
+}
+
+/** The lowest cluster level at which every node can read these names. */
+export function levelOfPolicyNames(names: readonly string[]): number {
+  return names.every((name) => /^[!-~]{1,128}$/.test(name)) ? featureLevels.users : featureLevels.freePolicyNames;
 }
 
 /** The policies that every client has, under the names that MinIO's users know. Each has a row only once it is redefined. */

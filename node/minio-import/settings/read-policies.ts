@@ -1,8 +1,9 @@
 /** Compiles MinIO's canned policies, reads its groups, and works out which of both each user has. */
 
 import { z } from "zod";
+import { currentLevel } from "../../catalog/model/level.ts";
 import { maxGroupsOfUser } from "../../catalog/tables/groups.ts";
-import { builtInRights, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
+import { builtInRights, isPolicyName, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { checkGroupName, maxGroups } from "../../service/access/groups.ts";
 import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
 import type { Volume } from "../format/types.ts";
@@ -64,9 +65,9 @@ export async function readPolicies(
     ...[...ofGroups.files].filter(([name]) => !groups.files.has(name)),
   ].flatMap(([name, attached = []]) => (attached.length > 0 ? name : []));
 
-  const policies = await compileAll(documents.files, report);
-  const known = new Set([...builtInRights.keys(), ...policies.map(({ name }) => name)]);
   const denying = new Set([...documents.files].flatMap(([name, json]) => (onlyAllows(json) ? [] : name)));
+  const policies = await compileAll(documents.files, denying, report);
+  const known = new Set([...builtInRights.keys(), ...policies.map(({ name }) => name)]);
   const memberships = Map.groupBy(
     [...groups.files].flatMap(([name, group]) => group?.members?.map((user) => ({ user, name, ...group })) ?? []),
     ({ user }) => user,
@@ -139,15 +140,19 @@ async function checkGroups(
 
 async function compileAll(
   documents: ReadonlyMap<string, unknown>,
+  denying: ReadonlySet<string>,
   report: ReportProblem,
 ): Promise<readonly NamedPolicy[]> {
   const policies: NamedPolicy[] = [];
+  // A sign-in skips a name that no policy has. Leaving out a Deny would give more to people from a provider.
+  const redefined = [...builtInRights.keys()].filter((name) => documents.has(name));
+  const byNeed = [...new Set([...redefined, ...denying, ...documents.keys()])].filter(isPolicyName);
+  const surplus = new Set(byNeed.slice(maxPolicies));
   for (const [name, json] of documents) {
     const [kind, subject] = ["user-policy", `policy ${name}`] as const;
-    await attempt(report, kind, subject, async () => {
-      checkPolicyName(name);
-      if (policies.length >= maxPolicies && !builtInRights.has(name))
-        throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
+    await attempt(report, surplus.has(name) && denying.has(name) ? "lost-denial" : kind, subject, async () => {
+      checkPolicyName(name, currentLevel);
+      if (surplus.has(name)) throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
       // A file that could not be read has been reported.
       const document = await importedPolicy(json, { kind, subject }, json === undefined ? () => undefined : report);
       policies.push({ name, document });

@@ -14,6 +14,7 @@ import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
+import { warnOfAddressConditions } from "./address-conditions.ts";
 import { type Bucket, readBuckets } from "./read-buckets.ts";
 import { checkServerConfig } from "./read-server-config.ts";
 import { type Identities, readIdentities } from "./read-users.ts";
@@ -56,6 +57,7 @@ export async function readSettings(
   const userStore = await checkServerConfig(volume, report);
   const buckets = await readBuckets(volume, report, webhooks);
   const identities = await readIdentities(volume, report, rootUser, userStore);
+  warnOfAddressConditions(buckets, identities, report);
   warnOfLostVersions(buckets, identities, report);
   return { buckets, ...identities };
 }

@@ -7,6 +7,7 @@ import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts"
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
 import { groupRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -108,9 +109,9 @@ async function setGroup(
     at: clock.wallMs(),
     ifExists,
     isDisabled,
-    policies: checkPolicies(change.policies),
-    attach: checkPolicies(change.attach),
-    detach: checkPolicies(change.detach),
+    policies: checkPolicies(change.policies, readLevel(catalog)),
+    attach: checkPolicies(change.attach, readLevel(catalog)),
+    detach: checkPolicies(change.detach, readLevel(catalog)),
     addMembers: idsOf(change.addMembers),
     removeMembers: idsOf(change.removeMembers),
   } as const;
@@ -123,10 +124,10 @@ export function checkGroupName(name: string): string {
   return name;
 }
 
-function checkPolicies(names: readonly string[] | undefined): readonly string[] | undefined {
+function checkPolicies(names: readonly string[] | undefined, level: number): readonly string[] | undefined {
   if (names !== undefined && names.length > maxAttachedPolicies)
     throw new DepositoError("invalid-body", `a group can have at most ${maxAttachedPolicies} policies`);
-  return names?.map(checkPolicyName);
+  return names?.map((name) => checkPolicyName(name, level));
 }
 
 function refuseBoth(given: readonly string[] | undefined, taken: readonly string[] | undefined, what: string): void {

@@ -5,7 +5,13 @@ import type { ClientId } from "../../base/ids.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
-import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
+import {
+  builtInRights,
+  isPolicyName,
+  levelOfPolicyNames,
+  policyNameRule,
+  readPolicy,
+} from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { parsePolicy } from "../policy/parse-policy.ts";
@@ -72,7 +78,7 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
       if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return;
       const fields = {
         clientId,
-        policy: checkPolicyName(name),
+        policy: checkPolicyName(name, readLevel(catalog)),
         ...storedPolicy(document, readLevel(catalog)),
         at: clock.wallMs(),
       };
@@ -124,7 +130,12 @@ export function documentAllowing(actions: readonly string[]): string {
 }
 
 /** @throws {DepositoError} `invalid-body` */
-export function checkPolicyName(name: string): string {
+export function checkPolicyName(name: string, level: number): string {
   if (!isPolicyName(name)) throw new DepositoError("invalid-body", `a policy's name ${policyNameRule}`);
-  return name;
+  const needed = levelOfPolicyNames([name]);
+  if (needed <= level) return name;
+  throw new DepositoError(
+    "invalid-body",
+    `the policy name "${name}" needs feature level ${needed}, and the cluster is at level ${level}: use up to 128 ASCII characters without spaces, or finish the upgrade and run deposito node raise-level`,
+  );
 }

@@ -201,7 +201,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
   requireUserLevel(catalog);
   const name = checkUserName(user.name);
   if (!(await isRetry(options, grant, user, context))) {
-    const { rights = [], policies = [] } = checkChange(user);
+    const { rights = [], policies = [] } = checkChange(user, readLevel(options.replication.catalog));
     await requireRoomForKey(catalog, grant);
     const ids = { keyId: newClientId(random), clientId: grant.clientId };
     const command = {
@@ -239,7 +239,10 @@ async function editUser(
   const name = publicIdOf(user);
   const { endsSessions } = change;
   if (endsSessions) requireAccountsLevel(replication.catalog, "way to sign out another user");
-  const checked = { ...checkChange(change), ...(endsSessions && { endsSessions }) };
+  const checked = {
+    ...checkChange(change, readLevel(options.replication.catalog)),
+    ...(endsSessions && { endsSessions }),
+  };
   if (await isRetry(options, grant, { name, password }, context)) return;
   const secret = password === undefined ? {} : await passwordFields(options, user, name, password);
   const command = { type: "edit-user", clientId, keyId, ...checked, ...secret } as const;
@@ -248,11 +251,14 @@ async function editUser(
   requireDone(outcome);
 }
 
-function checkChange({ rights, isDisabled, policies, attach, detach, ifRights, ifPolicies }: UserChange): UserChange {
+function checkChange(
+  { rights, isDisabled, policies, attach, detach, ifRights, ifPolicies }: UserChange,
+  level: number,
+): UserChange {
   const checkNames = (names: readonly string[] | undefined): readonly string[] | undefined => {
     if (names !== undefined && names.length > maxAttachedPolicies)
       throw new DepositoError("invalid-body", `a user can have at most ${maxAttachedPolicies} policies`);
-    return names && [...new Set(names.map(checkPolicyName))].sort();
+    return names && [...new Set(names.map((name) => checkPolicyName(name, level)))].sort();
   };
   return {
     rights: rights && checkRights(rights),

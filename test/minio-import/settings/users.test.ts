@@ -132,11 +132,11 @@ test("Import: a job that adds the users and attaches their policies again gives 
       policy("readonly", "docs/*"),
       policy("writeonly", "docs/a.txt", unknownCondition),
       policy("deny", "secret/*", { Effect: "Deny", ...unknownCondition }),
-      policy("não", "secret/*", { Effect: "Deny" }),
+      group("a,b", "deny", ["carl"]),
       group("paused,long", "", ["dora"], "disabled"),
       user("anna", "readonly,writeonly"),
       user("bob", "readwrite,deny"),
-      user("carl", "readwrite,não"),
+      user("carl", "readwrite"),
       user("dora", "readwrite"),
     ),
   );
@@ -283,4 +283,36 @@ test("Import: a warning names those who could read older versions in MinIO, and 
   );
   assert.deepEqual(reported, ["warning: user anna", "warning: service account of-bob"]);
   assert.match(problems[0]?.reason ?? "", /allow it s3:GetObjectVersion$/);
+});
+
+test("Import: a policy keeps any name that MinIO allows, because a provider's claim may have it", async (t) => {
+  const names = ["no payroll", "não", "team/a", "x".repeat(255)];
+  const { service, grant, reported } = await importSettings(
+    t,
+    volumeOf(...names.map((name) => policy(name, "secret/*", { Effect: "Deny" })), user("anna", names.join())),
+  );
+  assert.deepEqual([reported, names.filter((name) => service.policies.exists(grant, name))], [[], names]);
+});
+
+test("Import: at the limit on policies those with a Deny come first, and losing one needs a consent of its own", async () => {
+  const denying = Array.from({ length: 1001 }, (_, at) => policy(`z${1000 + at}`, "secret/*", { Effect: "Deny" }));
+  const { reported } = await read(volumeOf(policy("allow", "docs/*"), ...denying));
+  assert.deepEqual(reported, ["user-policy: policy allow", "lost-denial: policy z2000"]);
+});
+
+test("Import: a warning names each policy that tests the caller's address", async () => {
+  const byAddress = { Condition: { IpAddress: { "aws:SourceIp": ["127.0.0.1/32"] } } };
+  const { reported } = await read(
+    volumeOf(
+      bucket("docs", { PolicyConfigJSON: JSON.stringify(documentOf("docs/*", { ...byAddress, Principal: "*" })) }),
+      policy("office", "docs/*", byAddress),
+      policy("plain", "docs/aws:SourceIp"),
+      account("app", root.clientId, { own: documentOf("docs/*", byAddress) }),
+    ),
+  );
+  assert.deepEqual(reported, [
+    "warning: policy of bucket docs",
+    "warning: policy office",
+    "warning: policy of service account app",
+  ]);
 });

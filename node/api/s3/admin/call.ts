@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { missingMessage, settingsErrorMap } from "../../../base/settings-errors.ts";
+import { maxNameBytes } from "../../../catalog/model/names.ts";
 import { invalidArgument } from "../../../s3-format/admin/errors.ts";
 import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 import type { Grant } from "../../../service/request/grant.ts";
@@ -70,7 +71,7 @@ function parseFields<Value>(schema: z.ZodType<Value>, input: unknown, where: str
 }
 
 /** The name of a user, a group, a policy or a service account. The service knows the rules for each. */
-export const nameField = z.string().min(1).max(256);
+export const nameField = z.string().min(1).max(maxNameBytes);
 
 export const statusField = z.enum(["enabled", "disabled"]);
 
