@@ -461,6 +461,7 @@ async function openApis(
     jobs: context.jobs,
     random,
     logger,
+    openid: config.openid,
     defaultReplicas: config.defaultReplicas,
     keepFormerMs: config.keepVersionsDays * 86_400_000,
     limits: config.limits,
@@ -538,6 +539,9 @@ async function openApis(
     certificate: context.carryOver.certificate,
     audit,
     identity,
+    openid: config.openid,
+    replication: replicated,
+    clock,
     jobs: context.jobs,
     erasureFile: disk.erasureFile,
   };

@@ -123,7 +123,7 @@ export function createService(node: ServiceOptions): RunningService {
     reportedPrograms: () => replication.members().map(({ id }) => gossip.of(id)?.status.trustedPrograms ?? []),
     onNewProgram: node.sendStatusSoon,
   });
-  const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses };
+  const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses, openid: options.openid };
   const closing = new AbortController();
   const events = new ClusterEvents({ ...options, status });
   const listening = { ...options, barrier, ticks: new TickLimiter(clock) };
@@ -273,7 +273,7 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
     deposit,
     grantOf: async ({ clientId }, provenBy) => {
       await replication.barrier();
-      const grant = Grant.forwarded(replication.catalog, clientId, provenBy, options.clock.wallMs());
+      const grant = Grant.forwarded(replication.catalog, clientId, provenBy, options.clock.wallMs(), options.openid);
       if (grant === undefined) throw unauthenticated();
       return grant;
     },

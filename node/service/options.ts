@@ -9,6 +9,7 @@ import type { CatalogSnapshot } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { SealedSecrets } from "./access/sealed-secrets.ts";
 import type { PostEvent } from "./events/post-event.ts";
+import type { ProviderRules } from "./policy/provider-rules.ts";
 
 export interface ServiceOptions extends MaintenanceOptions {
   /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
@@ -30,6 +31,8 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly postEvent: PostEvent;
   /** The region that events and ARNs name. */
   readonly region?: string | undefined;
+  /** Set if this node has an identity provider. */
+  readonly openid?: ProviderRules | undefined;
   /** Set if this node runs on a copy of its directory. */
   readonly copiedDirectory?: CopiedDirectory | undefined;
   /** The operator's encryption key, if this node has one. */

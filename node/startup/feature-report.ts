@@ -1,8 +1,12 @@
 /** What only this node knows about its certificate, audit log, identity provider and jobs, for its gossiped status. */
 
+import type { Clock } from "../base/clock.ts";
+import { hasCode } from "../base/errors.ts";
 import type { Jobs } from "../base/flow/job.ts";
 import type { CertificateWatcher } from "../config/certificate-watcher.ts";
+import type { Replication } from "../consensus/types.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
+import { type ProviderRules, roleFailure } from "../service/policy/provider-rules.ts";
 
 export type FeatureReport = Pick<
   NodeStatus,
@@ -20,22 +24,38 @@ interface Sources {
   readonly certificate: CertificateWatcher | undefined;
   readonly audit: { readonly loss: NodeStatus["auditLoss"] } | undefined;
   readonly identity: { readonly failure: NodeStatus["providerFailure"] } | undefined;
+  readonly openid: ProviderRules | undefined;
+  readonly replication: Pick<Replication, "catalog">;
+  readonly clock: Clock;
   readonly jobs: Jobs;
   readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
 /** Omits what is undefined, because the status is sent every second. */
-export function featureReport({ certificate, audit, identity, jobs, erasureFile }: Sources): FeatureReport {
+export function featureReport(sources: Sources): FeatureReport {
+  const { certificate, audit, identity, jobs, erasureFile } = sources;
+  const providerFailure = failureOfRole(sources) ?? identity?.failure;
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
     ...(certificate && { certificateRenewByMs: certificate.renewByMs }),
     ...(certificate?.failure !== undefined && { certificateFailure: certificate.failure }),
     ...(audit?.loss && { auditLoss: audit.loss }),
-    ...(identity?.failure && { providerFailure: identity.failure }),
+    ...(providerFailure && { providerFailure }),
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),
     ...(evictionCausedAt > 0 && { evictionCausedAt }),
   };
+}
+
+function failureOfRole({ replication, openid, clock }: Sources): NodeStatus["providerFailure"] {
+  try {
+    const message = roleFailure(replication.catalog, openid);
+    return message === undefined ? undefined : { at: Math.round(clock.wallMs()), message };
+  } catch (error) {
+    // The catalog is closed while the node stops.
+    if (hasCode(error, "no-quorum")) return undefined;
+    throw error;
+  }
 }

@@ -16,8 +16,6 @@ import { slowHash } from "../../node/service/access/chosen-secrets.ts";
 import * as derived from "../../node/service/access/derived-credentials.ts";
 import { SealedCursors } from "../../node/service/access/sealed-cursors.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
-import { digestsOf } from "../../node/service/policy/claims.ts";
-import type { SessionLimits } from "../../node/service/policy/session-limits.ts";
 import { ann, id, sha } from "../catalog/support/fixture.ts";
 import { grantTo } from "../support/grants.ts";
 import { testKeys } from "../support/test-keys.ts";
@@ -27,10 +25,11 @@ import { clusterId } from "./support/values.ts";
 
 const pins = new Pins("credentials");
 const options = { secret: "the cluster secret", clusterId, random: fixedRandom };
-const limits: SessionLimits = {
+/** As 0.6.0 wrote them. */
+const limits = {
   policy: "{}",
   policyNames: ["readonly"],
-  claims: digestsOf([{ name: "email", values: ["ana@example.test"] }]),
+  claims: { email: "ozzyu-4yHAUc6mPN" },
   link: { name: "b/c" },
 };
 const session: Session = { fingerprint: "0123456789abcdef", expiresAtMs: 1000 };

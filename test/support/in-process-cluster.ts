@@ -394,6 +394,7 @@ export class InProcessCluster implements TestNetwork {
     this.#setAside.set(id, setAside);
     const jobs = new Jobs({ clock, logger, onFatal });
     const service = createService({
+      openid: { configUrl: "https://id.example/.well-known/openid-configuration", clientId: "store" },
       remotes,
       clusterKeys: this.#options.clusterKeys?.(id) ?? testKeys,
       self: id,

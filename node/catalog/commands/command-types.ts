@@ -146,6 +146,8 @@ export type Command =
         | "madeKeys"
         | "person"
         | "isExternal"
+        | "issuedAt"
+        | "authority"
       >)
   | UserCommand
   | PersonCommand

@@ -4,7 +4,7 @@ import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { flagOf, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
 import { bool, type Field, integer, repeated, verbatim } from "../codec/layouts.ts";
 import { featureLevels } from "../model/level.ts";
-import { type Person, personField } from "../model/people.ts";
+import { type Person, personField, tokenOriginFields } from "../model/people.ts";
 import type { Rights } from "../model/rights.ts";
 import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { WallMs } from "../model/types.ts";
@@ -73,7 +73,7 @@ export type UserCommand =
 
 /** The nodes propose these themselves. `secretHash` and `at` count only for a new row. */
 export type PersonCommand =
-  | (Pick<AccessKey, "clientId" | "keyId" | "secretHash"> & {
+  | (Pick<AccessKey, "clientId" | "keyId" | "secretHash" | "issuedAt" | "authority"> & {
       readonly type: "set-person";
       readonly person: Person;
       readonly policies: readonly string[];
@@ -150,6 +150,7 @@ export const personCommandLayouts = {
       endsAt: integer,
       at: integer,
     },
+    extras: tokenOriginFields,
   },
   "remove-lapsed": { level: featureLevels.people, fields: { keyIds: repeated(id), at: integer } },
 } as const;

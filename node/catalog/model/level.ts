@@ -182,6 +182,8 @@ export const featureLevels = {
   events: 6,
   /** A policy's name may be long, and have spaces and characters beyond ASCII. */
   freePolicyNames: 7,
+  /** A person's row says when its token was issued and under which settings, and an older token does not replace it. */
+  datedSignIns: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -6,8 +6,9 @@
 import { hash } from "node:crypto";
 import type { ClientId } from "../../base/ids.ts";
 import { textOf } from "../codec/fields.ts";
-import { type Field, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { uuidFrom } from "../codec/uuid-bytes.ts";
+import { featureLevels } from "./level.ts";
 
 export interface Claim {
   readonly name: string;
@@ -19,14 +20,13 @@ export interface Person {
   readonly subject: string;
   /** For people to read. It is not unique, and the person may be able to choose it, so it decides nothing. */
   readonly displayName: string;
-  /** Those of the latest sign-in that policies can refer to. */
+  /** Those of the newest token that policies can refer to. */
   readonly claims: readonly Claim[];
 }
 
-/** The most that a `Person` may take as JSON. */
-export const maxPersonBytes = 8192;
+export const maxClaimValueBytes = 8192;
 
-const text = verbatim((value) => textOf(value, maxPersonBytes));
+const text = verbatim((value) => textOf(value, maxClaimValueBytes));
 
 export const personField: Field<Person> = rowOf<Person>({
   issuer: text,
@@ -34,6 +34,24 @@ export const personField: Field<Person> = rowOf<Person>({
   displayName: text,
   claims: repeated(rowOf<Claim>({ name: text, values: repeated(text) })),
 });
+
+/** Where a person's claims and policies came from. Unknown for a sign-in below level 7. */
+export interface TokenOrigin {
+  /** When the provider issued the token, in milliseconds by its own clock. */
+  readonly issuedAt?: number | undefined;
+  /** The settings of the provider under which the token was accepted. */
+  readonly authority?: string | undefined;
+}
+
+/** A person's row shares them with `set-person`. */
+export const tokenOriginFields = {
+  issuedAt: { number: 22, level: featureLevels.datedSignIns, ...integer },
+  authority: { number: 23, level: featureLevels.datedSignIns, ...text },
+} as const;
+
+export function isOlderToken(token: TokenOrigin, than: TokenOrigin): boolean {
+  return (token.issuedAt ?? 0) < (than.issuedAt ?? 0);
+}
 
 export function personIdOf({ issuer, subject }: Pick<Person, "issuer" | "subject">): ClientId {
   return uuidFrom(hash("sha256", JSON.stringify(["deposito: person", issuer, subject]), "buffer")) as ClientId;

@@ -34,7 +34,7 @@ import { type KeyName, parseKeyName } from "../model/key-names.ts";
 import { featureLevels } from "../model/level.ts";
 import { maxLabelLength } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
-import { type Person, personField } from "../model/people.ts";
+import { type Person, personField, type TokenOrigin, tokenOriginFields } from "../model/people.ts";
 import { type Permission, permissions, type Rights } from "../model/rights.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, WallMs } from "../model/types.ts";
@@ -46,7 +46,7 @@ import { sealedSecretOf } from "./row-codec.ts";
 /** The id of a key. A client's own id is the id of its first key. */
 export type KeyId = ClientId;
 
-export interface AccessKey {
+export interface AccessKey extends TokenOrigin {
   readonly keyId: KeyId;
   readonly clientId: ClientId;
   /** The SHA-256 of a generated secret, or the salted scrypt hash of a chosen one. */
@@ -161,6 +161,7 @@ type ExtraName =
   | "madeKeys"
   | "person"
   | "isExternal"
+  | keyof TokenOrigin
   | keyof typeof chosenKeyFields
   | keyof typeof userKeyFields;
 const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
@@ -174,6 +175,7 @@ const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
   madeKeys: { number: 17, level: featureLevels.accounts, ...repeated<KeyId>({ write: uuidField, read: idOf }) },
   person: { number: 19, level: featureLevels.people, ...personField },
   isExternal: { number: 20, ...flag, level: featureLevels.people },
+  ...tokenOriginFields,
 });
 const decodeCache = new DecodeCache<AccessKey>();
 /** Every request with a chosen id reads an index row. */

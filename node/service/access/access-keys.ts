@@ -132,7 +132,7 @@ export function keyOperations(options: Options) {
     ): Promise<{ readonly key: ListedKey; readonly secret: string }> {
       const { catalog } = options.replication;
       const { key, secret } = await addKey(options, grant, fieldsOfNewKey(catalog, grant, wanted), context);
-      return { key: describeKey(catalog, grant, key), secret };
+      return { key: describeKey(options, grant, key), secret };
     },
     /**
      * Removes a key with its service accounts, and aborts their in-flight requests.
@@ -149,7 +149,7 @@ export function keyOperations(options: Options) {
   };
 }
 
-export type ListingOptions = Pick<ServiceOptions, "replication"> & { readonly ticks: TickLimiter };
+export type ListingOptions = Pick<ServiceOptions, "replication" | "openid"> & { readonly ticks: TickLimiter };
 
 /** How much one response shows of the rights of users or service accounts, by `listedBytesOf`. */
 export const maxListedRightsBytes = 2 * 1024 * 1024;
@@ -165,17 +165,21 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
   for (const key of managesKeys(grant) ? await readManagedKeys(options, grant) : [grant.key]) {
     if (key === undefined || key.isUser) continue;
     if (key.parent !== undefined) await options.ticks.acquire();
-    const described = describeKey(options.replication.catalog, grant, key);
+    const described = describeKey(options, grant, key);
     bytes += listedBytesOf(described.effectiveRights ?? []);
     listed.push(bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined } : described);
   }
   return listed;
 }
 
-function describeKey(catalog: CatalogView, { client }: Grant, key: AccessKey): ListedKey {
+function describeKey(
+  { replication: { catalog }, openid }: ListingOptions,
+  { client }: Grant,
+  key: AccessKey,
+): ListedKey {
   if (key.parent === undefined) return key;
   const ofLog = readRights(catalog, key);
-  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key, ofLog).shownRights(ofLog);
+  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key, ofLog, openid).shownRights(ofLog);
   const parent = readAccessKey(catalog, key.parent);
   return {
     ...key,

@@ -27,7 +27,7 @@ export interface RegisterClientContext extends Pick<RequestContext, "isAborted">
   readonly credentials?: Credentials | undefined;
 }
 
-type AuthOptions = Pick<ServiceOptions, "replication" | "clock"> & {
+type AuthOptions = Pick<ServiceOptions, "replication" | "clock" | "openid"> & {
   readonly barrier: SharedBarrier;
   readonly signers: Signers;
   readonly chosenSecrets: ChosenSecrets;
@@ -121,8 +121,8 @@ export async function authenticateOptimistically(
   return { grant: confirmed, confirm: async () => undefined };
 }
 
-function readRow({ replication, clock }: AuthOptions, { clientId }: Proof): SecretRow | undefined {
-  return readSecretRow(replication.catalog, clientId, clock.wallMs());
+function readRow({ replication, clock, openid }: AuthOptions, { clientId }: Proof): SecretRow | undefined {
+  return readSecretRow(replication.catalog, clientId, clock.wallMs(), openid);
 }
 
 /** Checks credentials against the row of their id. Undefined if they are invalid. */

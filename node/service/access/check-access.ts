@@ -7,6 +7,7 @@ import { parseFileName, prefixOfFolder } from "../../catalog/model/names.ts";
 import { type Action, actions } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { Access } from "../policy/access.ts";
 import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "../policy/actions.ts";
 import type { Decision } from "../policy/decide.ts";
@@ -33,12 +34,14 @@ export interface AccessAnswer extends Decision {
 }
 
 /** @throws {DepositoError} `forbidden`, `key-not-found`, `invalid-body`, `invalid-name` */
-export function checkAccess(catalog: CatalogView, asker: Grant, question: AccessQuestion, nowMs: number): AccessAnswer {
+export function checkAccess(options: ServiceOptions, asker: Grant, question: AccessQuestion): AccessAnswer {
+  const { catalog } = options.replication;
+  const nowMs = options.clock.wallMs();
   const key = requireSubject(catalog, asker, question.name);
   const action = parseAction(question.action);
   const path = pathFor(action, question.path);
   const refused = (obstacle: Obstacle) => ({ action, path, allows: "none", statement: undefined, obstacle }) as const;
-  const row = readSecretRow(catalog, question.name, nowMs);
+  const row = readSecretRow(catalog, question.name, nowMs, options.openid);
   if (row === undefined) return refused(key.endsAt !== undefined && key.endsAt <= nowMs ? "expired" : "disabled");
   const { holder, sets } = readHolding(catalog, key);
   if (sets === undefined)

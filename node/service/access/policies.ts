@@ -4,6 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import {
   builtInRights,
@@ -47,7 +48,7 @@ const builtInActions: Readonly<Record<string, readonly string[]>> = {
   writeonly: ["s3:PutObject"],
 };
 
-export function policyOperations({ replication, clock, ticks }: ServiceOptions & ListingOptions) {
+export function policyOperations({ replication, clock, ticks, openid }: ServiceOptions & ListingOptions) {
   const { catalog } = replication;
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
     (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => textAfterClient(key));
@@ -89,11 +90,16 @@ export function policyOperations({ replication, clock, ticks }: ServiceOptions &
         );
       await proposeSetting(replication, { type: "set-policy", ...fields }, {}, grant);
     },
-    /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
+    /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user or the role has it */
     async remove(grant: Grant, name: string): Promise<void> {
       requireFullAccess(grant, "manage policies");
       const { clientId } = grant;
       if (findPolicy(catalog, clientId, name) === undefined) return;
+      if (openid?.rolePolicy?.includes(name) && !builtInRights.has(name) && clientId === readRootKey(catalog)?.clientId)
+        throw new DepositoError(
+          "precondition-failed",
+          `ROLE_POLICY gives the policy ${name} to everybody from the identity provider: take it out of that setting first`,
+        );
       requireUserLevel(catalog);
       await proposeSetting(replication, { type: "remove-policy", clientId, policy: name }, {}, grant);
     },

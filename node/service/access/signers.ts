@@ -12,12 +12,13 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
+import type { ServiceOptions } from "../options.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import type { Signer } from "../types.ts";
 import type { SealedSecrets } from "./sealed-secrets.ts";
 
-export interface SignersOptions {
+export interface SignersOptions extends Pick<ServiceOptions, "openid"> {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly barrier: SharedBarrier;
   readonly clock: Clock;
@@ -86,8 +87,8 @@ export class Signers {
   }
 
   async #read(accessKey: string): Promise<Signer | undefined> {
-    const { replication, sealedSecrets, clock } = this.#options;
-    const row = readSecretRow(replication.catalog, accessKey, clock.wallMs());
+    const { replication, sealedSecrets, clock, openid } = this.#options;
+    const row = readSecretRow(replication.catalog, accessKey, clock.wallMs(), openid);
     if (row === undefined || row.key?.person !== undefined) return undefined;
     const clientId = row.key?.keyId ?? row.client.clientId;
     const secret = await sealedSecrets?.open({ ...row, clientId, isSecretChosen: row.key?.isSecretChosen });

@@ -106,7 +106,7 @@ export function userOperations(options: Options) {
       )) {
         if (bytes >= maxListedRightsBytes) return { users, next: users.at(-1)?.name };
         await options.ticks.acquire();
-        const user = describeUser(catalog, grant, key);
+        const user = describeUser(options, grant, key);
         bytes +=
           listedBytesOf(user.rights) + listedBytesOf(user.effectiveRights) + JSON.stringify(user.person ?? "").length;
         users.push(user);
@@ -116,17 +116,16 @@ export function userOperations(options: Options) {
     /** A user may ask for itself. */
     async get(grant: Grant, name: string): Promise<User> {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
-      return describeUser(catalog, grant, requireUser(catalog, grant, name));
+      return describeUser(options, grant, requireUser(catalog, grant, name));
     },
     /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
-    can: async (grant: Grant, question: AccessQuestion) =>
-      checkAccess(catalog, grant, question, options.clock.wallMs()),
+    can: async (grant: Grant, question: AccessQuestion) => checkAccess(options, grant, question),
     /** @throws {DepositoError} `name-taken`, `limit-reached` */
     add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
     async set(grant: Grant, name: string, change: UserEdit, context: SettingContext = {}): Promise<User> {
       requireFullAccess(grant, "manage users");
       await editUser(options, grant, requireUser(catalog, grant, name), change, context);
-      return describeUser(catalog, grant, requireUser(catalog, grant, name));
+      return describeUser(options, grant, requireUser(catalog, grant, name));
     },
     /** Removes the user's service accounts too. */
     async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
@@ -224,7 +223,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
       throw new DepositoError("name-taken", `another user or key has the name ${name}: choose another name`);
     requireDone(outcome);
   }
-  return describeUser(catalog, grant, requireUser(catalog, grant, name));
+  return describeUser(options, grant, requireUser(catalog, grant, name));
 }
 
 async function editUser(
@@ -337,9 +336,9 @@ function storedUser(key: AccessKey): StoredUser {
   };
 }
 
-function describeUser(catalog: CatalogView, { client }: Grant, key: AccessKey): User {
+function describeUser({ replication: { catalog }, openid }: Options, { client }: Grant, key: AccessKey): User {
   const ofLog = readUserRights(catalog, key);
-  const effectiveRights = readPrincipal(catalog, client, key, ofLog).shownRights(ofLog);
+  const effectiveRights = readPrincipal(catalog, client, key, ofLog, openid).shownRights(ofLog);
   return { ...storedUser(key), effectiveRights };
 }
 

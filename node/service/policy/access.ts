@@ -35,9 +35,9 @@ export class Access {
   #sources: FactSources;
   #declared: readonly S3Action[] = [];
 
-  constructor(principal: Principal, sources: Omit<FactSources, "userName" | "claims">) {
+  constructor(principal: Principal, sources: Omit<FactSources, "userName">) {
     this.#principal = principal;
-    this.#sources = { ...sources, userName: principal.parts.userName, claims: principal.parts.claims };
+    this.#sources = { ...sources, userName: principal.parts.userName };
   }
 
   /** Each action then answers for the rights that `actions.ts` gives it; an earlier one wins. */

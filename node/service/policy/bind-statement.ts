@@ -4,7 +4,7 @@ import type { Coverage } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import type { Claim } from "../../catalog/model/people.ts";
 import { factsOf, isListing, metricsAction, type S3Action, type Subject } from "./actions.ts";
-import { claimVariable, variableOfClaim } from "./claims.ts";
+import { claimVariable, valuesOfClaim, variableOfClaim } from "./claims.ts";
 import { type Condition, testOf } from "./conditions.ts";
 import type { Question, Statement } from "./decide.ts";
 import { anyVariable, type PolicyStatement } from "./parse-policy.ts";
@@ -15,8 +15,6 @@ export interface Variables {
   /** Undefined for an anonymous caller, for whom a text with a variable matches nothing. */
   readonly userName: string | undefined;
   readonly claims?: readonly Claim[] | undefined;
-  /** Claims that are left out of `claims` because their values are unknown, so a condition cannot count them as missing. */
-  readonly unknownClaims?: readonly string[] | undefined;
 }
 
 export interface Binding extends Variables {
@@ -41,7 +39,10 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
     });
   const resources = fill(written.resources);
   const conditions = written.conditions.map((condition) => ({ ...condition, values: fill(condition.values) }));
-  const tests = conditions.map((condition) => testOf(condition, effect));
+  // A person's statement sets may have different claims, so these conditions are decided here and not by the request.
+  const onClaims = conditions.filter(({ key }) => claims !== undefined && key.startsWith("jwt:"));
+  const isVoid = onClaims.some((condition) => testOf(condition, effect)(questionAbout(claims)) === "none");
+  const tests = conditions.filter((each) => !onClaims.includes(each)).map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
   const subjects = [...new Set([...actions].flatMap((action) => (action === metricsAction ? [] : factsOf(action).on)))];
   const coverageOn = (subject: Subject, question: Question): Coverage => {
@@ -51,6 +52,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   return {
     effect,
     source: `${written.label} of ${origin}`,
+    meaning: () => (isVoid ? undefined : JSON.stringify([bucket, [...actions], isNotResource, resources, conditions])),
     concerns: (action) =>
       action === undefined
         ? effect === "Allow"
@@ -62,6 +64,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
       const asked = isInside ? question : { ...question, name: bucket };
       const limit = isInside ? "all" : "some";
       if (action === undefined) return least(limit, subjects.map((on) => coverageOn(on, asked)).reduce(most, "none"));
+      if (isVoid) return "none";
       let coverage = least(limit, coverageOn(factsOf(action).on, asked));
       // No resource names the metrics. A wildcard action includes them only together with all files.
       if (action === metricsAction) coverage = allOrNone(coverage === "all" || written.named.includes(action));
@@ -79,12 +82,16 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   };
 }
 
-/** Whether a variable or a condition key has no safe value, and leaving it out could allow more. */
+function questionAbout(claims: Variables["claims"]): Question {
+  const factOf = (key: string) => valuesOfClaim(claims, key.slice("jwt:".length));
+  return { action: undefined, right: "any", name: "", isPrefix: true, factOf };
+}
+
+/** Whether a variable has no safe value, and leaving it out could allow more. */
 function failsClosed(
   { effect, resources, isNotResource, conditions }: PolicyStatement,
-  { userName, claims, unknownClaims = [] }: Variables,
+  { userName, claims }: Variables,
 ): boolean {
-  if (unknownClaims.some((name) => conditions.some(({ key }) => key === `jwt:${name}`))) return true;
   const values = conditions.flatMap((condition) => condition.values);
   // A pattern cannot quote a `*` or a `?`.
   if (/[*?]/.test(userName ?? "") && [...resources, ...values].some((text) => text.includes("${"))) return true;

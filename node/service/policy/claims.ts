@@ -1,6 +1,5 @@
 /** The claims of an identity provider that policies can use, as `${jwt:NAME}` and as the condition key `jwt:NAME`. */
 
-import { hash } from "node:crypto";
 import type { Claim } from "../../catalog/model/people.ts";
 
 /** MinIO's, without `jti`, which differs in each token, `address`, which is no text, and `picture`, which can be huge. */
@@ -34,19 +33,30 @@ export function knownClaims(given: Readonly<Record<string, unknown>>): readonly 
   });
 }
 
-/** By name. They stand for a sign-in's claims in its token, which travels in a header and has no room for those. */
-export type ClaimDigests = Readonly<Record<string, string>>;
+/** By name, as a session's token carries them. `null` stands for a claim that it has no room for. */
+export type CarriedClaims = Readonly<Record<string, readonly string[] | null>>;
 
-export function digestsOf(claims: readonly Claim[]): ClaimDigests {
-  const digest = (values: Claim["values"]) => hash("sha256", JSON.stringify(values), "base64url").slice(0, 16);
-  return Object.fromEntries(claims.map(({ name, values }) => [name, digest(values)]));
+/** The token travels in a header or a link, of which proxies accept about 8 KiB. */
+const maxCarriedBytes = 2048;
+
+/** Leaves out the longest claims until the rest fit. */
+export function carryClaims(claims: readonly Claim[]): CarriedClaims {
+  const sized = claims.map((claim) => ({ ...claim, bytes: Buffer.byteLength(JSON.stringify(claim.values)) }));
+  const carried: Record<string, readonly string[] | null> = {};
+  let totalBytes = 0;
+  for (const { name, values, bytes } of sized.sort((one, other) => one.bytes - other.bytes)) {
+    totalBytes += bytes;
+    carried[name] = totalBytes <= maxCarriedBytes ? values : null;
+  }
+  return carried;
 }
 
-/** The names of the claims that a later sign-in has changed, added or left out. */
-export function changedClaims(own: ClaimDigests | undefined, latest: readonly Claim[] = []): readonly string[] {
-  if (own === undefined) return [];
-  const digests = digestsOf(latest);
-  return claimNames.filter((name) => own[name] !== digests[name]);
+/** A session's claims. Those that its token does not carry are taken from the person's `newest`. */
+export function claimsOfSession(carried: CarriedClaims | undefined, newest: readonly Claim[]): readonly Claim[] {
+  if (carried === undefined) return newest;
+  return Object.entries(carried).flatMap(([name, values]) =>
+    values === null ? newest.filter((claim) => claim.name === name) : { name, values },
+  );
 }
 
 export const claimVariable: RegExp = new RegExp(String.raw`\$\{jwt:(${claimNames.join("|")})\}`, "g");

@@ -46,6 +46,8 @@ export interface Statement {
   readonly applies: (question: Question) => Coverage;
   /** Prefixes outside which it never applies to the action or right. */
   readonly prefixes: (action: S3Action | undefined, right: RightName) => readonly string[];
+  /** For a document's statement: what it says with its variables filled in. Undefined if the person's claims void it. */
+  readonly meaning?: () => string | undefined;
 }
 
 /** Of each statement set, those that concern one action or right. */

@@ -1,9 +1,7 @@
 /** Gives the value of each condition key for a question. */
 
-import type { Claim } from "../../catalog/model/people.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
 import { isListing } from "./actions.ts";
-import { valuesOfClaim } from "./claims.ts";
 import { existingTagKey, listingKeys, requestTagKey, uploadKeys } from "./conditions.ts";
 import type { Fact, Question } from "./decide.ts";
 
@@ -33,7 +31,6 @@ export interface ConnectionFacts {
 
 export interface FactSources extends RequestFacts {
   readonly userName: string | undefined;
-  readonly claims?: readonly Claim[] | undefined;
   readonly nowMs: number;
   /** The tags of the current file. */
   readonly tagsOf: (name: string) => FileAttributes["tags"];
@@ -57,7 +54,8 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   const read = ofConnection.get(key);
   if (read !== undefined) return connection === undefined ? "checked" : one(read(connection));
   if (key === "aws:username" || key === "aws:userid") return one(sources.userName);
-  if (key.startsWith("jwt:")) return valuesOfClaim(sources.claims, key.slice("jwt:".length));
+  // Only people have claims, and `bindStatement` has decided their conditions.
+  if (key.startsWith("jwt:")) return undefined;
   if (key === "aws:currenttime") return [new Date(nowMs).toISOString()];
   if (key === "aws:epochtime") return [String(Math.floor(nowMs / 1000))];
   if (listingKeys.includes(key))

@@ -17,14 +17,25 @@ export interface PrincipalParts {
   readonly sets: readonly (readonly Statement[])[];
   /** The value of `${aws:username}`. */
   readonly userName?: string | undefined;
-  /** The values of `${jwt:…}`, for a person from an identity provider and their keys. */
-  readonly claims?: readonly Claim[] | undefined;
+  /** Set for a person from an identity provider and their keys. */
+  readonly person?: PersonParts | undefined;
+  /** For a person's session: whether their newest token may allow something that the session's own does not. */
+  readonly isOutdated?: () => boolean;
   /** Whether its rights can be changed while its secret stays the same. */
   readonly canChange?: boolean;
   /** What it may do, for a refusal, if no right can be added: such as "only read". */
   readonly limit?: string | undefined;
   /** The documents among its sources. Without any, it is no more than rights on folders. */
   readonly documents?: readonly string[];
+}
+
+export interface PersonParts {
+  /** Those of the person's newest token. */
+  readonly claims: readonly Claim[];
+  /** What the newest token gives: the statements of its policies, and those of bucket policies. */
+  readonly newest: readonly Statement[];
+  /** What bucket policies say about the person, for a token with these claims. */
+  readonly ofBuckets: (claims: readonly Claim[]) => readonly Statement[];
 }
 
 export class Principal {

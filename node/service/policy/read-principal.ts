@@ -25,7 +25,8 @@ import type { Statement } from "./decide.ts";
 import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
 import { presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
-import { Principal } from "./principal.ts";
+import { type PersonParts, Principal } from "./principal.ts";
+import { type ProviderRules, withdrawalOf } from "./provider-rules.ts";
 
 /** A policy's document if it counts as written, and otherwise the rights that it was compiled to. */
 export interface Source {
@@ -69,8 +70,20 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
 }
 
 /** A stored or built-in policy. Undefined if there is none with this name. */
-export function readWritten(view: CatalogView, clientId: ClientId, name: string): Written | undefined {
+function readWritten(view: CatalogView, clientId: ClientId, name: string): Written | undefined {
   return readPolicy(view, clientId, name) ?? builtIn.get(name);
+}
+
+/** The policies of these names that exist. */
+export function readSources(view: CatalogView, clientId: ClientId, names: readonly string[]): readonly Source[] {
+  return names.flatMap((origin) => {
+    const written = readWritten(view, clientId, origin);
+    return written === undefined ? [] : { origin, written };
+  });
+}
+
+export function areSameSources(one: readonly Source[] = [], other: readonly Source[] = []): boolean {
+  return one.length === other.length && one.every(({ written }, index) => written === other[index]?.written);
 }
 
 const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
@@ -78,6 +91,7 @@ const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([n
 interface Cached {
   readonly rights: Rights;
   readonly buckets: readonly string[];
+  readonly role: readonly Source[] | undefined;
   readonly principal: Principal;
 }
 
@@ -92,19 +106,43 @@ export function readPrincipal(
   client: ClientRecord,
   key: AccessKey | undefined,
   rights: Rights,
+  openid: ProviderRules | undefined,
 ): Principal {
+  const person = key?.isExternal && (key.parent === undefined ? key : readAccessKey(view, key.parent));
+  const withdrawal = person && withdrawalOf(view, person, openid);
+  if (withdrawal !== undefined) return withdrawnPrincipal(withdrawal);
+  const role = person && readChangedRole(view, person, openid?.rolePolicy);
   const buckets = readBucketsWithPolicy(view, client);
   if (key === undefined && buckets.length === 0) return clientPrincipal;
   const known = ofKey.get(key ?? buckets);
-  if (known?.buckets === buckets && known.rights === rights) return known.principal;
+  if (known?.buckets === buckets && known.rights === rights && areSameSources(known.role, role)) return known.principal;
   const principal = principalOf(
     readHolding(view, key),
     key,
     client.clientId,
     bucketPolicies(view, client.clientId, buckets),
+    role,
   );
-  ofKey.set(key ?? buckets, { rights, buckets, principal });
+  ofKey.set(key ?? buckets, { rights, buckets, role, principal });
   return principal;
+}
+
+/** The role's policies, unless they are still those with which the person signed in. */
+function readChangedRole(view: CatalogView, person: AccessKey, names: readonly string[] | undefined) {
+  if (names === undefined || new Set(names).symmetricDifference(new Set(person.policies)).size === 0) return undefined;
+  return readSources(view, person.clientId, names);
+}
+
+function withdrawnPrincipal(reason: string): Principal {
+  const source = `the configuration (${reason})`;
+  const denial: Statement = {
+    effect: "Deny",
+    source,
+    concerns: () => true,
+    applies: () => "all",
+    prefixes: () => [""],
+  };
+  return new Principal({ sets: [[denial]], canChange: true, documents: [reason] });
 }
 
 function principalOf(
@@ -112,6 +150,7 @@ function principalOf(
   key: AccessKey | undefined,
   clientId: ClientId,
   policies: readonly StoredBucketPolicy[],
+  role: readonly Source[] | undefined,
 ): Principal {
   const userName = holder === undefined ? clientId : publicIdOf(holder);
   const variables = { userName, claims: holder?.person?.claims };
@@ -129,7 +168,16 @@ function principalOf(
   const isOwner = key === undefined || isFullAccess(key);
   const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(sparingThePolicy) : ofBuckets)];
   const limit = canChange || key === undefined ? undefined : limits[key.can];
-  return new Principal({ sets: [own, ...narrowing], ...variables, canChange, limit, documents });
+  if (role !== undefined) {
+    narrowing.unshift([...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
+    documents.push(JSON.stringify(role));
+  }
+  const person: PersonParts | undefined = variables.claims && {
+    claims: variables.claims,
+    newest: [...attached, ...ofBuckets],
+    ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, claims }, true)),
+  };
+  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, documents });
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;

@@ -2,19 +2,19 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
-import { type ClaimDigests, changedClaims } from "./claims.ts";
+import { type CarriedClaims, claimsOfSession } from "./claims.ts";
 import type { Statement } from "./decide.ts";
 import { allOrNone } from "./patterns.ts";
 import { Principal } from "./principal.ts";
-import { readWritten, type Source, statementsOf } from "./read-principal.ts";
+import { areSameSources, readSources, type Source, statementsOf } from "./read-principal.ts";
 
 export interface SessionLimits {
   /** An IAM document, which the issuer has checked. */
   readonly policy?: string | undefined;
   /** The policies that a sign-in gave. They count as they are now, and a name without a policy gives nothing. */
   readonly policyNames?: readonly string[] | undefined;
-  /** The claims of that sign-in. The parent has those of the latest one, which count only where they are the same. */
-  readonly claims?: ClaimDigests | undefined;
+  /** The claims of that sign-in. A token of 0.6.0 has a field `claims` instead, which is not read. */
+  readonly claimValues?: CarriedClaims | undefined;
   /** Allows only reading this file, whose name includes its bucket. */
   readonly link?: { readonly name: string } | undefined;
 }
@@ -35,31 +35,37 @@ export function narrowPrincipal(
   limits: SessionLimits,
 ): Principal {
   const { policy, policyNames, link } = limits;
-  const named = (policyNames ?? []).flatMap((origin) => {
-    const written = readWritten(view, clientId, origin);
-    return written === undefined ? [] : { origin, written };
-  });
+  const named = readSources(view, clientId, policyNames ?? []);
   const known = ofLimits.get(limits);
-  const isCurrent =
-    known?.parent === parent &&
-    known.named.length === named.length &&
-    known.named.every(({ written }, index) => written === named[index]?.written);
-  if (isCurrent) return known.principal;
+  if (known?.parent === parent && areSameSources(known.named, named)) return known.principal;
   const { parts } = parent;
-  const unknownClaims = changedClaims(limits.claims, parts.claims);
-  const claims = parts.claims?.filter(({ name }) => !unknownClaims.includes(name));
-  const variables = { userName: parts.userName ?? clientId, claims, unknownClaims };
+  const { person } = parts;
+  const claims = person && claimsOfSession(limits.claimValues, person.claims);
+  const variables = { userName: parts.userName ?? clientId, claims };
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
-  if (policyNames !== undefined) sets.push(setOf(named));
+  const own = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
+  if (own !== undefined) sets.push(own);
+  const isOutdated = () => person !== undefined && own !== undefined && !isWithin(person.newest, own);
   if (policy !== undefined)
     sets.push(setOf([{ origin: "of the temporary key", written: { document: policy, isExact: true } }]));
   if (link !== undefined) sets.push([statementOfLink(link)]);
   // The log knows nothing of the limits, so they count as a document even if they are only names.
   const documents = [...(parts.documents ?? []), JSON.stringify([limits, named])];
-  const principal = new Principal({ ...parts, sets, documents, canChange: true, limit: undefined });
+  const principal = new Principal({ ...parts, sets, isOutdated, documents, canChange: true, limit: undefined });
   ofLimits.set(limits, { parent, named, principal });
   return principal;
+}
+
+/** Whether `inner` surely allows no more than `outer`: it has no further `Allow`, and lacks no `Deny`. */
+function isWithin(inner: readonly Statement[], outer: readonly Statement[]): boolean {
+  const said = (set: readonly Statement[], wanted: Statement["effect"]) =>
+    new Set(
+      set
+        .filter(({ effect }) => effect === wanted)
+        .flatMap(({ meaning, source }) => (meaning === undefined ? source : (meaning() ?? []))),
+    );
+  return said(inner, "Allow").isSubsetOf(said(outer, "Allow")) && said(outer, "Deny").isSubsetOf(said(inner, "Deny"));
 }
 
 /** No IAM document can say this, because a pattern cannot quote the `*` and `?` in a name. */

@@ -229,7 +229,7 @@ async function refuseOwnBucket(
 ): Promise<void> {
   await replication.barrier();
   const { catalog } = replication;
-  const clientId = readSecretRow(catalog, accessKeyId, clock.wallMs())?.client.clientId;
+  const clientId = readSecretRow(catalog, accessKeyId, clock.wallMs(), undefined)?.client.clientId;
   // The second name is that of the bucket of all files.
   const names = [`${bucket}/${prefix}${key}`, prefix + key] as FileName[];
   if (clientId !== undefined && names.some((name) => readFile(catalog, clientId, name) !== undefined))

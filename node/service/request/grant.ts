@@ -39,6 +39,7 @@ import { Access, type Details } from "../policy/access.ts";
 import type { Exception } from "../policy/decide.ts";
 import { statementOfRights } from "../policy/presets.ts";
 import { Principal } from "../policy/principal.ts";
+import type { ProviderRules } from "../policy/provider-rules.ts";
 import { clientPrincipal, readAnonymous, readPrincipal } from "../policy/read-principal.ts";
 import { narrowPrincipal, type SessionLimits } from "../policy/session-limits.ts";
 import type { ChangeListener } from "./audit-changes.ts";
@@ -61,12 +62,19 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
   readonly principal: Principal;
   readonly catalog: CatalogView;
   readonly nowMs: number;
+  /** The node's identity provider. Without one, people and their keys have no rights. */
+  readonly openid?: ProviderRules | undefined;
 }
 
 type Identity = Omit<SecretRow, "secretHash" | "sealedSecret">;
 
 /** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client or user is disabled. */
-export function readSecretRow(catalog: CatalogView, text: string, nowMs: number): SecretRow | undefined {
+export function readSecretRow(
+  catalog: CatalogView,
+  text: string,
+  nowMs: number,
+  openid: ProviderRules | undefined,
+): SecretRow | undefined {
   const key = readKeyByPublicId(catalog, text);
   const clientId = key?.clientId ?? parseClientId(text);
   const client = clientId && readClient(catalog, clientId);
@@ -79,9 +87,10 @@ export function readSecretRow(catalog: CatalogView, text: string, nowMs: number)
       client,
       key,
       rights,
-      principal: readPrincipal(catalog, client, key, rights),
+      principal: readPrincipal(catalog, client, key, rights, openid),
       catalog,
       nowMs,
+      openid,
       secretHash,
       sealedSecret,
     }
@@ -190,13 +199,14 @@ export class Grant {
     keyId: KeyId,
     provenBy: SecretFingerprint | undefined,
     nowMs: number,
+    openid?: ProviderRules,
   ): Grant | undefined {
     const key = readAccessKey(catalog, keyId);
     const client = readClient(catalog, key?.clientId ?? keyId);
     const rights = key === undefined ? allRights : readRights(catalog, key);
     if (client === undefined || rights === undefined) return undefined;
     return new Grant(
-      { client, key, rights, principal: readPrincipal(catalog, client, key, rights), catalog, nowMs },
+      { client, key, rights, principal: readPrincipal(catalog, client, key, rights, openid), catalog, nowMs, openid },
       provenBy,
     );
   }
@@ -240,7 +250,7 @@ export class Grant {
         this.#hasRightsOf(current.#identity)
       );
     }
-    const row = readSecretRow(catalog, this.publicId, nowMs);
+    const row = readSecretRow(catalog, this.publicId, nowMs, this.#identity.openid);
     if (row?.secretHash !== (this.key ?? this.client).secretHash) return false;
     if (this.#session === undefined) return this.#hasRightsOf(row);
     const { fingerprint, limits, temporaryKey } = this.#session;
@@ -296,6 +306,11 @@ export class Grant {
   /** Whether the rights can be changed while the secret stays the same. */
   get canChange(): boolean {
     return this.#identity.principal.parts.canChange === true;
+  }
+
+  /** See `PrincipalParts.isOutdated`. */
+  get isOutdated(): boolean {
+    return this.#identity.principal.parts.isOutdated?.() === true;
   }
 
   /** See `PrincipalParts.limit`. */

@@ -16,7 +16,6 @@ import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
-import { changedClaims } from "../policy/claims.ts";
 import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
@@ -263,17 +262,15 @@ export function requireFullAccess(grant: Grant, action: string): void {
 }
 
 /**
- * For what will act with the policies and claims of a person's latest sign-in, which the caller's session may lack: a new key, or
- * the deposit that ends a resumable upload. More policies can give more, and so can fewer, if one had a `Deny`.
+ * For what will act with the rights of a person's newest token, which the caller's session may lack: a new key, or the
+ * deposit that ends a resumable upload.
  * @throws {DepositoError} `forbidden`
  */
-export function requireLatestPolicies({ key, sessionLimits }: Grant): void {
-  const own = sessionLimits?.policyNames;
-  const hasSamePolicies = own === undefined || new Set(own).symmetricDifference(new Set(key?.policies)).size === 0;
-  if (hasSamePolicies && changedClaims(sessionLimits?.claims, key?.person?.claims).length === 0) return;
+export function requireLatestPolicies(grant: Grant): void {
+  if (!grant.isOutdated) return;
   throw new DepositoError(
     "forbidden",
-    "your policies or claims have changed since this sign-in: sign in again, and then retry",
+    "a later sign-in has given you other rights than this session has: sign in again, and then retry",
   );
 }
 

@@ -9,6 +9,7 @@ import { startOidcProvider } from "../../support/oidc-provider.ts";
 useCheapKeyDerivation();
 
 const provider = await startOidcProvider();
+const RoleArn = "arn:minio:iam:::role/RLW7nmBh15NP8uXbQRKe1D82TAQ";
 const field = (xml: string, name: string) => new RegExp(`<${name}>([^<]*)`).exec(xml)?.[1] ?? "";
 
 async function startStore(t: TestContext, openid: object | undefined) {
@@ -33,7 +34,12 @@ async function startStore(t: TestContext, openid: object | undefined) {
     const options = { key, headers: { "x-amz-security-token": field(xml, "SessionToken") } };
     return [(await server.s3("GET", "/data/a", options)).status, (await server.s3("PUT", "/data/b", options)).status];
   };
-  return { server, auditLog, assume, use };
+  const restart = async (changed: object | undefined) => {
+    await server.stop();
+    writeFileSync(config, JSON.stringify({ openid: changed }));
+    await server.start(rootVariables(), { config });
+  };
+  return { server, restart, auditLog, assume, use };
 }
 
 test("Web identity: a token gives a key with the policies of its claim", async (t) => {
@@ -70,6 +76,15 @@ test("Web identity: a token gives a key with the policies of its claim", async (
     );
   });
 
+  await t.test("it has what a bucket policy gives its person", async () => {
+    const named = await assume({ sub: "named", policy: "readonly" });
+    const other = await assume({ sub: "other", policy: "readonly" });
+    const Principal = { AWS: field(named, "Arn") };
+    const Statement = [{ Effect: "Allow", Principal, Action: "s3:PutObject", Resource: "arn:aws:s3:::data/*" }];
+    await server.s3("PUT", "/data?policy=", { body: JSON.stringify({ Version: "2012-10-17", Statement }) });
+    assert.deepEqual([...(await use(named)), ...(await use(other))], [200, 200, 200, 403]);
+  });
+
   await t.test("Policy narrows it, and DurationSeconds may outlast the token", async () => {
     const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::data/*" }];
     const Policy = JSON.stringify({ Version: "2012-10-17", Statement });
@@ -99,10 +114,38 @@ test("Web identity: a token gives a key with the policies of its claim", async (
 
 test("Web identity: a role policy needs the role's ARN, and replaces the claim", async (t) => {
   const { assume, use } = await startStore(t, { ...provider.settings, rolePolicy: ["readonly"] });
-  const RoleArn = "arn:minio:iam:::role/RLW7nmBh15NP8uXbQRKe1D82TAQ";
   for (const parameters of [{}, { RoleArn: `${RoleArn}x` }])
     assert.equal(field(await assume({}, parameters), "Message"), `send RoleArn=${RoleArn}`);
   assert.deepEqual(await use(await assume({ policy: "readwrite" }, { RoleArn })), [200, 403]);
+});
+
+test("Web identity: a key loses what the configuration withdraws", async (t) => {
+  const settings = { ...provider.settings, rolePolicy: ["readwrite"] };
+  const { server, restart, assume, use } = await startStore(t, settings);
+  const key = await assume({}, { RoleArn });
+
+  await t.test("everything without the provider or the role", async () => {
+    for (const changed of [undefined, provider.settings]) {
+      await restart(changed);
+      assert.deepEqual(await use(key), [403, 403]);
+    }
+  });
+
+  await t.test("everything while a policy of the role is missing, which is a problem", async () => {
+    await restart({ ...settings, rolePolicy: ["readwrite", "no-writes"] });
+    assert.deepEqual(await use(key), [403, 403]);
+    await server.until("its status has the problem", async () =>
+      /sign-on-failing.*no-writes/.test(JSON.stringify((await server.client().cluster()).problems)),
+    );
+    assert.match(await assume({}, { RoleArn }), /AccessDenied.*no-writes, which does not exist/);
+  });
+
+  await t.test("what a new policy of the role denies, which cannot be removed", async () => {
+    const body = JSON.stringify({ Statement: [{ Effect: "Deny", Action: "s3:PutObject", Resource: "*" }] });
+    await server.s3("PUT", "/minio/admin/v3/add-canned-policy?name=no-writes", { body });
+    assert.ok((await server.s3("DELETE", "/minio/admin/v3/remove-canned-policy?name=no-writes")).status >= 400);
+    assert.deepEqual(await use(key), [200, 403]);
+  });
 });
 
 test("Web identity: a store starts while its provider fails, and says so, as does one without a provider", async (t) => {

@@ -616,7 +616,7 @@ const userCommands = [
       endsAt: anyInteger,
       at: anyInteger,
     },
-    {},
+    { issuedAt: anyInteger, authority: anyText },
   ),
   withOptional(
     { type: fc.constant("remove-lapsed" as const), keyIds: fc.array(anyClientId, { maxLength: 3 }), at: anyInteger },

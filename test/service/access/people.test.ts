@@ -32,6 +32,13 @@ const signIn = (subject: string, policyNames = ["readwrite"], claims: ExternalSi
   });
 const resume = (grant: Grant, limits?: SessionLimits) =>
   service.authenticate({ clientId: grant.publicId, fingerprint: grant.sessionFingerprint, limits });
+/** Returns a function that authenticates in the session of a new sign-in. */
+async function openSession(subject: string, policyNames: string[], claims: ExternalSignIn["claims"] = {}) {
+  const grant = await signIn(subject, policyNames, claims);
+  const limits = users.limitsOfSignIn(grant, { issuer: "https://id.example", subject, policyNames, claims });
+  return () => resume(grant, limits);
+}
+const inGroup = (group: string) => ({ Condition: { "ForAnyValue:StringEquals": { "jwt:groups": group } } });
 const setPolicy = (name: string, ...Statement: object[]) =>
   policies.set(root, { name, document: JSON.stringify({ Version: "2012-10-17", Statement }) });
 const variable = (name: string) => `\${${name}}`;
@@ -70,16 +77,63 @@ test("People: nobody can give them a password, rights, policies or a group, and 
 });
 
 test("People: unknown policies are dropped, nobody gets a row without one, and a repeated sign-in writes nothing", async () => {
-  const { key } = await signIn("bob", ["/staff", "a b", "readonly"]);
+  const { key } = await signIn("bob", ["/staff", "a b", "readonly"], { iat: 1 });
   assert.deepEqual(key?.policies, ["readonly"]);
   assert.deepEqual(decodeAccessKey(key.keyId, encodeAccessKey(key)), key);
-  assert.equal((await signIn("bob", ["readonly"], { jti: "another" })).key, key);
-  await assert.rejects(signIn("nobody", ["unknown"]), { ...forbidden, message: /^nobody has no policy.*do not exist/ });
+  assert.equal((await signIn("bob", ["readonly"], { jti: "another", iat: 1 })).key, key);
+  await assert.rejects(signIn("nobody", ["unknown"]), {
+    ...forbidden,
+    message: /^nobody has no policy.*"policy".*do not exist, "unknown"/,
+  });
+  await assert.rejects(signIn("nobody", [], { roles: ["a"] }), /expected in the claim "policy".*the claims "roles"/);
   assert.ok((await users.page(root)).users.every(({ person }) => person?.subject !== "nobody"));
   await assert.rejects(signIn("large", ["readonly"], { groups: ["g".repeat(9000)] }), /at most 8192 bytes/);
-  const many = Array.from({ length: 11 }, (_, at) => `many-${at}`);
-  for (const name of many) await setPolicy(name, get("Allow", { Resource: "*" }));
-  await assert.rejects(signIn("many", many), /more than 10 policies/);
+});
+
+test("People: 100 policies and hundreds of groups all count, and fit into a header", async () => {
+  const many = Array.from({ length: 100 }, (_, at) => `many-${at}`);
+  const groups = Array.from({ length: 900 }, (_, at) => `/organisation/projects/many-${at}`);
+  const allow = (name: string) =>
+    get("Allow", { Resource: arn(`${name}/*`), ...inGroup(`/organisation/projects/${name}`) });
+  await Promise.all(many.map((name) => setPolicy(name, allow(name))));
+  const session = await (await openSession("many", many, { groups }))();
+  assert.ok(many.every((name) => session.may("get", `${name}/a`)));
+  assert.ok(JSON.stringify(session.sessionLimits).length < 2048);
+  await assert.rejects(signIn("many", many, { groups: [...groups, ...groups] }), /the limit is 32768/);
+  await assert.rejects(signIn("many", [...many, "readonly"]), /101 policies, and the limit is 100/);
+});
+
+test("People: an older token gives nothing back, and one from the future does not outrank later ones", async () => {
+  const { use } = await makeKey(await signIn("gil", ["readonly"], { iat: 10 }));
+  await signIn("gil", ["readonly"], { iat: 30 });
+  const older = { issuer: "https://id.example", subject: "gil", claims: { iat: 20 }, policyNames: ["readwrite"] };
+  // The second one reaches the log, because it makes the row last longer.
+  for (const days of [0, 25]) {
+    const grant = await users.signInExternal({ ...older, untilMs: cluster.clock.wallMs() + days * dayMs });
+    assert.deepEqual([grant.may("get", "b/a"), grant.may("add", "b/a")], [true, false]);
+  }
+  await signIn("gil", ["readwrite"], { iat: 1e12 });
+  assert.equal((await use()).may("add", "b/a"), true);
+  await signIn("gil", ["readonly"]);
+  assert.equal((await use()).may("add", "b/a"), false);
+});
+
+test("People: a later token's claims change a session only where a policy decides otherwise", async () => {
+  const forInterns = get("Deny", { Resource: arn("pay/*"), ...inGroup("interns") });
+  await setPolicy("finance", get("Allow", { Resource: "*", ...inGroup("finance") }), forInterns);
+  const session = await openSession("hana", ["finance"], { groups: ["finance", "interns"] });
+  const readsAfter = async (...groups: string[]) => {
+    await signIn("hana", ["finance"], { groups, aud: "account" });
+    const grant = await session();
+    return [grant.may("get", "b/a"), grant.may("get", "pay/a")];
+  };
+  assert.deepEqual(await readsAfter("finance", "interns", "choir"), [true, false]);
+  await makeKey(await session());
+  const ofRelease6 = { policyNames: ["finance"], claims: { groups: "a digest" } };
+  assert.ok((await resume(await session(), ofRelease6)).may("get", "b/a"));
+  assert.deepEqual(await readsAfter("finance"), [true, false]);
+  await assert.rejects(makeKey(await session()), /sign in again/);
+  assert.deepEqual(await readsAfter("choir"), [false, false]);
 });
 
 test("People: a claim gives a home folder, and one that is no plain name widens nothing", async () => {
@@ -136,7 +190,6 @@ test("People: a session makes no key that is stronger than itself", async () => 
   await signIn("eve", ["readwrite"]);
   await assert.rejects(makeKey(await resume(person, { policyNames: ["readonly"] })), /sign in again/);
   await assert.rejects(makeKey(await resume(person, { policyNames: ["readwrite", "deny"] })), /sign in again/);
-  await assert.rejects(makeKey(await resume(person, { policyNames: ["readwrite"], claims: {} })), /sign in again/);
 });
 
 test("People: the operator signs them out, disables and removes them, and nothing returns with the next sign-in", async () => {

@@ -1,6 +1,7 @@
 /** Decides the commands that write and remove the rows of people from an identity provider. */
 
 import type { CommandOf } from "../../commands/command-types.ts";
+import { isOlderToken } from "../../model/people.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { secretFingerprint } from "../../model/secret-fingerprint.ts";
 import type { Outcome, WallMs } from "../../model/types.ts";
@@ -11,10 +12,10 @@ import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 
 /**
  * Creates or updates a person. Its policies are not counted as attached: the provider names them anew at each sign-in,
- * so the operator could not detach them.
+ * so the operator could not detach them. A token that is older than the row's only makes the row last.
  */
 export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">): Outcome {
-  const { clientId, keyId, secretHash, person, policies, endsAt, at } = command;
+  const { clientId, keyId, secretHash, person, policies, issuedAt, authority, endsAt, at } = command;
   const refusal = refuseByClient(readClient(draft, clientId), {});
   if (refusal !== undefined) return refusal;
   const known = readAccessKey(draft, keyId);
@@ -24,12 +25,12 @@ export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">):
       : known.person === undefined || known.clientId !== clientId;
   if (isTaken) return refuse("forbidden", "a key has this person's id");
   const fresh = { keyId, clientId, secretHash, label: undefined, can: "read", folder: "", createdAt: at } as const;
+  const ofToken = { person, policies: policies.length === 0 ? undefined : policies, issuedAt, authority };
   draft.putAccessKey({
     ...(known ?? fresh),
     isUser: true,
     isExternal: true,
-    person,
-    policies: policies.length === 0 ? undefined : policies,
+    ...(known !== undefined && isOlderToken(command, known) ? {} : ofToken),
     endsAt: Math.max(endsAt, known?.endsAt ?? 0),
   });
   return { type: "done" };
