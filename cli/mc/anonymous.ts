@@ -145,12 +145,8 @@ function accessOf(
   exposures: readonly unknown[] | undefined,
 ): Promise<string> {
   const { bucket, key } = target;
-  return withCodecs(target, ({ splitPolicy }) => {
+  return withCodecs(target, ({ cannedNameOf }) => {
     if (text === undefined) return exposures?.length === 0 ? "private" : "custom";
-    const { reads, lists, writes } = splitPolicy(text, bucket, key).canned;
-    const covers = (pattern: string) => pattern.endsWith("*") && key.startsWith(pattern.slice(0, -1));
-    const isRead = reads.some(covers) && lists.some((prefix) => prefix === "" || prefix === key);
-    if (writes.some(covers)) return isRead ? "public" : "upload";
-    return isRead ? "download" : "custom";
+    return cannedNameOf(text, bucket, key);
   });
 }

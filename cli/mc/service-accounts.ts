@@ -73,9 +73,10 @@ async function addAccount(call: Call): Promise<void> {
 
 /** An account without a policy has all the rights of its user, so a file that holds none is an error. */
 async function readPolicy(file: string): Promise<object> {
-  const json = (await s3Codecs()).parseJson(readFileSync(file, "utf8"));
+  const refuse = (reason: string) => new McError(`${file} is not a policy: ${reason}`);
+  const json = (await s3Codecs()).parseStrictJson(readFileSync(file, "utf8"), refuse);
   if (typeof json === "object" && json !== null) return json;
-  throw new McError(`${file} is not a policy in JSON`);
+  throw refuse("it is not a JSON object");
 }
 
 async function showAccount(call: Call): Promise<void> {

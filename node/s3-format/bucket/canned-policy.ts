@@ -1,8 +1,9 @@
 /** Edits the statements that `mc anonymous set` writes for a prefix, and keeps all others of a bucket policy as written. */
 
 import { publicReads, publicWrites, type S3Action } from "../../service/policy/actions.ts";
-import { isPlain, publicPartOf, readBucketPolicy } from "../../service/policy/bucket-policy.ts";
+import { anonymousStatements, isPlain, publicPartOf, readBucketPolicy } from "../../service/policy/bucket-policy.ts";
 import type { PolicyStatement } from "../../service/policy/parse-policy.ts";
+import { Principal } from "../../service/policy/principal.ts";
 import { readStatements } from "./bucket-policy.ts";
 
 /** The patterns of the keys that everyone may read and write, and the prefixes that everyone may list. */
@@ -52,4 +53,23 @@ export function joinPolicy(bucket: string, { canned, rest }: SplitPolicy): strin
   ];
   const Statement = [...rest.Statement, ...readStatements(bucket, canned), ...(Resource.length > 0 ? writing : [])];
   return Statement.length === 0 ? undefined : JSON.stringify({ Version: "2012-10-17", ...rest, Statement });
+}
+
+/** What `mc` calls the access to a prefix. It is `custom` unless the whole policy agrees with the statements in `mc`'s form. */
+export function cannedNameOf(
+  text: string,
+  bucket: string,
+  prefix: string,
+): "download" | "upload" | "public" | "custom" {
+  const { reads, lists, writes } = splitPolicy(text, bucket, prefix).canned;
+  const covers = (pattern: string) => pattern.endsWith("*") && prefix.startsWith(pattern.slice(0, -1));
+  const isRead = reads.some(covers) && lists.some((listed) => listed === "" || listed === prefix);
+  const isWritten = writes.some(covers);
+  const everyone = new Principal({ sets: [anonymousStatements(readBucketPolicy(JSON.parse(text), bucket))] });
+  const may = (action: S3Action) =>
+    everyone.decide({ action, right: "any", name: `${bucket}/${prefix}`, isPrefix: true, factOf: () => "unknown" })
+      .allows !== "none";
+  if (isRead !== may("s3:GetObject")) return "custom";
+  if (isWritten && may("s3:PutObject")) return isRead ? "public" : "upload";
+  return isRead && !objectWrites.some(may) ? "download" : "custom";
 }

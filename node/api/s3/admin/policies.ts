@@ -4,7 +4,7 @@ import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
 import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
 import { malformed, readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
-import { parseStrictJson } from "../../../s3-format/strict-json.ts";
+import { parseStrictJson, withoutByteOrderMark } from "../../../s3-format/strict-json.ts";
 import type { GroupChange } from "../../../service/access/groups.ts";
 import type { Policy } from "../../../service/access/policies.ts";
 import { isoTime } from "../../iso-time.ts";
@@ -33,7 +33,7 @@ export const policyCalls: AdminCalls = {
   "PUT add-canned-policy": adminCall({ query, body: "plain" }, async ({ options, grant, body }, { name }) => {
     const json = parseStrictJson(body, malformed);
     try {
-      await options.service.policies.set(grant, { name, document: body });
+      await options.service.policies.set(grant, { name, document: withoutByteOrderMark(body) });
     } catch (error) {
       // MinIO has a code of its own for a fault in the document. Checking first would refuse one that is already stored.
       if (hasCode(error, "invalid-body")) readEmbeddedPolicy(json);

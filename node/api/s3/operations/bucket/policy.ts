@@ -4,6 +4,7 @@ import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
 import { asPolicyErrors, formatBucketPolicy, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
+import { withoutByteOrderMark } from "../../../../s3-format/strict-json.ts";
 import { policyInEffect } from "../../../../service/folders/bucket-policies.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { connectionStateOf } from "../../../request-context.ts";
@@ -40,7 +41,9 @@ export async function putBucketPolicy(options: S3Options, exchange: S3Exchange):
     );
   const { grant, bucket } = exchange;
   parseBucketPolicy(policy, bucket);
-  const change = asPolicyErrors(() => options.service.publications.policyChange(grant, bucket, policy));
+  const change = asPolicyErrors(() =>
+    options.service.publications.policyChange(grant, bucket, withoutByteOrderMark(policy)),
+  );
   if (change.reads !== null) requireUnblocked(options, exchange, "BlockPublicPolicy");
   await changePublicationIdempotently(options, exchange, change);
   sendEmpty(exchange, 204);
