@@ -18,8 +18,8 @@ export class PatternSet {
   readonly #ends: Int32Array;
   /** The stars that end a pattern. */
   readonly #openEnds: Int32Array;
-  /** For each literal character, the words that contain it and its bits there. Sparse, as there may be thousands. */
-  readonly #literals = new Map<string, Map<number, number>>();
+  /** For each literal code point, pairs of a word that contains it and its bits there. Sparse, as there may be thousands. */
+  readonly #literals = new Map<number, number[]>();
 
   constructor(patterns: readonly string[]) {
     const tokens = patterns.flatMap((pattern) => [...Array.from(pattern.replaceAll(/\*+/g, "*")), undefined]);
@@ -38,8 +38,11 @@ export class PatternSet {
     this.#openEnds = bitsWhere((token, at) => token === "*" && tokens[at + 1] === undefined);
     for (const [at, token] of tokens.entries()) {
       if (token === undefined || token === "*" || token === "?") continue;
-      const words = this.#literals.get(token) ?? new Map<number, number>();
-      this.#literals.set(token, words.set(at >> 5, (words.get(at >> 5) ?? 0) | (1 << at)));
+      const code = token.codePointAt(0) as number;
+      const pairs = this.#literals.get(code) ?? [];
+      if (pairs.at(-2) === at >> 5) pairs.push((pairs.pop() as number) | (1 << at));
+      else pairs.push(at >> 5, 1 << at);
+      this.#literals.set(code, pairs);
     }
   }
 
@@ -67,16 +70,20 @@ export class PatternSet {
 
   #stateAfter(text: string): Int32Array {
     const state = this.#starts.slice();
-    const accepting = new Int32Array(state.length);
-    for (const character of text) {
-      accepting.set(this.#questionMarks);
-      this.#literals.get(character)?.forEach((bits, at) => {
-        accepting[at] = word(accepting, at) | bits;
-      });
+    for (let offset = 0; offset < text.length; ) {
+      const code = text.codePointAt(offset) as number;
+      offset += code > 0xff_ff ? 2 : 1;
+      const pairs = this.#literals.get(code);
+      let pair = 0;
       let carry = 0;
       for (let at = 0; at < state.length; at += 1) {
+        let accepting = word(this.#questionMarks, at);
+        if (pairs !== undefined && pair < pairs.length && pairs[pair] === at) {
+          accepting |= pairs[pair + 1] as number;
+          pair += 2;
+        }
         const stars = word(this.#stars, at);
-        const moved = word(state, at) & word(accepting, at);
+        const moved = word(state, at) & accepting;
         const reached = (moved << 1) | carry | (word(state, at) & stars);
         const skipped = reached & stars; // a star may match nothing
         state[at] = reached | (skipped << 1);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import { PatternSet } from "../../node/base/pattern-set.ts";
+import { Patterns } from "../../node/service/policy/patterns.ts";
 
 const textOf = (characters: readonly string[], maxLength: number) =>
   fc.array(fc.constantFrom(...characters), { maxLength }).map((chosen) => chosen.join(""));
@@ -55,4 +56,14 @@ test("PatternSet: patterns on which a backtracking matcher never finishes are ma
   const set = new PatternSet([`${"*a".repeat(500)}b`, `${"*?".repeat(500)}c`]);
   const run = "a".repeat(1023);
   assert.deepEqual([set.matches(run), set.matches(`${run}b`), set.matches(`${run}c`)], [false, true, true]);
+});
+
+test("PatternSet: the shortcuts of a policy's patterns give the automaton's answers", () => {
+  fc.assert(
+    fc.property(anyPatterns, anyText, (patterns, text) => {
+      const [quick, set] = [new Patterns(patterns), new PatternSet(patterns)];
+      assert.deepEqual([quick.matches(text), quick.coverage(text)], [set.matches(text), set.coverage(text)]);
+    }),
+    runs,
+  );
 });

@@ -18,6 +18,7 @@ import type { ServiceOptions } from "../options.ts";
 import { parsePolicy } from "../policy/parse-policy.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
+import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting } from "../request/propose-once.ts";
@@ -80,7 +81,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       const fields = {
         clientId,
         policy: checkPolicyName(name, readLevel(catalog)),
-        ...storedPolicy(document, readLevel(catalog)),
+        ...storedPolicy(document, readLevel(catalog), existing?.document),
         at: clock.wallMs(),
       };
       if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
@@ -111,8 +112,8 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     checkTemporaryKey(grant: Grant, document: string | undefined): void {
       requireAccountsLevel(catalog, "temporary keys");
       if (document === undefined) return;
-      if (grant.hasFullAccess) parsePolicy(JSON.parse(document), "user");
-      else requireHarmless(document);
+      if (!grant.hasFullAccess) requireHarmless(document);
+      requireCheapWildcards(parsePolicy(JSON.parse(document), "user"));
     },
   };
 }

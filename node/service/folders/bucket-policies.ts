@@ -4,12 +4,15 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { maxBucketPolicies, readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
+import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
+import { isSameDocument } from "../policy/same-document.ts";
+import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };
@@ -30,6 +33,10 @@ export function policyChange(
   const removal = { reads: null, lists: null, policy: null, ...(isExact && { bucketPolicy: null }) };
   if (text === undefined) return removal;
   const policy = readBucketPolicy(JSON.parse(text), bucket);
+  const row = readFolderRow(view, clientId, `${bucket}/`);
+  const replaced = row?.policy ?? row?.publication?.policy;
+  // Set-up jobs send their policies at every deployment.
+  if (replaced === undefined || !isSameDocument(replaced, text)) requireCheapWildcards(policy.statements);
   const change = { ...removal, ...changeOfPolicy(policy, text) };
   if (typeof change.bucketPolicy !== "string") return change;
   if (!isExact)

@@ -25,33 +25,56 @@ export function literalStart(pattern: string): string {
   return at < 0 ? pattern : pattern.slice(0, at);
 }
 
-/** Nearly every pattern is a text or a prefix, and comparing those is far quicker than running the automaton. */
+/** Whether comparing the two ends of a text is not enough: the pattern has a `?`, or stars in two places. */
+export function needsAutomaton(pattern: string): boolean {
+  return /\?|\*[^*]+\*/.test(pattern);
+}
+
+/** The texts before a pattern's first wildcard and after its last. */
+interface Ends {
+  readonly start: string;
+  readonly end: string;
+}
+
+function endsOf(pattern: string): Ends {
+  return { start: literalStart(pattern), end: pattern.split(/[*?]/).at(-1) ?? "" };
+}
+
+/** Nearly every pattern is a text or has one star, and comparing those is far quicker than running the automaton. */
 export class Patterns {
   readonly #texts: readonly string[];
-  readonly #prefixes: readonly string[];
-  readonly #others: PatternSet | undefined;
+  readonly #withOneStar: readonly Ends[];
+  readonly #others: readonly Ends[];
+  readonly #automaton: PatternSet | undefined;
 
   /** `prefixes` are literal, whatever they contain. */
   constructor(patterns: readonly string[], prefixes: readonly string[] = []) {
-    const kinds = Object.groupBy(patterns, (pattern) => {
-      const rest = pattern.slice(literalStart(pattern).length);
-      if (rest === "") return "texts";
-      return /^\*+$/.test(rest) ? "prefixes" : "others";
+    const {
+      texts = [],
+      withOneStar = [],
+      others,
+    } = Object.groupBy(patterns, (pattern) => {
+      if (needsAutomaton(pattern)) return "others";
+      return pattern.includes("*") ? "withOneStar" : "texts";
     });
-    this.#texts = kinds.texts ?? [];
-    this.#prefixes = [...prefixes, ...(kinds.prefixes ?? []).map(literalStart)];
-    this.#others = kinds.others && new PatternSet(kinds.others);
+    this.#texts = texts;
+    this.#withOneStar = [...prefixes.map((start) => ({ start, end: "" })), ...withOneStar.map(endsOf)];
+    this.#others = others?.map(endsOf) ?? [];
+    this.#automaton = others && new PatternSet(others);
   }
 
   matches(text: string): boolean {
-    for (const prefix of this.#prefixes) if (text.startsWith(prefix)) return true;
-    return this.#texts.includes(text) || this.#others?.matches(text) === true;
+    const fits = ({ start, end }: Ends) =>
+      text.length >= start.length + end.length && text.startsWith(start) && text.endsWith(end);
+    if (this.#withOneStar.some(fits) || this.#texts.includes(text)) return true;
+    return this.#others.some(fits) && this.#automaton?.matches(text) === true;
   }
 
   coverage(prefix: string): Coverage {
-    if (this.#prefixes.some((each) => prefix.startsWith(each))) return "all";
-    const isInside = (each: string) => each.startsWith(prefix);
-    const plain = this.#prefixes.some(isInside) || this.#texts.some(isInside) ? "some" : "none";
-    return most(plain, this.#others?.coverage(prefix) ?? "none");
+    if (this.#withOneStar.some(({ start, end }) => end === "" && prefix.startsWith(start))) return "all";
+    const overlaps = ({ start }: Ends) => start.startsWith(prefix) || prefix.startsWith(start);
+    const plain =
+      this.#withOneStar.some(overlaps) || this.#texts.some((text) => text.startsWith(prefix)) ? "some" : "none";
+    return this.#automaton && this.#others.some(overlaps) ? most(plain, this.#automaton.coverage(prefix)) : plain;
   }
 }

@@ -132,3 +132,16 @@ test("A policy for one's own key can neither ask about tags nor keep a node busy
   await assert.rejects(add(deny("s3:*", "*a".repeat(300))), { message: /512 characters together/ });
   await add(deny("s3:*", "bkt/*.tmp"));
 });
+
+test("Policies: costly wildcards are limited in every kind of policy, and a single star is not", async () => {
+  const denying = (count: number, pattern: string) => ({
+    ...deny("s3:DeleteObject", ""),
+    Resource: Array.from({ length: count }, (_, at) => `${arn}bkt/${at}/${pattern}`),
+  });
+  await attach(denying(64, "*/private/*"), denying(300, "*.bak"));
+  const costly = denying(65, "*/private/*");
+  const message = /2048 characters together/;
+  await assert.rejects(attach(costly), { message });
+  await assert.rejects(owner("PUT /bkt?policy", { body: documentOf({ ...costly, Principal: "*" }) }), { message });
+  assert.throws(() => service.policies.checkTemporaryKey(cluster.grant, documentOf(costly)), { message });
+});
