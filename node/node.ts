@@ -535,7 +535,9 @@ async function openApis(
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
   const identity = config.openid && new IdentityProvider(config.openid, { clock, logger });
+  const admission = createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory);
   const reporters = {
+    proxies: admission.untrustedProxies,
     certificate: context.carryOver.certificate,
     audit,
     identity,
@@ -573,7 +575,7 @@ async function openApis(
     onFatal: fatal,
     limits: defaultApiLimits,
     httpMetrics: new HttpMetrics(metrics),
-    admission: createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory),
+    admission,
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
     shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort !== false ? new ShareLinks() : undefined,
     certificate: context.carryOver.certificate,

@@ -23,6 +23,7 @@ import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { RequestQueue } from "./admission/request-queue.ts";
 import type { SessionTokens } from "./admission/session-tokens.ts";
+import { UntrustedProxies } from "./admission/untrusted-proxies.ts";
 import type { IdentityProvider } from "./identity/identity-provider.ts";
 import type { AuditLog } from "./observability/audit-log.ts";
 import type { HttpMetrics } from "./observability/http-metrics.ts";
@@ -97,6 +98,7 @@ export interface AdmissionControl {
   readonly authenticated: EventLoopThrottle;
   /** The queue for requests that need a lot of memory. Some hold it for as long as their client likes. */
   readonly largeRequests: RequestQueue;
+  readonly untrustedProxies: UntrustedProxies;
 }
 
 /** How many authenticated requests resume in one event loop tick and share its work. */
@@ -110,6 +112,7 @@ export function createAdmissionControl(
   return {
     addresses: new FairSharePool(limits.requestsInFlight),
     clients: new FairSharePool(limits.requestsInFlight),
+    untrustedProxies: new UntrustedProxies(clock),
     requestStarts: new EventLoopThrottle(clock),
     transfers: new EventLoopThrottle(clock),
     authenticated: new EventLoopThrottle(clock, authenticatedPerTick),

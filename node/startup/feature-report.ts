@@ -1,4 +1,4 @@
-/** What only this node knows about its certificate, audit log, identity provider and jobs, for its gossiped status. */
+/** What only this node knows about its certificate, audit log, identity provider, proxies and jobs, for its gossiped status. */
 
 import type { Clock } from "../base/clock.ts";
 import { hasCode } from "../base/errors.ts";
@@ -14,6 +14,7 @@ export type FeatureReport = Pick<
   | "certificateFailure"
   | "auditLoss"
   | "providerFailure"
+  | "untrustedProxy"
   | "failingJobs"
   | "erased"
   | "waitingForSpace"
@@ -27,13 +28,14 @@ interface Sources {
   readonly openid: ProviderRules | undefined;
   readonly replication: Pick<Replication, "catalog">;
   readonly clock: Clock;
+  readonly proxies: { readonly latest: NodeStatus["untrustedProxy"] };
   readonly jobs: Jobs;
   readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
 /** Omits what is undefined, because the status is sent every second. */
 export function featureReport(sources: Sources): FeatureReport {
-  const { certificate, audit, identity, jobs, erasureFile } = sources;
+  const { certificate, audit, identity, proxies, jobs, erasureFile } = sources;
   const providerFailure = failureOfRole(sources) ?? identity?.failure;
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
@@ -42,6 +44,7 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(certificate?.failure !== undefined && { certificateFailure: certificate.failure }),
     ...(audit?.loss && { auditLoss: audit.loss }),
     ...(providerFailure && { providerFailure }),
+    ...(proxies.latest && { untrustedProxy: proxies.latest }),
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),

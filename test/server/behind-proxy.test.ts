@@ -109,3 +109,29 @@ test("Proxies: redirects and links use the configured console URL, and no forwar
   assert.equal(await linkFor({ host: "files.test" }), "https://files.test/store/all-files/docs/a");
   assert.equal(await linkFor(forged), `${server.apiUrl}/all-files/docs/a`);
 });
+
+test("Proxies: an untrusted one is a problem once a policy has tested its address", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  await server.client().put("docs/a", "a");
+  const isReportedAfter = async (Condition: object, headers: Record<string, string>) => {
+    const Statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "*", Condition };
+    const put = { method: "PUT", url: "/docs?policy", body: JSON.stringify({ Statement }) };
+    const signed = signRequest({
+      ...put,
+      port: server.ports.s3,
+      nowMs: Date.now(),
+      clientId: root.id,
+      secret: root.secret,
+    });
+    assert.equal((await send(server.s3Url + put.url, { method: "PUT", body: put.body, headers: signed })).status, 204);
+    assert.equal((await send(`${server.s3Url}/docs/a`, { headers })).status, 200);
+    const { text } = await send(`http://127.0.0.1:${server.ports.api}/v1/cluster`, { headers: { authorization } });
+    return text.includes('"code":"proxy-untrusted","severity":"warning"');
+  };
+  const [byAddress, forwarded] = [{ IpAddress: { "aws:SourceIp": "127.0.0.1" } }, { "x-forwarded-for": "192.0.2.1" }];
+
+  assert.equal(await isReportedAfter({ Null: { "aws:Referer": "true" } }, forwarded), false);
+  assert.equal(await isReportedAfter(byAddress, {}), false);
+  assert.equal(await isReportedAfter(byAddress, forwarded), true);
+});

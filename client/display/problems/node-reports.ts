@@ -13,6 +13,8 @@ const en = {
     "certificate-unusable": ({ node, error }: Failure) =>
       `Node ${node} cannot use its certificate files, and would not start again. Cause: ${error}`,
     "sign-on-failing": ({ node, error }: Failure) => `Single sign-on has failed on ${node}. Cause: ${error}`,
+    "proxy-untrusted": ({ node, address }: { readonly node: string; readonly address: string }) =>
+      `Node ${node} gets forwarded requests from ${address}, and policies with aws:SourceIp take that address for the caller's.`,
     "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
     "job-failing": ({ node, jobs }: Jobs) => `Background jobs keep failing on ${node}: ${jobs.join(", ")}.`,
   },
@@ -20,6 +22,8 @@ const en = {
     "renew-certificate": () =>
       "Replace the files with a renewed certificate and its key. The node reloads them by itself.",
     "check-provider": () => "Check the provider and the node's OpenID settings, then sign in through this node again.",
+    "trust-proxy": () =>
+      "If that is your proxy, let it set X-Forwarded-For, add it to the setting trustedProxies, and restart the node.",
     "check-audit-log": () =>
       "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
     "list-jobs": () => "Read their last errors.",
@@ -34,6 +38,8 @@ const pt: typeof en = {
     "certificate-unusable": ({ node, error }) =>
       `O nó ${node} não consegue usar os arquivos do certificado, e não iniciaria de novo. Causa: ${error}`,
     "sign-on-failing": ({ node, error }) => `O login único falhou em ${node}. Causa: ${error}`,
+    "proxy-untrusted": ({ node, address }) =>
+      `O nó ${node} recebe requisições encaminhadas por ${address}, e as políticas com aws:SourceIp tomam esse endereço pelo de quem chama.`,
     "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
     "job-failing": ({ node, jobs }) =>
       `Há tarefas em segundo plano falhando repetidamente em ${node}: ${jobs.join(", ")}.`,
@@ -42,6 +48,8 @@ const pt: typeof en = {
     "renew-certificate": () =>
       "Substitua os arquivos por um certificado renovado e sua chave. O nó os recarrega sozinho.",
     "check-provider": () => "Verifique o provedor e as configurações OpenID do nó, e entre de novo por este nó.",
+    "trust-proxy": () =>
+      "Se esse proxy é seu, faça-o definir X-Forwarded-For, inclua-o na configuração trustedProxies e reinicie o nó.",
     "check-audit-log": () =>
       "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
     "list-jobs": () => "Leia os últimos erros delas.",

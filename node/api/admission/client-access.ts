@@ -22,7 +22,7 @@ const publishedPasswordMessage =
 
 export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
   readonly service: Pick<Service, "isValid" | "recordUse">;
-  readonly admission: Pick<AdmissionControl, "clients" | "authenticated">;
+  readonly admission: Pick<AdmissionControl, "clients" | "authenticated" | "untrustedProxies">;
 }
 
 export class ClientAccess {
@@ -50,7 +50,7 @@ export class ClientAccess {
     if (!acquireSlot(this.#options.admission.clients, grant.share, response))
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
-    describeConnection(grant, response);
+    describeConnection(grant, response, this.#options);
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
@@ -62,7 +62,7 @@ export class ClientAccess {
   /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */
   admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     this.#options.service.recordUse(grant);
-    describeConnection(grant, response);
+    describeConnection(grant, response, this.#options);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
@@ -89,12 +89,13 @@ export class ClientAccess {
 }
 
 /** Express reads the address and the protocol from a proxy's headers only if the proxy is trusted. */
-function describeConnection(grant: Grant, { req: request }: ApiResponse): void {
+function describeConnection(grant: Grant, { req: request }: ApiResponse, { admission }: ClientAccessOptions): void {
   if (!grant.hasDocuments) return;
   const { referer, "user-agent": userAgent } = request.headers;
   const connection = {
     // Few policies ask for these two, and Express works them out anew each time.
     get sourceIp() {
+      admission.untrustedProxies.note(request);
       return request.ip;
     },
     get isSecure() {

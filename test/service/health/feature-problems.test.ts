@@ -39,6 +39,8 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     ],
     [{ providerFailure: { at: nowMs - 59 * minuteMs, message: "secret" } }, "warning sign-on-failing"],
     [{ providerFailure: { at: nowMs - 60 * minuteMs, message: "secret" } }, ""],
+    [{ untrustedProxy: { address: "secret", isLocal: true } }, "warning proxy-untrusted"],
+    [{ untrustedProxy: { address: "secret", isLocal: false } }, "info proxy-untrusted"],
     [{ auditLoss: { at: 0, isFailing: true } }, "warning audit-log-failing"],
     [{ auditLoss: { at: nowMs - 14 * minuteMs, isFailing: false } }, "warning audit-log-failing"],
     [{ auditLoss: { at: nowMs - 15 * minuteMs, isFailing: false } }, ""],

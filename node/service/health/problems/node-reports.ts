@@ -1,4 +1,4 @@
-/** The problems that a running node reports of its own certificate, identity provider, audit log and jobs. */
+/** The problems that a running node reports of its own certificate, identity provider, proxies, audit log and jobs. */
 
 import type { NodeStatus } from "../../../peers/streams/node-status.ts";
 import { type Finding, problemSource } from "./types.ts";
@@ -8,6 +8,7 @@ const codes = [
   "certificate-expiring",
   "certificate-unusable",
   "sign-on-failing",
+  "proxy-untrusted",
   "audit-log-failing",
   "job-failing",
 ] as const;
@@ -41,7 +42,7 @@ function* expiryOf(
 }
 
 function* failuresOf(status: NodeStatus, nowMs: number): Found {
-  const { node, certificateFailure, providerFailure, auditLoss, failingJobs = [] } = status;
+  const { node, certificateFailure, providerFailure, untrustedProxy, auditLoss, failingJobs = [] } = status;
   const warning = { severity: "warning", subject: node, forClients: false } as const;
   if (certificateFailure !== undefined)
     yield {
@@ -56,6 +57,15 @@ function* failuresOf(status: NodeStatus, nowMs: number): Found {
       code: "sign-on-failing",
       values: { node, error: providerFailure.message },
       steps: [step("check-provider")],
+    };
+  if (untrustedProxy !== undefined)
+    yield {
+      ...warning,
+      code: "proxy-untrusted",
+      // Anyone can send a proxy's headers, and a stranger must not be able to fail the operator's checks.
+      severity: untrustedProxy.isLocal ? "warning" : "info",
+      values: { node, address: untrustedProxy.address },
+      steps: [step("trust-proxy")],
     };
   if (auditLoss !== undefined && (auditLoss.isFailing || nowMs - auditLoss.at < auditLossLastsMs))
     yield { ...warning, code: "audit-log-failing", values: { node }, steps: [step("check-audit-log")] };
