@@ -53,6 +53,7 @@ export class Session {
   readonly #unreachableNodes: UnreachableNodes;
   /** Endpoints for which a retry has already been reported. */
   readonly #reportedEndpoints = new Set<string>();
+  readonly #partialPrefixes = new Set<string>();
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
   /** Set if the command may use a server on this machine. */
@@ -222,6 +223,19 @@ export class Session {
     const { slug = "" } = failure;
     const hint = slug === "unauthenticated" ? this.#hintForRefusal() : (this.#hints[slug] ?? failure.hint);
     this.output.failure({ ...failure, hint });
+  }
+
+  /**
+   * Reports, once, that the key may not list every name under the prefix. The command continues with the other names,
+   * and fails if the prefix is a folder. A prefix such as `photos` only warns: a key for `photos/` has all of its folder.
+   */
+  reportPartial(prefix: string, { fails = prefix === "" || prefix.endsWith("/") } = {}): void {
+    if (this.#partialPrefixes.has(prefix)) return;
+    this.#partialPrefixes.add(prefix);
+    const { partialListing, partialListingHint } = this.output.texts;
+    const message = partialListing(prefix || "/");
+    if (fails) this.fail(new CommandError("conflict", message, partialListingHint));
+    else this.output.warning({ warning: "partialListing", prefix }, message);
   }
 
   /** After a failure to reach a node, names the servers on this machine that the command did not try. */

@@ -25,7 +25,7 @@ import type { FileToPut } from "./batch/upload-archive.ts";
 import type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
-import { collect, pagesOf, queryOf } from "./connection/paging.ts";
+import { collect, type PartialListener, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
@@ -510,11 +510,21 @@ export class DepositoClient extends ClusterView {
   }
 
   /** Yields every record in name order. With a delimiter, yields each folder once, as `{ prefix }`. */
-  list(options?: { readonly prefix?: string | undefined } & Abortable): AsyncGenerator<FileRecordJson>;
-  list(options: Omit<PageOptions, "limit"> & Abortable): AsyncGenerator<FileRecordJson | CommonPrefix>;
-  async *list(options: Omit<PageOptions, "limit"> & Abortable = {}): AsyncGenerator<FileRecordJson | CommonPrefix> {
+  list(
+    options?: { readonly prefix?: string | undefined } & PartialListener & Abortable,
+  ): AsyncGenerator<FileRecordJson>;
+  list(
+    options: Omit<PageOptions, "limit"> & PartialListener & Abortable,
+  ): AsyncGenerator<FileRecordJson | CommonPrefix>;
+  async *list({
+    onPartial,
+    ...options
+  }: Omit<PageOptions, "limit"> & PartialListener & Abortable = {}): AsyncGenerator<FileRecordJson | CommonPrefix> {
     const read = (after?: string) => this.page({ ...options, after, limit: 1000 });
-    for await (const page of pagesOf(read, options.after)) yield* sortedEntries(page);
+    for await (const page of pagesOf(read, options.after)) {
+      if (page.isPartial === true) onPartial?.();
+      yield* sortedEntries(page);
+    }
   }
 }
 

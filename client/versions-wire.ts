@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { flag, lockedUntil } from "./wire.ts";
+import { flag, isPartial, lockedUntil } from "./wire.ts";
 
 const time = z.iso
   .datetime()
@@ -80,6 +80,7 @@ export const versionPage = z
       .optional()
       .meta({ description: "In the history of a single file: the deletions and moves that fall within this page" }),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
+    isPartial,
   })
   .meta({ id: "VersionPage" });
 export type VersionPage = z.infer<typeof versionPage>;
@@ -155,6 +156,7 @@ export const pastPage = z
       description: "The history is complete from this time on. If `at` is earlier, files may be missing from the list",
     }),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
+    isPartial,
   })
   .meta({ id: "PastPage" });
 export type PastPage = z.infer<typeof pastPage>;
@@ -211,6 +213,7 @@ export const folderReverted = z
       description:
         "In a dry run: the node's current time. To undo a revert that follows the dry run, revert to just before this time",
     }),
+    isPartial,
   })
   .meta({ id: "FolderReverted" });
 export type FolderReverted = z.infer<typeof folderReverted>;
@@ -237,6 +240,7 @@ export const purged = z
       .string()
       .nullable()
       .meta({ description: "Pass as `after` in the next request; null when the folder is done" }),
+    isPartial,
   })
   .meta({ id: "Purged" });
 export type Purged = z.infer<typeof purged>;

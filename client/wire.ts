@@ -482,13 +482,17 @@ export const recordsQuery = listQuery.extend({
     }),
 });
 
+export const isPartial = z.boolean().optional().meta({
+  description: "True if the caller may not list every name that the request covers, whether or not such files exist",
+});
+
 /** The response to `GET /v1/records`, ordered by the UTF-8 bytes of the names. */
 export const recordPage = z
   .object({
     records: z.array(fileRecord),
     prefixes: z.array(z.string()),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
-    isPartial: z.boolean().optional().meta({ description: "A policy may hide some names under the prefix" }),
+    isPartial,
   })
   .meta({ id: "RecordPage" });
 export type RecordPage = z.infer<typeof recordPage>;
@@ -520,6 +524,7 @@ export const usagePage = z
     next: z.string().nullable().meta({
       description: "Pass as `after` to get the next page, and add up the totals of all pages; null on the last page",
     }),
+    isPartial,
   })
   .meta({ id: "UsagePage" });
 export type UsagePage = z.infer<typeof usagePage>;

@@ -10,9 +10,9 @@ export interface PrefixSummary {
   readonly bytes: number;
 }
 
-/** Yields all files whose names start with `prefix`, in name order, fetching one page at a time. */
+/** Yields all files whose names start with `prefix`, in name order, one page at a time. Reports a partial listing. */
 export function listPrefix(session: Session, prefix: string): AsyncIterable<FileRecordJson> {
-  return session.client().list({ prefix, signal: session.signal });
+  return session.client().list({ prefix, signal: session.signal, onPartial: () => session.reportPartial(prefix) });
 }
 
 /**

@@ -8,7 +8,6 @@ import type { ReportedLinks } from "../download/download-target.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { searchOptionsFor } from "../fs/local-files.ts";
 import { type IsExcluded, requireStat, type TreeFile, walkFolder } from "../fs/walk-folder.ts";
-import { listPrefix } from "../remote/list-prefix.ts";
 import type { Session } from "../session.ts";
 import type { Pair } from "./pairs.ts";
 import type { SyncRoots } from "./sync-roots.ts";
@@ -60,12 +59,14 @@ export async function listRemoteFiles(
   session: Session,
   { prefix }: SyncRoots,
   selection: FileSelection,
-): Promise<RemoteFile[]> {
+): Promise<{ readonly files: RemoteFile[]; readonly isPartial: boolean }> {
   const files: RemoteFile[] = [];
-  for await (const { placement: _, ...record } of listPrefix(session, prefix)) {
+  let isPartial = false;
+  const records = session.client().list({ prefix, signal: session.signal, onPartial: () => (isPartial = true) });
+  for await (const { placement: _, ...record } of records) {
     const relativePath = record.name.slice(prefix.length);
     const isFolderMarker = record.size === 0 && (relativePath === "" || relativePath.endsWith("/"));
     if (!isFolderMarker && !selection.isExcluded(relativePath)) files.push({ ...record, relativePath });
   }
-  return files;
+  return { files, isPartial };
 }

@@ -443,6 +443,8 @@ export const english = {
   noResponse: (tried: string) => `no node responded: ${tried}`,
   localPathNotFound: (path: string) => `${path} does not exist on this machine`,
   noFilesUnder: (prefix: string) => `there are no files under ${prefix}`,
+  partialListing: (prefix: string) => `you may list only a part of ${prefix}, so any other files in it are left out`,
+  partialListingHint: "name a folder that you may list as a whole, or ask the owner for that right",
   noFilesAtAll: "no files have been deposited yet",
   everythingHint: "deposito get . retrieves everything",
   noFilesUnderHint: "deposito ls lists your files",

@@ -441,6 +441,8 @@ export const portuguese: Texts = {
   noResponse: (tried) => `nenhum nó respondeu: ${tried}`,
   localPathNotFound: (path) => `${path} não existe nesta máquina`,
   noFilesUnder: (prefix) => `não há arquivos em ${prefix}`,
+  partialListing: (prefix) => `você só pode listar parte de ${prefix}, então outros arquivos ali ficam de fora`,
+  partialListingHint: "indique uma pasta que você possa listar por inteiro, ou peça esse direito ao dono",
   noFilesAtAll: "nenhum arquivo foi depositado ainda",
   everythingHint: "deposito get . recupera tudo",
   noFilesUnderHint: "deposito ls lista seus arquivos",

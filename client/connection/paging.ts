@@ -31,3 +31,8 @@ export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]>
   for await (const item of items) all.push(item);
   return all;
 }
+
+export interface PartialListener {
+  /** Called before the entries of each page that may omit names, because the key may not list the whole prefix. */
+  readonly onPartial?: (() => void) | undefined;
+}

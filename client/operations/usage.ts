@@ -7,10 +7,11 @@ export interface Usage extends Omit<UsagePage, "next"> {}
 
 /** Reads and sums all pages. A folder may span several pages. */
 export async function sumUsagePages(pages: AsyncIterable<UsagePage>): Promise<Usage> {
-  const sum = { files: 0, bytes: 0, replicaBytes: 0 };
+  const sum: Omit<Usage, "folders"> = { files: 0, bytes: 0, replicaBytes: 0 };
   const folders = new Map<string, FolderUsage>();
   for await (const page of pages) {
     add(sum, page);
+    if (page.isPartial === true) sum.isPartial = true;
     for (const folder of page.folders) {
       const existing = folders.get(folder.prefix);
       if (existing === undefined) folders.set(folder.prefix, { ...folder });

@@ -4,7 +4,7 @@ import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
-import { pagesOf, type Query, queryOf } from "../connection/paging.ts";
+import { type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
 import { folderReverted, pastPage, purged, record, versionPage } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type { FileVersion, FolderReverted, HistoryEvent, PastPage, Purged, VersionPage } from "../versions-wire.ts";
@@ -25,7 +25,9 @@ export interface FolderRevertOptions extends Abortable {
 }
 export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
 
-export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverted, "plannedAt" | "completeSince"> {
+export interface FolderRevertResult
+  extends FolderRevertSums,
+    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial"> {
   /** The names of the files behind each total. Older nodes return no names. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];
@@ -113,11 +115,12 @@ export class Versions {
     deleted = false,
     leftBehind = false,
     ...options
-  }: Abortable & {
-    readonly prefix?: string | undefined;
-    readonly deleted?: boolean | undefined;
-    readonly leftBehind?: boolean | undefined;
-  } = {}): AsyncGenerator<FileVersion> {
+  }: Abortable &
+    PartialListener & {
+      readonly prefix?: string | undefined;
+      readonly deleted?: boolean | undefined;
+      readonly leftBehind?: boolean | undefined;
+    } = {}): AsyncGenerator<FileVersion> {
     return this.#versions("/v1/versions", { prefix, deleted, leftBehind: leftBehind || undefined }, options);
   }
 
@@ -130,8 +133,11 @@ export class Versions {
     readonly isComplete: boolean;
   }> {
     const path = `/v1/versions${queryOf({ prefix, leftBehind: true, limit: 20 })}`;
-    const { versions, next } = await this.#connection.requestJson({ method: "GET", path, signal }, versionPage);
-    return { names: [...new Set(versions.map(({ name }) => name))], isComplete: next === null };
+    const { versions, next, isPartial } = await this.#connection.requestJson(
+      { method: "GET", path, signal },
+      versionPage,
+    );
+    return { names: [...new Set(versions.map(({ name }) => name))], isComplete: next === null && isPartial !== true };
   }
 
   /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */
@@ -161,6 +167,7 @@ export class Versions {
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
+    let isPartial = false;
     const names: Record<(typeof nameLists)[number], string[]> = {
       revertedNames: [],
       deletedNames: [],
@@ -178,9 +185,10 @@ export class Versions {
       for (const list of nameLists) names[list].push(...(part[list] ?? []));
       const { plannedAt, completeSince } = part;
       times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
+      isPartial ||= part.isPartial === true;
       after = part.next;
     }
-    return { ...sums, ...names, ...times };
+    return { ...sums, ...names, ...times, ...(isPartial && { isPartial }) };
   }
 
   /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
@@ -212,12 +220,15 @@ export class Versions {
    * Permanently deletes the histories of all names that start with `prefix`. Current files and locked versions stay.
    */
   async purge({ prefix, upTo, signal }: PurgeOptions & { readonly prefix: string }): Promise<PurgeSums> {
-    const sums = { versions: 0, bytes: 0, locked: 0 };
+    const sums: PurgeSums = { versions: 0, bytes: 0, locked: 0 };
     try {
       const request = { method: "POST", path: "/v1/purges", isChange: true, signal };
       const read = (after?: string) =>
         this.#connection.requestJson({ ...request, json: { prefix, after, upTo } }, purged);
-      for await (const part of pagesOf(read)) addTo(sums, part);
+      for await (const part of pagesOf(read)) {
+        addTo(sums, part);
+        if (part.isPartial === true) sums.isPartial = true;
+      }
     } catch (error) {
       if (!isUnknownRoute(error)) throw error;
       sums.locked = 0; // the fallback for older nodes counts them again
@@ -248,8 +259,15 @@ export class Versions {
     };
   }
 
-  async *#versions(path: string, query: Query, options: Abortable): AsyncGenerator<FileVersion> {
-    for await (const { versions } of this.#pages(path, query, options)) yield* versions;
+  async *#versions(
+    path: string,
+    query: Query,
+    { onPartial, ...options }: Abortable & PartialListener,
+  ): AsyncGenerator<FileVersion> {
+    for await (const { versions, isPartial } of this.#pages(path, query, options)) {
+      if (isPartial === true) onPartial?.();
+      yield* versions;
+    }
   }
 
   #pages(path: string, query: Query, options: Abortable): AsyncGenerator<VersionPage> {

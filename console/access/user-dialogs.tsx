@@ -1,6 +1,7 @@
 /** The Access page's dialogs that add a user, edit a user's rights, and set a new password. */
 
 import { useId, useState } from "preact/hooks";
+import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
@@ -64,6 +65,7 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
       onConfirm={save}
     >
       <RightsFields rows={rows} onChange={setRows} />
+      {narrowedFolders(user.rights, rightsOf(rows)).length > 0 && <p class="caution">{strings.narrowed}</p>}
       {user.policies.length > 0 && (
         <fieldset class="fields field-group">
           <legend>{strings.policies}</legend>

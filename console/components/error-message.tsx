@@ -5,6 +5,7 @@ import { isOverQuota } from "../../client/display/over-quota.ts";
 import { isUnexpected, UploadCutOff } from "../../client/errors.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import { baseUrl } from "../state/base-url.ts";
+import { PartialFolder } from "../state/files/partial-folder.ts";
 import { text } from "../text/text.ts";
 
 interface ErrorMessageProps {
@@ -53,6 +54,7 @@ function describeError(error: unknown): string {
   const { unreachable, digest, overQuota, proxySize, uploadCutOff, unexpected } = text.value.problems;
   if (error instanceof DepositoProblem && isOverQuota(error)) return overQuota;
   if (error instanceof DepositoProblem && isTooLargeForProxy(error)) return proxySize;
+  if (error instanceof PartialFolder) return text.value.files.partial(error.folder);
   if (error instanceof UploadCutOff) return uploadCutOff;
   if (error instanceof NodesUnreachable) return unreachable;
   if (error instanceof DigestMismatch) return digest;

@@ -52,6 +52,7 @@ export function FilesView() {
         <Toolbar folder={folder} />
         <RightsNote />
         <PublicWriteNote folder={folder} />
+        <PartialNote folder={folder} />
         <FileList folder={folder} selected={file} />
       </div>
       {file !== undefined && <FileDetails key={file} name={file} />}
@@ -143,4 +144,9 @@ function LayoutSwitch() {
       <Icon name={other} />
     </Button>
   );
+}
+
+function PartialNote({ folder }: { readonly folder: string }) {
+  const isPartial = listing.value?.folder === folder && listing.value.isPartial;
+  return isPartial ? <p class="dim">{text.value.files.partial(folder)}</p> : null;
 }

@@ -102,6 +102,7 @@ function PastFolder(props: PastFolderProps) {
       {hasGap && <Gap listing={entries} folder={folder} onChange={reload} />}
       {outcome !== undefined && <Report outcome={outcome} folder={folder} />}
       <ErrorMessage error={error} />
+      {entries?.isPartial === true && <p class="dim">{text.value.files.partial(folder)}</p>}
       {isTruncated && <p class="history-note warning">{strings.truncated(maxPastEntries)}</p>}
       {rows === undefined && error === undefined && <p class="loading">{loading}</p>}
       {rows !== undefined && (

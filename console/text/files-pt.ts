@@ -21,6 +21,8 @@ export const filesPt: FilesText = {
     search: "Buscar por nome",
     columns: { name: "Nome", size: "Tamanho", replicas: "Réplicas", changed: "Modificado" },
     empty: "Esta pasta está vazia.",
+    partial: (folder) =>
+      `Você só pode listar parte de ${folder || "todos os arquivos"}. Outros arquivos ficam de fora.`,
     noMatch: (search) => `Nenhum resultado para “${search}”.`,
     more: "Mostrar mais",
     inFolder: (files) => (files === 1 ? "1 arquivo" : `${count(files)} arquivos`),

@@ -41,10 +41,14 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const [opened, setOpened] = useState<string>();
   const [ruleChanges, setRuleChanges] = useState(0);
-  const { data: deleted, error } = useQuery(`${finishedJobs.value} ${ruleChanges}`, async (signal) => {
-    const versions = client.peek()?.versions.list({ prefix: folder, deleted: true, signal });
-    return versions === undefined ? [] : await take(versions, maxTrashFiles);
+  const { data, error } = useQuery(`${finishedJobs.value} ${ruleChanges}`, async (signal) => {
+    let isPartial = false;
+    const onPartial = () => (isPartial = true);
+    const listed = client.peek()?.versions.list({ prefix: folder, deleted: true, signal, onPartial });
+    const versions = listed === undefined ? [] : await take(listed, maxTrashFiles);
+    return { versions, isPartial };
   });
+  const deleted = data?.versions;
   const rows = useMemo(() => trashRows(deleted ?? [], folder, search), [deleted, search]);
   const { trash: strings, files, loading } = text.value;
   const viewed = deleted?.find(({ name }) => name === (opened ?? file));
@@ -66,6 +70,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
       <RetentionNote folder={folder} onChange={() => setRuleChanges(ruleChanges + 1)} />
       <JobReport />
       <ErrorMessage error={error} />
+      {data?.isPartial === true && <p class="dim">{files.partial(folder)}</p>}
       {isTruncated && <p class="history-note warning">{strings.truncated(maxTrashFiles)}</p>}
       {deleted === undefined && error === undefined && <p class="loading">{loading}</p>}
       {deleted !== undefined && rows.length === 0 && (

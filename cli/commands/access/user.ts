@@ -1,7 +1,7 @@
 /** `deposito user add|ls|can|set|remove|password`: manages the people who share a client's files. */
 
 import type { Command } from "commander";
-import { actions, allows } from "../../../client/base/rights.ts";
+import { actions, allows, narrowedFolders } from "../../../client/base/rights.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Right, User } from "../../../client/index.ts";
@@ -149,7 +149,8 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   const client = session.client();
   // Asked first, so that the rights are not read minutes before they are written.
   const chosen = hasPassword ? await readNewPassword(session, options, { mayGenerate: false }) : undefined;
-  const before = folders.length === 0 ? undefined : (await client.user(name, { signal })).rights;
+  const previous = folders.length === 0 ? undefined : await client.user(name, { signal });
+  const before = previous?.rights;
   // A mistyped folder must not look like a success while the intended one stays open.
   const mistyped = revoke.find((folder) => folder !== "" && !before?.some(({ prefix }) => prefix.startsWith(folder)));
   if (mistyped !== undefined) throw new CommandError("conflict", users.nothingToRevoke(name, mistyped), users.listHint);
@@ -164,6 +165,8 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   await printUser(output, user, chosen);
   if (signOut && !user.disabled) output.note(users.signedOut(user.person?.displayName ?? user.name));
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
+  for (const folder of narrowedFolders(previous?.effectiveRights ?? [], user.effectiveRights))
+    output.warning({ warning: "narrowed", folder }, users.narrowed(user.name, folder || "/"));
   await warnOfLeftBehind(session, readablePrefixes(given));
 }
 

@@ -45,7 +45,9 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   const topFolders: string[] = [];
   const folderLine = (folder: string) => `${" ".repeat(indent)}${output.styled("blue", folder)}`;
   let isEmpty = true;
-  for await (const entry of session.client().list({ prefix, delimiter, signal })) {
+  // A bare `ls` asks which folders the key has, and that answer is complete.
+  const onPartial = prefix === "" && recursive !== true ? undefined : () => session.reportPartial(prefix);
+  for await (const entry of session.client().list({ prefix, delimiter, signal, onPartial })) {
     if (output.isStdoutClosed) return;
     isEmpty = false;
     const name = "prefix" in entry ? entry.prefix : entry.name;

@@ -38,7 +38,9 @@ async function purge(session: Session, prefix: string, { leftBehind, force }: Pu
   const folder = prefix || "/";
   // Only the versions that are counted here are deleted, whatever enters the trash during the confirmation.
   const chosen: Pick<FileVersion, "name" | "version">[] = [];
-  for await (const { name, version } of versions.list({ prefix, leftBehind, signal })) chosen.push({ name, version });
+  const onPartial = () => session.reportPartial(prefix);
+  for await (const { name, version } of versions.list({ prefix, leftBehind, signal, onPartial }))
+    chosen.push({ name, version });
   if (force !== true && chosen.length > 0) {
     const effect = texts.purgeCount(folder, chosen.length);
     if (!canPrompt(session)) throw new CommandError("usage", effect, output.texts.needsForceHint);

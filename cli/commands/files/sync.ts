@@ -104,7 +104,10 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
     : downloadDirection(session, roots, selection);
   const links = new ReportedLinks();
   const locals = await listLocalFiles(session, roots, selection, links);
-  const pairs = pairFiles(locals, await listRemoteFiles(session, roots, selection));
+  const { files: remotes, isPartial } = await listRemoteFiles(session, roots, selection);
+  // An upload that deletes nothing sends every local file, whatever else the folder holds.
+  if (isPartial && (!roots.isUpload || options.delete === true)) session.reportPartial(roots.prefix);
+  const pairs = pairFiles(locals, remotes);
   const wanted = pairs.filter((pair) => direction.isSource(pair));
   const extraneous = pairs.filter((pair) => !direction.isSource(pair) && direction.isRemovable(pair));
   if (wanted.length === 0) return refuseEmpty(session, roots, options, extraneous.length);
@@ -118,8 +121,8 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
     options.checksum === true ? "bytes" : direction.requiredWork(pair, precisionMs),
   );
   const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
-  const mayDelete = options.delete === true && extraneous.length > 0 && (await isListedWhole(session, roots));
-  const removed = mayDelete ? deletable(session, extraneous, options) : [];
+  if (options.delete === true && isPartial) session.output.note(session.output.texts.nothingDeleted);
+  const removed = options.delete === true && !isPartial ? deletable(session, extraneous, options) : [];
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
@@ -147,15 +150,6 @@ function refuseEmpty(
       `deposito rm -r ${shellQuote(prefix)} removes the files from the cluster`,
     );
   session.output.note(session.output.texts.noFiles(folder));
-}
-
-/** Fails a download for which a policy may hide names, because their local files would seem to be extraneous. */
-async function isListedWhole(session: Session, { prefix, isUpload }: SyncRoots): Promise<boolean> {
-  if (isUpload || (await session.client().page({ prefix, limit: 1, signal: session.signal })).isPartial !== true)
-    return true;
-  const reason = `a policy hides some names in ${prefix || "/"}, so nothing was deleted`;
-  session.fail(new CommandError("conflict", reason, "sync a folder that you may list as a whole"));
-  return false;
 }
 
 /** The extraneous files to delete: none if they exceed `--max-delete`. */

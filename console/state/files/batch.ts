@@ -11,6 +11,7 @@ import { createFolder } from "./folders.ts";
 import { applyChange, refreshListing } from "./listing.ts";
 import { lockEndMs } from "./lock-end.ts";
 import { isTopFolder, parentOf } from "./names.ts";
+import { PartialFolder } from "./partial-folder.ts";
 import { deselectNames } from "./selection.ts";
 import { deleteBuckets, newTopFolders, remainingBuckets, restoreTrash } from "./top-folders.ts";
 import { type TrashChoice, turnOnTrash } from "./trash-period.ts";
@@ -152,7 +153,9 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       // Only now, because a period that a folder brings along takes precedence.
       if (!stopped.aborted) await turnOnTrash(api, created, task.trash);
     }
-    for await (const { name, target, problem } of executeTask(api, task, expandTargets(selection, api, stopped))) {
+    let partial: PartialFolder | undefined;
+    const targets = expandTargets(selection, api, stopped, (folder) => (partial ??= new PartialFolder(folder)));
+    for await (const { name, target, problem } of executeTask(api, task, targets)) {
       if (problem === undefined) {
         done.push(target);
         doneNames.push(name);
@@ -168,7 +171,9 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     for (const [index, { from, to, reason }] of rules.entries())
       if (reason === "source-has-files" && error === undefined)
         rules[index] = { from, to, ...(await api.rules.move(from, to)) };
-    if (empties && refused.length + locked.length === 0 && !stopped.aborted) emptied = selection.filter(isFolder);
+    error ??= partial;
+    if (empties && refused.length + locked.length === 0 && partial === undefined && !stopped.aborted)
+      emptied = selection.filter(isFolder);
     const emptiedNames = emptied.map(({ name }) => name);
     buckets = await remainingBuckets(api, emptiedNames);
     if (task.type === "remove") buckets = await deleteBuckets(api, buckets);
@@ -235,13 +240,14 @@ async function* expandTargets(
   selection: readonly (Entry | Target)[],
   api: DepositoClient,
   stopped: AbortSignal,
+  onPartial: (folder: string) => void,
 ): AsyncGenerator<Target> {
   for (const item of selection)
     if (!("type" in item) || item.type === "file") {
       if (stopped.aborted) return;
       yield item;
     } else
-      for await (const record of api.list({ prefix: item.name })) {
+      for await (const record of api.list({ prefix: item.name, onPartial: () => onPartial(item.name) })) {
         if (stopped.aborted) return;
         yield { name: record.name, version: record.version, etag: record.etag, lockEndMs: lockEndMs(record) };
       }

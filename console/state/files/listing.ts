@@ -20,6 +20,8 @@ export interface Listing {
   readonly entries: readonly Entry[];
   /** `whole`: complete. `coming`: still loading. `cut`: truncated at `maxShown` entries. */
   readonly extent: "whole" | "coming" | "cut";
+  /** The key may not list every name in the folder. */
+  readonly isPartial: boolean;
 }
 
 const pageSize = 1000;
@@ -92,11 +94,15 @@ async function readInto(
   const found = new Map<string, Entry>();
   let extent: Listing["extent"] = "coming";
   let shown = 0;
+  let isPartial = false;
   const add = (entries: readonly Entry[]) => {
     for (const entry of entries) found.set(entry.name, entry);
   };
   const show = () => {
-    listing.value = withChanges({ ...scope, entries: sortEntries([...found.values()], byName), extent }, changes);
+    listing.value = withChanges(
+      { ...scope, entries: sortEntries([...found.values()], byName), extent, isPartial },
+      changes,
+    );
     shown = found.size;
   };
   /** Folders are displayed first, but may be on the last page. A search for `/` fetches them early. */
@@ -105,7 +111,8 @@ async function readInto(
     show();
   };
   const readPages = async () => {
-    for await (const { entries, isFirst, isLast } of pagesOf(scope, api, signal)) {
+    for await (const { entries, isFirst, isLast, omitsNames } of pagesOf(scope, api, signal)) {
+      isPartial ||= omitsNames;
       add(entries);
       if (isLast) extent = "whole";
       else if (found.size >= maxShown) extent = "cut";
@@ -133,7 +140,7 @@ async function* pagesOf(
     const page = await readPage(api, { prefix, delimiter: "/", after, limit: pageSize, signal }, searchText);
     signal.throwIfAborted();
     after = page.next;
-    yield { entries: entriesOf(page, prefix), isFirst, isLast: after === null };
+    yield { entries: entriesOf(page, prefix), isFirst, isLast: after === null, omitsNames: page.isPartial === true };
   }
 }
 

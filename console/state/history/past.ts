@@ -13,20 +13,23 @@ export interface PastListing {
   readonly folders: readonly string[];
   readonly completeSinceMs: number;
   readonly isTruncated: boolean;
+  /** The key may not list every name in the folder. */
+  readonly isPartial: boolean;
 }
 
 export async function readPast(api: DepositoClient, options: PastOptions): Promise<PastListing> {
   const files: PastFile[] = [];
   const folders: string[] = [];
-  let [completeSinceMs, isTruncated] = [0, false];
+  let [completeSinceMs, isTruncated, isPartial] = [0, false, false];
   for await (const page of api.versions.pastPages(options)) {
     files.push(...page.files);
     folders.push(...page.prefixes);
     completeSinceMs = Date.parse(page.completeSince);
     isTruncated = page.next !== null && files.length + folders.length >= maxPastEntries;
+    isPartial ||= page.isPartial === true;
     if (isTruncated) break;
   }
-  return { files, folders, completeSinceMs, isTruncated };
+  return { files, folders, completeSinceMs, isTruncated, isPartial };
 }
 
 export type Change = Exclude<PastFile["change"], "unchanged">;

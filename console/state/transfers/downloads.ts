@@ -7,6 +7,7 @@ import { computed, effect, signal } from "@preact/signals";
 import type { DepositoClient, Retrieval } from "../../../client/index.ts";
 import { text } from "../../text/text.ts";
 import type { Entry } from "../files/entries.ts";
+import { PartialFolder } from "../files/partial-folder.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
@@ -52,8 +53,12 @@ export async function downloadZip(entries: readonly Entry[], folder: string, siz
   const isWholeFolder = entries.length === 1 && first?.type === "folder";
   const prefix = isWholeFolder ? first.name : folder;
   const name = `${prefix.split("/").at(-2) ?? "files"}.zip`;
+  const signedIn = owner.value;
+  let partial: PartialFolder | undefined;
+  const onPartial = (hiding: string) => (partial ??= new PartialFolder(hiding));
   await fetchAs(zipKey, async (api, signal, onBytes) => {
-    const selection = isWholeFolder ? { prefix } : { names: await collectNames(entries, api), folder };
+    if (isWholeFolder && (await api.page({ prefix, limit: 1, signal })).isPartial === true) onPartial(prefix);
+    const selection = isWholeFolder ? { prefix } : { names: await collectNames(entries, api, onPartial), folder };
     const stream = await api.archive({ ...selection, format: "zip", signal });
     let bytes = 0;
     const counted = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
@@ -64,16 +69,23 @@ export async function downloadZip(entries: readonly Entry[], folder: string, siz
     });
     return { name, size: sizeBytes, stream: stream.pipeThrough(counted) };
   });
+  if (partial !== undefined && owner.value === signedIn && !downloads.value.has(zipKey))
+    downloads.value = new Map(downloads.value).set(zipKey, { error: partial });
 }
 
 /** The key of the archive in `downloads`. No file has an empty name, and only one archive downloads at a time. */
 export const zipKey = "";
 
-async function collectNames(entries: readonly Entry[], api: DepositoClient): Promise<readonly string[]> {
+async function collectNames(
+  entries: readonly Entry[],
+  api: DepositoClient,
+  onPartial: (folder: string) => void,
+): Promise<readonly string[]> {
   const names: string[] = [];
   for (const entry of entries) {
+    const options = { prefix: entry.name, onPartial: () => onPartial(entry.name) };
     if (entry.type === "file") names.push(entry.name);
-    else for (const { name } of await take(api.list({ prefix: entry.name }), maxNames + 1)) names.push(name);
+    else for (const { name } of await take(api.list(options), maxNames + 1)) names.push(name);
     if (names.length > maxNames) throw new RangeError(text.value.selection.tooMany(maxNames));
   }
   return names;

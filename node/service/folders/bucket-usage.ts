@@ -10,6 +10,7 @@ import { areBucketsCounted, type BucketTotals, readBucketTotals } from "../../ca
 import { bucketRanges, parseBucketKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { Grant } from "../request/grant.ts";
+import { listsWhole } from "../request/scan-scope.ts";
 
 export interface BucketUsage extends BucketTotals {
   readonly clientId: ClientId;
@@ -27,7 +28,7 @@ export interface BucketUsageRequest {
 
 /** Undefined if the totals are unknown, or if the key may not list all of the bucket. `bucket` ends with `/`. */
 export function bucketTotalsFor(catalog: CatalogView, grant: Grant, bucket: string): BucketTotals | undefined {
-  if (!areBucketsCounted(catalog) || !grant.may("list", bucket, { isPrefix: true })) return undefined;
+  if (!areBucketsCounted(catalog) || !listsWhole(grant, bucket)) return undefined;
   return readBucketTotals(catalog, grant.clientId, bucket);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Lists a key's unfinished S3 multipart uploads, one page at a time, by target and then by start. A page reads only its
+ * Lists unfinished S3 multipart uploads, one page at a time, by target and then by start. A page reads only its
  * own range of the sorted uploads. Those from before level 6 are not sorted, so it reads the rows of all of them; there
  * are at most 10,000, and no more are added.
  */
@@ -97,7 +97,8 @@ async function unsortedEntries(source: Source, request: UploadListRequest): Prom
   const { grant, after } = request;
   const { clientId } = grant;
   const found: { readonly entry: UploadEntry; readonly startedAt: number }[] = [];
-  for await (const rows of rangePages(source, fileRange(clientId, unsortedUploadsFolder + grant.tag, undefined))) {
+  const tag = grant.covers(unsortedUploadsFolder) ? "" : grant.tag;
+  for await (const rows of rangePages(source, fileRange(clientId, unsortedUploadsFolder + tag, undefined))) {
     await pause(source, request);
     for (const file of rows.map((row) => listedFile(clientId, row))) {
       const target = uploadTargetName(file) || (await request.readTarget(uploadIdIn(file.name)));
@@ -121,6 +122,7 @@ async function unsortedEntries(source: Source, request: UploadListRequest): Prom
 function entryOf(request: UploadListRequest, { name }: FileRecord, target: string): UploadEntry | undefined {
   const { grant, prefix } = request;
   if (!target.startsWith(prefix) || !grant.covers(name) || !grant.covers(target)) return undefined;
+  if (!grant.ownsUpload(name) && !grant.may("others-uploads", target)) return undefined;
   const group = groupOf(target, request);
   return group === undefined ? { target, id: uploadIdIn(name) } : { target: group };
 }

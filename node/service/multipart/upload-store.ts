@@ -205,7 +205,7 @@ function fullNameOf({ bucket, key }: ObjectName): string {
   return prefixOf(bucket) + key;
 }
 
-/** Returns a page of the key's uploads. Targets and prefixes are full file names. */
+/** Returns a page of the uploads that the key may see. Targets and prefixes are full file names. */
 export function pageOfUploads(
   uploads: ClientUploads,
   request: Pick<UploadListRequest, "prefix" | "delimiter" | "after" | "limit">,

@@ -24,6 +24,7 @@ export interface Details {
 
 const excepts: Readonly<Partial<Record<RightName, Action>>> = {
   "lock-uploads": "lock",
+  "others-uploads": "add",
   "remove-restic-locks": "delete",
   "change-unused-blocks": "configure",
 } satisfies Record<Exception, Action>;

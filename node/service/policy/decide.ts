@@ -10,8 +10,8 @@ import type { Action } from "../../catalog/model/rights.ts";
 import type { S3Action } from "./actions.ts";
 import { least, most } from "./patterns.ts";
 
-/** What released keys may do beyond their preset's rights. See `presets.ts`. */
-export type Exception = "lock-uploads" | "remove-restic-locks" | "change-unused-blocks";
+/** What no right on a folder includes, but some presets and policies allow. See `presets.ts`. */
+export type Exception = "lock-uploads" | "remove-restic-locks" | "change-unused-blocks" | "others-uploads";
 
 /** `any` is each of the eight rights. */
 export type RightName = Action | Exception | "any";

@@ -13,7 +13,13 @@ export const presetExceptions: Readonly<Record<Permission, readonly Exception[]>
   write: ["change-unused-blocks"],
 };
 
-const allExceptions: ReadonlySet<RightName> = new Set(Object.values(presetExceptions).flat());
+/** What a policy with `s3:*` allows beyond the eight rights: to list and abort the multipart uploads of other keys. */
+export const policyExceptions: readonly Exception[] = ["others-uploads"];
+
+export const allExceptions: ReadonlySet<RightName> = new Set([
+  ...Object.values(presetExceptions).flat(),
+  ...policyExceptions,
+]);
 
 export function statementOfRights(rights: Rights, source: string, exceptions: readonly RightName[] = []): Statement {
   // An exception holds in all of a key's folders.

@@ -24,7 +24,7 @@ import { anonymousStatements, type BucketPolicy, readBucketPolicy, signedStateme
 import type { Statement } from "./decide.ts";
 import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
-import { presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
+import { allExceptions, policyExceptions, presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
 import { type PersonParts, Principal } from "./principal.ts";
 import { type ProviderRules, withdrawalOf } from "./provider-rules.ts";
 
@@ -48,7 +48,7 @@ export interface Holding {
   readonly sets: readonly (readonly Source[])[] | undefined;
 }
 
-const everything = withMetrics(statementOfRights(allRights, "full access", Object.values(presetExceptions).flat()));
+const everything = withMetrics(statementOfRights(allRights, "full access", [...allExceptions]));
 
 /** Acts for a client whatever its bucket policies say. */
 export const clientPrincipal: Principal = new Principal({ sets: [[everything]] });
@@ -200,7 +200,9 @@ const parsed = new WeakMap<Written, readonly PolicyStatement[]>();
 
 export function statementsOf({ origin: name, written }: Source, variables: Variables): readonly Statement[] {
   const origin = `the policy ${name}`;
-  if (written === builtIn.get("consoleAdmin")) return [withMetrics(statementOfRights(allRights, origin))];
+  if (written === builtIn.get("consoleAdmin"))
+    return [withMetrics(statementOfRights(allRights, origin, policyExceptions))];
+  if (written === builtIn.get("readwrite")) return [statementOfRights(written.rights ?? [], origin, policyExceptions)];
   if (written.document === undefined) return [statementOfRights(written.rights ?? [], origin)];
   if (written.isExact !== true) return [statementOfRights(written.rights ?? [], `the translated rights of ${origin}`)];
   const statements = parsed.get(written) ?? parsePolicy(JSON.parse(written.document), "user");

@@ -24,7 +24,7 @@ import {
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
-import { type ScanScope, scanScope } from "../request/scan-scope.ts";
+import { listsWhole, type ScanScope, scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 
@@ -113,9 +113,7 @@ async function* entriesOf(
   const { grant, prefix, after } = request;
   const { clientId } = grant;
   const scope: ScanScope | undefined =
-    request.withHidden === true && grant.may("list", prefix)
-      ? { prefix, catalog, isWhole: true }
-      : scanScope(catalog, grant, prefix);
+    request.withHidden === true && grant.may("list", prefix) ? { prefix, catalog } : scanScope(catalog, grant, prefix);
   if (scope === undefined) return;
   const read: CatalogReader["range"] = async (bounds) => {
     const rows = await scope.catalog.range(bounds);
@@ -129,7 +127,8 @@ async function* entriesOf(
   // If the previous page ended with a group, skip the rest of it. Otherwise only its files tell whether any are left.
   let { from } = startGroup === after ? laterGroups : files;
   const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
-  const hasFolderRows = request.delimiter === "/" && scope.isWhole && !isHidden(prefix) && areBucketsCounted(catalog);
+  const hasFolderRows =
+    request.delimiter === "/" && listsWhole(grant, prefix) && !isHidden(prefix) && areBucketsCounted(catalog);
   for (const whole of hasFolderRows ? subfolderRuns(catalog, clientId, folder, minFoldersPerRun) : []) {
     const before = Buffer.compare(whole.before, files.before) < 0 ? whole.before : files.before;
     const run = rangeFrom({ from: whole.from, before }, laterGroups.from);

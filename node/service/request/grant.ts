@@ -114,6 +114,7 @@ export class Grant {
   describeRequest: (() => EventRequest) | undefined;
   readonly #identity: Identity;
   #session: SessionClaims | undefined;
+  #includesOthersUploads = false;
 
   private constructor(identity: Identity, provenBy: SecretFingerprint | undefined, anonymous?: PublicAccess) {
     const { client, key, principal, catalog, nowMs } = identity;
@@ -281,7 +282,21 @@ export class Grant {
   may(right: Action | Exception, name: string, details?: Details): boolean {
     if (!isHidden(name)) return this.access.reach(right, name, details) === "all";
     if (right === "bucket" || right === "configure") return false;
-    return this.mayAnywhere("add") && (this.tag === "" || hasUploadTag(name, this.tag));
+    return this.mayAnywhere("add") && (this.#includesOthersUploads || this.ownsUpload(name));
+  }
+
+  /** Whether the key started the upload that a hidden name belongs to. A key with full access owns them all. */
+  ownsUpload(name: string): boolean {
+    return this.tag === "" || hasUploadTag(name, this.tag);
+  }
+
+  /**
+   * Opens the hidden files of other keys' uploads to this request, if a policy allows its action on `target`. The caller
+   * must check each upload's target, which not every hidden name contains. Anonymous callers never reach a key's upload.
+   */
+  includeOthersUploads(target: string, details?: Details): void {
+    const reach = this.anonymous === undefined ? this.access.reach("others-uploads", target, details) : "none";
+    this.#includesOthersUploads = details?.isPrefix === true ? reach !== "none" : reach === "all";
   }
 
   mayAnywhere(right: Action | Exception, details?: Details): boolean {

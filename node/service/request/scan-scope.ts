@@ -1,5 +1,6 @@
-/** Limits a scan of a client's files or versions to the names that a grant may list. */
+/** Limits a scan of a client's files or versions to the names that a grant may list, and says if those are all. */
 
+import { DepositoError } from "../../base/errors.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
@@ -14,8 +15,36 @@ import { lackOf } from "./missing-right.ts";
 export interface ScanScope {
   readonly prefix: string;
   readonly catalog: CatalogReader;
-  /** Whether the scope has every name under the prefix that was asked for. */
-  readonly isWhole: boolean;
+}
+
+/** Whether a listing has every name under the prefix. Rights alone decide, so this reveals nothing about hidden files. */
+export function listsWhole(grant: Grant, prefix: string): boolean {
+  return !isListable(prefix) || grant.may("list", prefix, { isPrefix: true });
+}
+
+/**
+ * For a listing across buckets that cannot be marked as partial. It may be narrowed to the key's folders, but must have
+ * all of each, because a mirror deletes its copies of whatever is missing.
+ * @throws {DepositoError} `forbidden`, with the bucket or folder that a policy hides
+ */
+export function requireWholeFolders({ access, hasDocuments }: Grant, right: "list" | "add", prefix: string): void {
+  if (!hasDocuments || !isListable(prefix)) return;
+  for (const folder of within(prefix, access.prefixes(right))) {
+    const { allows, statement } = access.decide(right, folder, { isPrefix: true });
+    if (allows === "all") continue;
+    const deny = statement?.effect === "Deny" ? statement : undefined;
+    const [hidden = folder] = within(folder, deny?.prefixes(access.actionsFor(right)[0], right) ?? []);
+    const reason = deny === undefined ? "no policy allows all of them to this request" : `${deny.source} denies them`;
+    throw new DepositoError(
+      "forbidden",
+      `this listing would omit names in ${hidden || "some buckets"}: ${reason}. Meet or change the policy, or list each bucket by itself`,
+    );
+  }
+}
+
+/** The parts of `folders` that lie under `prefix`. */
+function within(prefix: string, folders: readonly string[]): readonly string[] {
+  return folders.some((each) => prefix.startsWith(each)) ? [prefix] : folders.filter((each) => each.startsWith(prefix));
 }
 
 /**
@@ -28,10 +57,10 @@ export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string):
   const prefixes = grant.narrowPrefix(prefix);
   if (prefixes.length === 0) throw lackOf(grant, "list", prefix, { isPrefix: true });
   const scope = scopeOf(catalog, grant, prefix, prefixes);
-  if (!grant.hasDocuments || prefixes.every((each) => grant.may("list", each, { isPrefix: true }))) return scope;
+  if (!grant.hasDocuments || prefixes.every((each) => listsWhole(grant, each))) return scope;
   const isShown = ({ key }: Row) => grant.may("list", nameOfKey(key), { isPrefix: false });
   const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, bounds);
-  return { ...scope, catalog: { get: (key) => catalog.get(key), range }, isWhole: false };
+  return { ...scope, catalog: { get: (key) => catalog.get(key), range } };
 }
 
 function nameOfKey(key: Uint8Array): string {
@@ -61,7 +90,7 @@ async function readShown(
 
 function scopeOf(catalog: CatalogReader, grant: Grant, prefix: string, prefixes: readonly string[]): ScanScope {
   const [first = prefix] = prefixes;
-  if (prefixes.length === 1) return { prefix: first, catalog, isWhole: first === prefix };
+  if (prefixes.length === 1) return { prefix: first, catalog };
   const { clientId } = grant;
   const ranges = prefixes
     .flatMap((folder) => [
@@ -73,7 +102,6 @@ function scopeOf(catalog: CatalogReader, grant: Grant, prefix: string, prefixes:
   return {
     prefix,
     catalog: { get: (key) => catalog.get(key), range: (bounds) => readWithin(catalog, ranges, bounds) },
-    isWhole: false,
   };
 }
 

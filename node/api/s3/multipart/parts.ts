@@ -13,6 +13,7 @@ import {
   fullObjectChecksum,
 } from "../../../s3-format/object/checksums.ts";
 import type { XmlFields } from "../../../s3-format/xml/writer.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
 import {
   type ClientUploads,
   listParts,
@@ -152,6 +153,7 @@ const maxPartsPerPage = 1000;
 export async function getParts(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query, bucket, key, grant } = exchange;
   const id = query.get("uploadId") ?? "";
+  grant.includeOthersUploads(prefixOf(bucket) + key);
   const uploads = clientUploads(options, exchange);
   const upload = await requireUpload(uploads, exchange, id);
   const { checksum, replicas } = upload;

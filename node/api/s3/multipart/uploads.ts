@@ -11,7 +11,7 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import { checksumType, parseAlgorithm } from "../../../s3-format/object/checksums.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import type { XmlFields } from "../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
+import { allFilesBucket, prefixOf } from "../../../service/folders/object-names.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import {
   abortAndRemove,
@@ -23,6 +23,7 @@ import {
   writeUpload,
 } from "../../../service/multipart/upload-store.ts";
 import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
+import { requireWholeFolders } from "../../../service/request/scan-scope.ts";
 import { admitAction } from "../auth/admit-action.ts";
 import { declaredType } from "../body/declared-checksum.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -112,6 +113,7 @@ function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload
 }
 
 export async function abortUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
+  exchange.grant.includeOthersUploads(prefixOf(exchange.bucket) + exchange.key);
   await abortAndRemove(clientUploads(options, exchange), exchange, exchange.query.get("uploadId") ?? "");
   sendEmpty(exchange, 204);
 }
@@ -130,6 +132,8 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const uploads = clientUploads(options, exchange);
   const folder = prefixOf(bucket);
   const resolved = resolvePrefix(options, exchange, prefix);
+  if (bucket === allFilesBucket) requireWholeFolders(exchange.grant, "add", resolved);
+  exchange.grant.includeOthersUploads(folder, { isPrefix: true });
   const slashes = prefix.slice(0, prefix.length - resolved.length);
   const keyOf = ({ target }: UploadEntry) => encode(slashes + target.slice(folder.length));
   const afterKey = keyMarker.startsWith(slashes) ? keyMarker.slice(slashes.length) : keyMarker;

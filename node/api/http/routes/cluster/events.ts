@@ -28,6 +28,7 @@ import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import type { EventStreams } from "../../../transfer/event-streams.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
+import { setPartialHeader } from "../../json/partial-mark.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
@@ -49,7 +50,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
       responses: {
         200: {
           description:
-            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated",
+            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated. The header `Deposito-Partial: true` says that the caller may not list every name under `changes`",
           content: {
             "text/event-stream": {
               schema: z.union([
@@ -73,6 +74,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
       if (prefix !== undefined && grant === undefined)
         throw new DepositoError("forbidden", "the admin token may not list files: use a key, or leave out `changes`");
       const changes = prefix === undefined ? undefined : grant && service.fileChanges(grant, prefix);
+      if (prefix !== undefined && grant !== undefined) setPartialHeader(exchange.response, grant, prefix);
       // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
       const isAuthorized = () => grant === undefined || service.isValid(grant);
       // An operator can always watch the cluster.

@@ -33,6 +33,7 @@ import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { partialMark } from "../../json/partial-mark.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
@@ -59,7 +60,11 @@ function listRoute({ service }: ApiOptions): Route {
     async handle(exchange, grant) {
       const { after, limit } = readQuery(exchange, bucketsQuery);
       const { buckets, next } = await listBucketPage(service, grant, { prefix: "", after, limit });
-      const json: BucketPage = { buckets: buckets.map((each) => bucketJson(service, grant, each)), next: next ?? null };
+      const json: BucketPage = {
+        buckets: buckets.map((each) => bucketJson(service, grant, each)),
+        next: next ?? null,
+        ...partialMark(grant.ofBucketNames(), ""),
+      };
       sendCompressedJson(exchange, json);
     },
   };

@@ -33,6 +33,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { partialMark } from "../../json/partial-mark.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { serializeRecordList } from "../../json/record-list.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
@@ -218,11 +219,10 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
       const listRequest: ListRequest | SearchRequest =
         texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
       const page = await service.list(listRequest);
-      const isPartial = grant.hasDocuments && !grant.may("list", prefix, { isPrefix: true });
       const rest: Omit<RecordPage, "records"> = {
         prefixes: [...page.prefixes],
         next: page.next ?? null,
-        ...(isPartial && { isPartial }),
+        ...partialMark(grant, prefix),
       };
       const source = { healthView: service.healthView(), clusterKeys: service.clusterKeys };
       const body = serializeRecordList(page.records, source, rest, (name) => grant.may("get", name));

@@ -11,6 +11,7 @@ import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../../ba
 import { TarWriter } from "../../batch/archive-writer.ts";
 import { parseOrRefuse } from "../../batch/item-refusals.ts";
 import { ZipWriter } from "../../batch/zip-writer.ts";
+import { setPartialHeader } from "../../json/partial-mark.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
@@ -50,6 +51,7 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
       async handle(exchange, grant) {
         const { prefix, format } = readQuery(exchange, retrieveArchiveQuery);
         requireThroughout(grant, ["list", "get"], prefix);
+        setPartialHeader(exchange.response, grant, prefix);
         await reserveMemory(exchange, grant);
         const folder = prefix.replace(/(?<!\/)\/+$/, "");
         // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.
@@ -125,7 +127,7 @@ const bytes = { schema: { type: "string", format: "binary" } } as const;
 const archiveResponses: RouteDoc["responses"] = {
   200: {
     description:
-      "The archive, including names, modification times and permissions. If reading a file fails midway, the connection is aborted",
+      "The archive, including names, modification times and permissions. If reading a file fails midway, the connection is aborted. The header `Deposito-Partial: true` says that the caller may not list every name under the prefix",
     content: { [mediaTypes.tar]: bytes, [mediaTypes.zip]: bytes },
   },
 };

@@ -7,6 +7,7 @@ import { RequestQueue } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson } from "../../../response.ts";
+import { partialMark } from "../../json/partial-mark.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
@@ -36,6 +37,7 @@ export function usageRoute({ service }: ApiOptions): Route {
         ...sums,
         folders: folders.map((folder) => ({ ...folder, modifiedAt: isoTime(folder.modifiedAt) })),
         next: next ?? null,
+        ...partialMark(grant, prefix),
       };
       sendCompressedJson(exchange, json);
     },

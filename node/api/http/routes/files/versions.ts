@@ -50,6 +50,7 @@ import { requestContextOf } from "../../../request-context.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
+import { partialMark } from "../../json/partial-mark.ts";
 import { lockJson, recordJson } from "../../json/record-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import {
@@ -101,7 +102,7 @@ function listRoute({ service }: ApiOptions): Route {
         after: parseCursor(after),
         limit,
       };
-      sendCompressedJson(exchange, await pageOf(service, exchange, request));
+      sendCompressedJson(exchange, { ...(await pageOf(service, exchange, request)), ...partialMark(grant, prefix) });
     },
   };
 }
@@ -210,6 +211,7 @@ function pastRoute({ service }: ApiOptions): Route {
         prefixes: [...prefixes],
         completeSince: isoTime(completeSince),
         next: next ?? null,
+        ...partialMark(grant, prefix),
       } satisfies PastPage);
     },
   };
@@ -268,7 +270,8 @@ function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
         isDryRun,
         onRemoteRead: delayForRemote(exchange.response),
       });
-      const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
+      const mark = isExact === true ? {} : partialMark(grant, folder);
+      const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned, ...mark }));
       await sendJsonWithKeepAlive(exchange, result);
     },
   };
@@ -311,7 +314,9 @@ function purgeRoute({ service, config }: ApiOptions): Route {
         upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
-      const result = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
+      const result = work.then(
+        ({ next, ...counts }): Purged => ({ ...counts, next: next ?? null, ...partialMark(grant, prefix) }),
+      );
       await sendJsonWithKeepAlive(exchange, result);
     },
   };

@@ -6,7 +6,8 @@ import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
 import { markerIdOf, versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
+import { allFilesBucket, prefixOf } from "../../../../service/folders/object-names.ts";
+import { requireWholeFolders } from "../../../../service/request/scan-scope.ts";
 import { versionRefOf } from "../../../../service/versions/list-versions.ts";
 import type { S3ListItem, S3VersionsCursor } from "../../../../service/versions/s3-list.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
@@ -24,6 +25,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
   const params = parseListParams(query);
   const { prefix, delimiter, maxKeys, escaping, withMetadata, encode } = params;
   const bucketPrefix = prefixOf(bucket);
+  if (bucket === allFilesBucket) requireWholeFolders(grant, "list", prefix);
   const keyMarker = query.get("key-marker") ?? "";
   const idMarker = query.get("version-id-marker") ?? "";
   const name = bucketPrefix + keyMarker;

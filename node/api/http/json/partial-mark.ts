@@ -1,0 +1,14 @@
+/** Marks an answer about a prefix under which the caller may not list every name. */
+
+import type { ServerResponse } from "node:http";
+import type { Grant } from "../../../service/request/grant.ts";
+import { listsWhole } from "../../../service/request/scan-scope.ts";
+
+export function partialMark(grant: Grant, prefix: string): { readonly isPartial?: true } {
+  return listsWhole(grant, prefix) ? {} : { isPartial: true };
+}
+
+/** For an answer that is not JSON. */
+export function setPartialHeader(response: ServerResponse, grant: Grant, prefix: string): void {
+  if (!listsWhole(grant, prefix)) response.setHeader("Deposito-Partial", "true");
+}
