@@ -64,7 +64,7 @@ export function checkPair({ cert, key }: CertificatePair, files: CertificateFile
 const certificateBlocks = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*-----END [^-]*-----/g;
 
 /** Returns the certificates in file order. The first must be the server's own (leaf) certificate. */
-function parseCertificates(pem: string, path: string): readonly [X509Certificate, ...X509Certificate[]] {
+export function parseCertificates(pem: string, path: string): readonly [X509Certificate, ...X509Certificate[]] {
   let certificates: readonly X509Certificate[];
   try {
     certificates = (pem.match(certificateBlocks) ?? []).map((block) => new X509Certificate(block));

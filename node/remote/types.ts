@@ -1,6 +1,7 @@
 /** The `RemoteStore` interface, which the S3 client and the tests' in-memory store implement, and its limits. */
 
 import type { Clock, Random } from "../base/clock.ts";
+import type { ProxyVariables } from "../base/outbound/proxy.ts";
 
 export interface ByteSpan {
   readonly offset: number;
@@ -26,9 +27,6 @@ export interface RemoteAddress {
   /** PEM certificates that replace the system's trusted authorities for this remote. */
   readonly caCertificate?: string | undefined;
 }
-
-/** `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, in upper or lower case. */
-export type ProxyVariables = Readonly<Record<string, string | undefined>>;
 
 export interface RemoteStoreSettings extends RemoteAddress {
   readonly credentials: RemoteCredentials;

@@ -1,5 +1,6 @@
 /** Runs the node of an open server directory: gives it its root key, buckets and webhooks, and announces it. */
 
+import { trustAuthorities } from "../base/outbound/authorities.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { rulesOf } from "../catalog/folders/read-folders.ts";
 import type { FileName } from "../catalog/model/names.ts";
@@ -46,6 +47,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
     options.logger.warn(warning);
   for (const problem of settings.webhookProblems) options.logger.error(`a target gets no events: ${problem}`);
+  trustAuthorities(settings.authorities);
   const start = new ServerStart(server, { ...options, print, onReady });
   const checks = nodeChecks(server, options.environment.clock.wallMs());
   const { minioImport } = directory.manifest;

@@ -7,21 +7,18 @@ import type { JWTPayload } from "jose";
 import type * as OpenidClient from "openid-client";
 import type { Clock } from "../../base/clock.ts";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Documents, ProviderDocuments, type ProviderFailure } from "./provider-documents.ts";
-import { createProviderFetch, type ProviderFetch, providerUnusable } from "./provider-fetch.ts";
+import { createProviderFetch, type ProviderFetch, type ProviderOptions, providerUnusable } from "./provider-fetch.ts";
+import { ProviderScopes, type ScopeSettings } from "./provider-scopes.ts";
 
 /** The configuration's `openid`. */
-export interface OpenidSettings {
+export interface OpenidSettings extends ScopeSettings {
   readonly configUrl: string;
   readonly clientId: string;
   readonly clientSecret?: string | undefined;
   readonly displayName?: string | undefined;
   readonly redirectUri?: string | undefined;
-  readonly scopes?: readonly string[] | undefined;
-  readonly claimName?: string | undefined;
   readonly claimUserinfo?: boolean | undefined;
-  readonly rolePolicy?: readonly string[] | undefined;
 }
 
 /** Whom the provider vouches for. */
@@ -39,11 +36,23 @@ export interface LoginChecks {
   readonly nonce: string;
 }
 
+interface Login {
+  readonly url: string;
+  readonly checks: LoginChecks;
+}
+
+/** What the library attaches to its error about a claim of an ID token. */
+interface ClaimFailure {
+  readonly claim?: string;
+  readonly claims?: JWTPayload;
+}
+
 /** Only signatures with a private key: with HMAC, anybody who knows the public key or the client secret could sign. */
 const algorithms = ["RS", "PS", "ES"].flatMap((family) => [256, 384, 512].map((bits) => `${family}${bits}`));
 algorithms.push("EdDSA", "Ed25519");
 const clockToleranceSeconds = 30;
-const maxTokenLength = 20_000;
+/** Enough for hundreds of groups. */
+const maxTokenLength = 64 * 1024;
 
 /** Its methods throw `unauthenticated` for what they refuse, and `provider-unusable`. */
 export class IdentityProvider {
@@ -52,13 +61,15 @@ export class IdentityProvider {
   readonly #clock: Clock;
   readonly #fetch: ProviderFetch;
   readonly #documents: ProviderDocuments;
+  readonly #scopes: ProviderScopes;
   #redeemFailure: ProviderFailure | undefined;
 
-  constructor(settings: OpenidSettings, options: { readonly clock: Clock; readonly logger: Logger }) {
+  constructor(settings: OpenidSettings, options: ProviderOptions) {
     this.settings = settings;
     this.displayName = settings.displayName ?? "OpenID";
     this.#clock = options.clock;
-    this.#fetch = createProviderFetch(settings.configUrl, options.clock);
+    this.#fetch = createProviderFetch(settings.configUrl, options);
+    this.#scopes = new ProviderScopes(settings, this.#fetch);
     this.#documents = new ProviderDocuments(settings.configUrl, this.#fetch, options);
   }
 
@@ -73,7 +84,7 @@ export class IdentityProvider {
     const { clientId, claimName = "policy", claimUserinfo, rolePolicy } = this.settings;
     const { sub: subject, aud, azp, events } = payload;
     // Keycloak's access tokens name the client only in `azp`.
-    if (![aud, azp].flat().includes(clientId)) throw refusal("the token", `its audience is not ${clientId}`);
+    if (![aud, azp].flat().includes(clientId)) throw refusal("the token", wrongAudience(payload, clientId));
     if (typeof subject !== "string" || subject === "") throw refusal("the token", "it has no subject");
     if (events !== undefined) throw refusal("the token", "it reports an event, such as a sign-out");
     const more = claimUserinfo === true ? await this.#userinfo(accessToken, subject) : {};
@@ -84,13 +95,16 @@ export class IdentityProvider {
   }
 
   /** Returns the provider's page for the browser, and what `finishLogin` needs. */
-  async beginLogin(redirectUri: string): Promise<{ readonly url: string; readonly checks: LoginChecks }> {
-    const { client, configuration, metadata } = await this.#client();
+  async beginLogin(redirectUri: string): Promise<Login> {
+    const { metadata } = await this.#documents.current();
     if (metadata.authorization_endpoint === undefined)
       throw providerUnusable("it has no sign-in page, and only issues tokens for programs");
-    const { scopes, claimName = "policy" } = this.settings;
-    const usual = ["profile", "email", ...(metadata.scopes_supported?.includes(claimName) ? [claimName] : [])];
-    const wanted = scopes ?? usual.filter((scope) => metadata.scopes_supported?.includes(scope) ?? true);
+    const scopes = await this.#scopes.choose(metadata, async (tried) => (await this.#newLogin(redirectUri, tried)).url);
+    return this.#newLogin(redirectUri, scopes);
+  }
+
+  async #newLogin(redirectUri: string, scopes: readonly string[]): Promise<Login> {
+    const { client, configuration, metadata } = await this.#client();
     const checks = {
       verifier: client.randomPKCECodeVerifier(),
       state: client.randomState(),
@@ -98,7 +112,7 @@ export class IdentityProvider {
     };
     const parameters = {
       redirect_uri: redirectUri,
-      scope: [...new Set(["openid", ...wanted])].join(" "),
+      scope: [...new Set(["openid", ...scopes])].join(" "),
       code_challenge: await client.calculatePKCECodeChallenge(checks.verifier),
       code_challenge_method: "S256",
       state: checks.state,
@@ -113,12 +127,19 @@ export class IdentityProvider {
 
   /** `callbackUrl` is the `redirectUri` of `beginLogin`, with the query that the browser brought back. */
   async finishLogin(callbackUrl: string | URL, { verifier, state, nonce }: LoginChecks): Promise<Identity> {
-    const { client, configuration } = await this.#client();
+    const { client, configuration, metadata } = await this.#client();
+    const named = new URL(callbackUrl).searchParams.get("iss");
+    if (named) requireIssuer("the sign-in", named, metadata.issuer);
     configuration[client.customFetch] = (url, request) => this.#redeemCode(url, request);
     const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce };
     const tokens = await client
       .authorizationCodeGrant(configuration, new URL(callbackUrl), checks)
-      .catch(refuse("the sign-in"));
+      .catch((error: Error) => {
+        const { claim, claims = {} } = ((error.cause as Error | undefined)?.cause ?? {}) as ClaimFailure;
+        if (claim === "iss") requireIssuer("the sign-in", claims.iss, metadata.issuer);
+        if (claim === "aud") throw refusal("the sign-in", wrongAudience(claims, this.settings.clientId));
+        return refuse("the sign-in")(error);
+      });
     // The library leaves the signature unchecked, because it trusts the connection.
     return this.verify(tokens.id_token ?? "", tokens.access_token);
   }
@@ -143,13 +164,15 @@ export class IdentityProvider {
 
   async #verifySignedClaims(token: string): Promise<{ readonly payload: JWTPayload; readonly issuer: string }> {
     if (token.length > maxTokenLength) throw new Error(`it is longer than ${maxTokenLength} characters`);
-    const { createLocalJWKSet, decodeProtectedHeader, jwtVerify } = await import("jose");
+    const { createLocalJWKSet, decodeJwt, decodeProtectedHeader, jwtVerify } = await import("jose");
     const { alg = "", kid } = decodeProtectedHeader(token);
     if (!algorithms.includes(alg)) throw new Error("it must be signed with an RSA, ECDSA or EdDSA key");
     const hasKey = ({ keys }: Documents) => keys.keys.some((key) => kid === undefined || key.kid === kid);
     const cached = await this.#documents.current();
     const { keys, metadata } = hasKey(cached) ? cached : await this.#documents.latest();
     const { issuer } = metadata;
+    // Before the signature, because another issuer also has other keys, and an unknown key explains nothing.
+    requireIssuer("the token", decodeJwt(token).iss, issuer);
     const { payload } = await jwtVerify(token, createLocalJWKSet(keys), {
       algorithms,
       issuer,
@@ -208,6 +231,25 @@ function isExpiry(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ERR_JWT_EXPIRED";
 }
 
+function requireIssuer(what: string, named: unknown, expected: string): void {
+  if (named === expected) return;
+  const reason = `its issuer ("iss") is ${quote(named)}, but the provider's discovery document names ${quote(expected)}`;
+  throw refusal(what, `${reason}. If both are one provider, give it a fixed public address`);
+}
+
+function wrongAudience({ aud, azp }: JWTPayload, clientId: string): string {
+  return `its audience is not ${clientId}: "aud" is ${quote(aud)}, and "azp" is ${quote(azp)}`;
+}
+
+/** Makes a claim safe for logs and terminals. */
+function quote(claim: unknown): string {
+  const text = [claim]
+    .flat()
+    .filter((each) => typeof each === "string")
+    .join(", ");
+  return text === "" ? "missing" : `"${text.slice(0, 200).replace(/[^ -~]/g, "?")}"`;
+}
+
 function refusal(what: string, reason: string, cause?: unknown): DepositoError {
   return new DepositoError("unauthenticated", `${what} was refused: ${reason}`, { cause });
 }
@@ -218,6 +260,9 @@ function refuse(what: string): (error: unknown) => never {
     const { message, cause, error: code } = error as Error & { readonly error?: string };
     const own = [error, cause].find((each) => each instanceof DepositoError);
     const detail = isExpiry(error) ? "it has expired" : cause instanceof Error ? cause.message : message;
-    throw own ?? refusal(what, code === undefined ? detail : `the provider answered ${code.slice(0, 64)}`, error);
+    const advice = code === "invalid_scope" ? ": set DEPOSITO_OPENID_SCOPES to scopes that this client may use" : "";
+    throw (
+      own ?? refusal(what, code === undefined ? detail : `the provider answered ${code.slice(0, 64)}${advice}`, error)
+    );
   };
 }

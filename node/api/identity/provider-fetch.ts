@@ -1,10 +1,17 @@
-/** Requests to the identity provider, bounded in time and size. Redirects are not followed. */
+/**
+ * Requests to the identity provider, bounded in time and size. Redirects are not followed.
+ *
+ * They go through the environment's proxy, and directly if that fails: a proxy that was set for remotes often cannot
+ * reach a provider in the operator's own network, and nobody could sign in then.
+ */
 
-import { request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
-import { request as httpsRequest } from "node:https";
-import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
+import { once } from "node:events";
+import http, { type IncomingMessage } from "node:http";
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError } from "../../base/errors.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
+import { type Connector, createConnector } from "../../base/outbound/connector.ts";
+import { type ProxyVariables, proxyFor } from "../../base/outbound/proxy.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
 
 export const providerTimeoutMs = 5000;
 const maxResponseBytes = 1024 * 1024;
@@ -18,37 +25,81 @@ interface ProviderRequest {
 /** Resolves when the whole response has arrived. @throws {DepositoError} `provider-unusable` */
 export type ProviderFetch = (url: string, request?: ProviderRequest) => Promise<Response>;
 
+export interface ProviderOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Default: the environment of this process. */
+  readonly proxyVariables?: ProxyVariables;
+}
+
 /** Plain HTTP is allowed only if the operator's own `configUrl` uses it. */
-export function createProviderFetch(configUrl: string, clock: Clock): ProviderFetch {
-  const allowsHttp = new URL(configUrl).protocol === "http:";
-  let secureContext: SecureContext | undefined;
-  const open = (url: string, options: RequestOptions) => {
-    if (allowsHttp && url.startsWith("http:")) return httpRequest(url, options);
-    // By itself, Node trusts only the list that it was built with, and `NODE_EXTRA_CA_CERTS`.
-    secureContext ??= createSecureContext({ ca: [...getCACertificates("default"), ...getCACertificates("system")] });
-    const withAuthorities = { ...options, secureContext };
-    return httpsRequest(url, withAuthorities);
-  };
-  return async (url, { method = "GET", headers, body } = {}) => {
-    const timeout = new AbortController();
-    const cancel = clock.after(providerTimeoutMs, () => timeout.abort());
-    try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        // Some firewalls refuse requests without a user agent.
-        const options = { method, headers: { "user-agent": "deposito", ...headers }, signal: timeout.signal };
-        open(url, { ...options, agent: false })
-          .on("response", resolve)
-          .on("error", reject)
-          .end(body instanceof URLSearchParams ? body.toString() : undefined);
-      });
-      return await readWhole(response);
-    } catch (cause) {
-      const reason = timeout.signal.aborted ? `no response in ${providerTimeoutMs / 1000} s` : (cause as Error).message;
-      throw providerUnusable(`${url}: ${reason}`, cause);
-    } finally {
-      cancel();
+export function createProviderFetch(configUrl: string, options: ProviderOptions): ProviderFetch {
+  const protocols = ["https:", new URL(configUrl).protocol];
+  /** By origin. The connector that worked last comes first. */
+  const known = new Map<string, readonly Connector[]>();
+  return async (url, request = {}) => {
+    const target = URL.parse(url);
+    if (target === null || !protocols.includes(target.protocol)) throw providerUnusable(`${url}: it must use HTTPS`);
+    const connectors = known.get(target.origin) ?? connectorsFor(target, options);
+    known.set(target.origin, connectors);
+    const failures: string[] = [];
+    for (const connector of connectors) {
+      try {
+        const response = await send(target, request, connector, options.clock);
+        if (failures.length > 0) {
+          known.set(target.origin, connectors.toReversed());
+          const route = connector.route || ` directly, so add ${target.hostname} to NO_PROXY`;
+          options.logger.warn(`${failures.join()}. The identity provider responds${route}`);
+        }
+        return response;
+      } catch (error) {
+        // Node's messages may quote the proxy's URL with its password.
+        const reason = (error as Error).message.replace(/\/\/\S*@/g, "//");
+        failures.push(`${target.origin}${target.pathname}${connector.route}: ${reason}`);
+      }
     }
+    throw providerUnusable(failures.join("; "));
   };
+}
+
+function connectorsFor(target: URL, { logger, proxyVariables = process.env }: ProviderOptions): readonly Connector[] {
+  const through = (proxy: URL | undefined) => createConnector(target, { proxy, keepAlive: false });
+  try {
+    const proxy = proxyFor(target, proxyVariables, "provider-unusable");
+    if (proxy !== undefined) return [through(proxy), through(undefined)];
+  } catch (error) {
+    logger.warn(`the identity provider is contacted directly, because ${asExpectedError(error).message}`);
+  }
+  return [through(undefined)];
+}
+
+async function send(
+  target: URL,
+  request: ProviderRequest,
+  { agent, route }: Connector,
+  clock: Clock,
+): Promise<Response> {
+  const { method = "GET", body } = request;
+  // Some firewalls refuse requests without a user agent.
+  const headers = { "user-agent": "deposito", ...request.headers };
+  const timeout = new AbortController();
+  const { signal } = timeout;
+  const cancel = clock.after(providerTimeoutMs, () => timeout.abort());
+  try {
+    // An error after the response's head also fails `readWhole`.
+    const sent = http.request(target, { method, headers, agent, signal }).on("error", () => undefined);
+    sent.end(body instanceof URLSearchParams ? body.toString() : undefined);
+    const [head] = await once(sent, "response", { signal });
+    const response = await readWhole(head as IncomingMessage);
+    // Without a tunnel, the response may be the proxy's own. OAuth's refusals have the status 400 or 401.
+    if (route !== "" && target.protocol === "http:" && response.status > 401)
+      throw new Error(`it responded with status ${response.status}`);
+    return response;
+  } catch (error) {
+    throw signal.aborted ? new Error(`no response in ${providerTimeoutMs / 1000} s`) : error;
+  } finally {
+    cancel();
+  }
 }
 
 async function readWhole(response: IncomingMessage): Promise<Response> {
@@ -59,7 +110,7 @@ async function readWhole(response: IncomingMessage): Promise<Response> {
     if (sizeBytes > maxResponseBytes) throw new Error("the response is larger than 1 MiB");
     chunks.push(chunk);
   }
-  const headers = { "content-type": response.headers["content-type"] ?? "" };
+  const headers = { "content-type": response.headers["content-type"] ?? "", location: response.headers.location ?? "" };
   return new Response(Buffer.concat(chunks), { status: response.statusCode ?? 0, headers });
 }
 

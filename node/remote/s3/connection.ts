@@ -5,14 +5,13 @@
 
 import { hash } from "node:crypto";
 import http, { type IncomingMessage } from "node:http";
-import https from "node:https";
-import { BlockList, isIP } from "node:net";
 import { setTimeout } from "node:timers/promises";
-import { createSecureContext, getCACertificates } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import aws4 from "aws4";
 import { DepositoError } from "../../base/errors.ts";
-import type { ProxyVariables, RemoteAddress, RemoteStoreSettings } from "../types.ts";
+import { createConnector } from "../../base/outbound/connector.ts";
+import { proxyFor } from "../../base/outbound/proxy.ts";
+import type { RemoteAddress, RemoteStoreSettings } from "../types.ts";
 import { Exchange } from "./exchange.ts";
 import { failureOf, notS3, quote, TransientFailure } from "./failures.ts";
 import { parseXml, type XmlElement } from "./xml.ts";
@@ -44,7 +43,6 @@ const maxDocumentBytes = 4 * 1024 ** 2;
 const maxErrorBytes = 64 * 1024;
 /** From this size on the store may refuse a body before it is sent, so its reason is not lost in a broken connection. */
 const minExpectBytes = 1024 ** 2;
-const idleSocketMs = 4000;
 
 /** Returns the URL of the bucket, whose path ends in a slash. */
 export function bucketUrl({ url, bucket, addressing }: RemoteAddress): URL {
@@ -69,14 +67,11 @@ export class S3Connection {
     this.#settings = settings;
     this.#tuning = tuning;
     this.#url = bucketUrl(settings);
-    const proxy = proxyFor(this.#url, settings.proxyVariables ?? process.env);
-    this.#route = proxy === undefined ? "" : ` through the proxy ${proxy.origin}`;
-    const proxyEnv = proxy && { http_proxy: proxy.href, https_proxy: proxy.href };
-    const options = { keepAlive: true, timeout: idleSocketMs, proxyEnv };
-    this.#agent =
-      this.#url.protocol === "https:"
-        ? new https.Agent({ ...options, secureContext: createSecureContext({ ca: authoritiesOf(settings) }) })
-        : new http.Agent(options);
+    const proxy = proxyFor(this.#url, settings.proxyVariables ?? process.env, "remote-refused");
+    const { caCertificate } = settings;
+    const { agent, route } = createConnector(this.#url, { proxy, keepAlive: true, caCertificate });
+    this.#agent = agent;
+    this.#route = route;
   }
 
   /** Sends a request with retries, and returns the head of a response whose status is 2xx or in `alsoAccepted`. */
@@ -201,11 +196,6 @@ export class S3Connection {
   }
 }
 
-/** By itself, Node trusts only the list that it was built with, and `NODE_EXTRA_CA_CERTS`. */
-function authoritiesOf({ caCertificate }: RemoteAddress): string | string[] {
-  return caCertificate ?? [...new Set([...getCACertificates("default"), ...getCACertificates("system")])];
-}
-
 function bodyHeaders(body: S3Request["body"]): Record<string, string> {
   if (body === undefined) return {};
   const length = { "content-length": String(Buffer.byteLength(body)) };
@@ -222,47 +212,4 @@ function bodyHeaders(body: S3Request["body"]): Record<string, string> {
     "x-amz-content-sha256": "UNSIGNED-PAYLOAD",
     ...(body.length >= minExpectBytes && { expect: "100-continue" }),
   };
-}
-
-// Chooses the proxy for a store from the variables that curl reads. Node's agents speak to the proxy, but their own
-// reading of `NO_PROXY` knows neither subdomains of a bare name nor CIDR blocks, and they ignore an unknown scheme.
-
-/**
- * Returns undefined for a direct connection. The result may hold a password, which its `origin` does not.
- * @throws {DepositoError} `remote-refused` if the variable does not name an HTTP or HTTPS proxy.
- */
-export function proxyFor(store: URL, variables: ProxyVariables): URL | undefined {
-  const nameOf = (lowerCase: string) => (variables[lowerCase] ? lowerCase : lowerCase.toUpperCase());
-  const name = nameOf(store.protocol === "https:" ? "https_proxy" : "http_proxy");
-  const text = variables[name];
-  const exemptions = (variables[nameOf("no_proxy")] ?? "").toLowerCase().split(/[\s,]+/);
-  if (!text || exemptions.some((entry) => isExempt(store, entry))) return undefined;
-  const proxy = URL.parse(text.includes("://") ? text : `http://${text}`);
-  if (proxy !== null && /^https?:$/.test(proxy.protocol) && isDecodable(proxy.username + proxy.password)) return proxy;
-  throw new DepositoError(
-    "remote-refused",
-    `${name} is not the URL of an HTTP or HTTPS proxy: correct it, or add ${store.hostname} to NO_PROXY`,
-  );
-}
-
-function isExempt(store: URL, entry: string): boolean {
-  if (entry === "*" || entry === store.host || entry === store.hostname) return true;
-  const host = store.hostname.replace(/^\[|\]$|\.$/g, "");
-  const version = isIP(host);
-  if (version === 0) return entry !== "" && `.${host}`.endsWith(`.${entry.replace(/^\*?\.|\.$/g, "")}`);
-  const [family, maxBits] = version === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
-  const [, network = "", bits = maxBits] = /^([^/]+)(?:\/(\d+))?$/.exec(entry) ?? [];
-  if (isIP(network) !== version || Number(bits) > maxBits) return false;
-  const block = new BlockList();
-  block.addSubnet(network, Number(bits), family);
-  return block.check(host, family);
-}
-
-function isDecodable(text: string): boolean {
-  try {
-    decodeURIComponent(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -28,18 +28,19 @@ const honoured: Readonly<Record<string, readonly [string, (value: string) => unk
   ROLE_POLICY: ["rolePolicy", list],
 };
 const accepted = /^(?:ENABLE|CLIENT_SECRET(?:_FILE)?|COMMENT|REDIRECT_URI_DYNAMIC)$/;
+const isKnown = (suffix: string): boolean => suffix in honoured || accepted.test(suffix);
 
 /** What to do instead of every other name. The first match counts. */
 const advice: readonly (readonly [RegExp, string])[] = [
-  [/^CLAIM_PREFIX$/, "put the claim's whole name in CLAIM_NAME"],
+  [/^CLAIM_PREFIX(?:_|$)/, "put the claim's whole name in CLAIM_NAME"],
   [/^JWKS_URL$/, "give the provider's discovery document in CONFIG_URL"],
   [
-    /^(?:VENDOR$|KEYCLOAK_)/,
+    /^(?:VENDOR(?:_|$)|KEYCLOAK_)/,
     "deposito does not ask Keycloak who was removed. Unset this, and disable such people here too",
   ],
   [
     new RegExp(`^(?:${Object.keys(honoured).join("|")}|ENABLE|CLIENT_SECRET|COMMENT)_`),
-    "deposito has one provider, without a name. Remove the name from its variables, and connect others through it",
+    "deposito has one provider. Keep the variables of only one, with its CONFIG_URL, and connect others through it",
   ],
   [/^/, "deposito has no such setting. Correct the name, or unset it"],
 ];
@@ -53,6 +54,28 @@ function reader(variables: Variables) {
 
 const suffixOf = (name: string): string => name.slice(name.indexOf("OPENID_") + "OPENID_".length);
 
+/**
+ * MinIO's variables may end in a name for the provider, as in `CONFIG_URL_PRIMARY_IAM`. If that is the only provider,
+ * its variables replace MinIO's without a name, which are `unused`: at MinIO they belong to another provider.
+ */
+function withoutProviderName(given: Variables): { variables: Variables; ending: string; unused: readonly string[] } {
+  const { valueOf, names } = reader(given);
+  const minioNames = names.filter((name) => name.startsWith(minioPrefix));
+  const [ending, ...others] = minioNames
+    .flatMap((name) => /^CONFIG_URL(_.+)$/.exec(suffixOf(name))?.[1] ?? [])
+    .filter((each) => !isOff(valueOf(`ENABLE${each}`)));
+  if (ending === undefined || others.length > 0 || valueOf("CONFIG_URL") !== "")
+    return { variables: given, ending: "", unused: [] };
+  const unused = minioNames.filter((name) => isKnown(suffixOf(name)) && suffixOf(name) !== "ENABLE");
+  const entries = Object.entries(given).flatMap(([name, value]) => {
+    if (unused.includes(name)) return [];
+    const bare = name.slice(0, -ending.length);
+    const isNamed = minioNames.includes(name) && name.endsWith(ending) && isKnown(suffixOf(bare));
+    return [[isNamed ? bare : name, value] as const];
+  });
+  return { variables: Object.fromEntries(entries), ending, unused };
+}
+
 /** Whether the variables ask for no provider. They are then not checked, as in releases without single sign-on. */
 function areSwitchedOff(variables: Variables, file: SettingValues): boolean {
   const { valueOf, names } = reader(variables);
@@ -64,14 +87,18 @@ function areSwitchedOff(variables: Variables, file: SettingValues): boolean {
 
 export function openidWarnings(variables: Variables, file: SettingValues): readonly string[] {
   const names = reader(variables).names.filter((name) => suffixOf(name) !== "ENABLE");
-  if (names.length === 0 || !areSwitchedOff(variables, file)) return [];
-  return [`single sign-on is off, so these variables have no effect: ${names.join(", ")}`];
+  const { ending, unused } = withoutProviderName(variables);
+  const [cause, ignored] = areSwitchedOff(variables, file)
+    ? ["single sign-on is off", names]
+    : [`the provider's variables end in ${ending}`, unused];
+  return ignored.length === 0 ? [] : [`${cause}, so these variables have no effect: ${ignored.join(", ")}`];
 }
 
 /** Only deposito's name counts if both are set. @throws {DepositoError} `config-invalid` */
 export function readOpenidSecret(variables: Variables): string | undefined {
   if (isOff(reader(variables).valueOf("ENABLE"))) return undefined;
-  const read = (prefix: string) => readSecretVariable(variables, `${prefix}CLIENT_SECRET`);
+  const read = (prefix: string) =>
+    readSecretVariable(withoutProviderName(variables).variables, `${prefix}CLIENT_SECRET`);
   return read(ownPrefix) ?? read(minioPrefix);
 }
 
@@ -79,12 +106,14 @@ export function readOpenidSecret(variables: Variables): string | undefined {
  * Returns the `openid` setting: that of the file, overridden by the variables. No message shows a value.
  * @throws {DepositoError} `config-invalid`
  */
-export function readOpenidSettings(variables: Variables, file: SettingValues): SettingValues {
+export function readOpenidSettings(typed: Variables, file: SettingValues): SettingValues {
+  if (areSwitchedOff(typed, file)) return file["openid"] === undefined ? {} : { openid: undefined };
+  const { variables, ending } = withoutProviderName(typed);
   const { nameOf, valueOf, names } = reader(variables);
-  if (areSwitchedOff(variables, file)) return file["openid"] === undefined ? {} : { openid: undefined };
+  const asTyped = (name: string) => (name.startsWith(minioPrefix) ? name + ending : name);
   const [, isDynamic] = ["ENABLE", "REDIRECT_URI_DYNAMIC"].map((suffix) => {
     const value = valueOf(suffix);
-    if (value && !isOn(value) && !isOff(value)) throw refusal(`${nameOf(suffix)} must be on or off`);
+    if (value && !isOn(value) && !isOff(value)) throw refusal(`${asTyped(nameOf(suffix))} must be on or off`);
     return value ? isOn(value) : undefined;
   });
   // `ENABLE_NAME=off` switches off the variables that end in `_NAME`.
@@ -94,7 +123,7 @@ export function readOpenidSettings(variables: Variables, file: SettingValues): S
   const refused = new Map<string, string[]>();
   for (const name of names) {
     const suffix = suffixOf(name);
-    if (suffix in honoured || accepted.test(suffix)) continue;
+    if (isKnown(suffix)) continue;
     if (switchedOff.some((each) => suffix.endsWith(each.slice("ENABLE".length)))) continue;
     const [, instead = ""] = advice.find(([pattern]) => pattern.test(suffix)) ?? [];
     refused.set(instead, [...(refused.get(instead) ?? []), name]);
@@ -117,7 +146,7 @@ export function readOpenidSettings(variables: Variables, file: SettingValues): S
     const [suffix] = Object.entries(honoured).find(([, [setting]]) => setting === issue.path[0]) ?? [];
     // What is wrong only in the file is reported with the file's other problems.
     if (suffix === undefined) return [];
-    return `${nameOf(suffix) in variables ? nameOf(suffix) : prefix + suffix}: ${issue.message}`;
+    return `${asTyped(nameOf(suffix) in variables ? nameOf(suffix) : prefix + suffix)}: ${issue.message}`;
   });
   if (problems?.length) throw refusal(problems.join("; "));
   return { openid };

@@ -38,6 +38,8 @@ export interface ServerSettings {
   /** The kinds of problems that an import of MinIO's data may leave out, as given. */
   readonly importSkip: string | undefined;
   readonly tls: CertificateFiles | undefined;
+  /** The PEM certificates in `certs/CAs`. */
+  readonly authorities: readonly string[];
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
   readonly webhooks: readonly WantedWebhook[];
@@ -88,6 +90,7 @@ export function readServerSettings(
     isSeparate: flags.separate === true,
     importSkip: flags.importSkip ?? variables["DEPOSITO_IMPORT_SKIP"],
     tls: tls.files,
+    authorities: tls.authorities,
     rootKey,
     buckets: readBucketList(variables),
     webhooks,

@@ -1,8 +1,8 @@
 /** Implements `PostEvent` on connections that are kept open. Idle ones close by themselves, and keep no process alive. */
 
-import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
 import type { Agent } from "undici";
 import { lazyPackage } from "../../base/lazy-package.ts";
+import { createTrustContext } from "../../base/outbound/authorities.ts";
 import { version } from "../../base/version.ts";
 import type { PostEvent } from "./post-event.ts";
 
@@ -15,7 +15,7 @@ export function createHttpPost(): PostEvent {
   const agentFor = (protocol: string): Agent => {
     const agent =
       agents.get(protocol) ??
-      new (undici().Agent)(protocol === "https:" ? { connect: { secureContext: trust() } } : {});
+      new (undici().Agent)(protocol === "https:" ? { connect: { secureContext: createTrustContext() } } : {});
     agents.set(protocol, agent);
     return agent;
   };
@@ -62,9 +62,4 @@ function authorizationOf({ username, password }: URL, token: string | undefined)
     String.fromCharCode(Number.parseInt(hex, 16)),
   );
   return `Basic ${btoa(bytes)}`;
-}
-
-/** By itself, Node trusts only the list that it was built with, and `NODE_EXTRA_CA_CERTS`. */
-function trust(): SecureContext {
-  return createSecureContext({ ca: [...new Set([...getCACertificates("default"), ...getCACertificates("system")])] });
 }

@@ -44,7 +44,7 @@ async function startIssuer(settings: Partial<OpenidSettings> = {}) {
     alg = "ES256",
   ) => new SignJWT(claimsOf(claims)).setProtectedHeader({ alg, kid }).sign(key);
   const verify = async (...args: Parameters<typeof sign>) => provider.verify(await sign(...args));
-  return { state, server, origin, clock, messages, provider, nowSeconds, claimsOf, sign, verify };
+  return { state, server, origin, clock, logger, messages, provider, nowSeconds, claimsOf, sign, verify };
 }
 
 const refused = (message: RegExp) => ({ code: "unauthenticated", message });
@@ -73,9 +73,9 @@ test("Provider tokens: a subject names one policy, even if a CI job's branch has
 test("Provider tokens: issuer, audience, times and subject are checked", async () => {
   const { verify, nowSeconds } = await startIssuer();
   for (const [claims, message] of [
-    [{ iss: "https://other.test" }, /"iss"/],
+    [{ iss: "https://other.test" }, /"iss"\) is "https:..other.test", but .* names "https:..cluster.test"/],
     [{ iss: undefined }, /"iss"/],
-    [{ aud: "stores" }, /audience is not store/],
+    [{ aud: "stores" }, /audience is not store: "aud" is "stores", and "azp" is missing/],
     [{ aud: undefined }, /audience is not store/],
     [{ exp: nowSeconds() - 31 }, /expired/],
     [{ exp: undefined }, /"exp"/],
@@ -92,7 +92,7 @@ test("Provider tokens: only a signature with the provider's private key counts",
   for (const secret of [pairs.first.publicKey.export({ type: "spki", format: "pem" }), "the client's secret"])
     await assert.rejects(verify({}, "first", Buffer.from(secret), "HS256"), refused(/must be signed/));
   await assert.rejects(provider.verify("not a token"), refused(/Invalid/));
-  await assert.rejects(verify({ more: "x".repeat(20_000) }), refused(/longer than/));
+  await assert.rejects(verify({ more: "x".repeat(50_000) }), refused(/longer than/));
   assert.equal(state.fetches, 0);
 
   await assert.rejects(verify({}, "first", pairs.second.privateKey), refused(/signature/));
@@ -176,8 +176,11 @@ test("Provider keys: a response that is too large, unfinished, redirected or mal
 });
 
 test("Provider keys: a provider with TLS cannot send a node to plain HTTP", async () => {
-  const { state, clock, origin } = await startIssuer();
-  await assert.rejects(createProviderFetch(origin.replace("http", "https"), clock)(origin), unusable(/"http:"/));
+  const { state, clock, logger, origin } = await startIssuer();
+  await assert.rejects(
+    createProviderFetch(origin.replace("http", "https"), { clock, logger })(origin),
+    unusable(/must use HTTPS/),
+  );
   assert.equal(state.fetches, 0);
 });
 
@@ -187,4 +190,27 @@ test("Provider sign-in: an issuer without a usable sign-in page says so", async 
   state.metadata = { authorization_endpoint: "javascript:void(0)" };
   clock.advance(freshMs);
   await assert.rejects(provider.beginLogin(origin), unusable(/only HTTP and HTTPS/));
+});
+
+test("Provider sign-in: the refusal of another issuer or audience names both values", async () => {
+  const { provider, state, origin, sign } = await startIssuer();
+  state.metadata = {
+    authorization_endpoint: origin,
+    token_endpoint: origin,
+    id_token_signing_alg_values_supported: ["ES256"],
+  };
+  const { checks } = await provider.beginLogin(origin);
+  for (const [query, claims, message] of [
+    ["&iss=other", {}, /is "other", but .* "https:..cluster.test"/],
+    ["", { iss: "other" }, /is "other", but .* "https:..cluster.test"/],
+    ["", { aud: "other" }, /not store: "aud" is "other"/],
+  ] as const) {
+    const token = await sign({ iat: 1, exp: 2 ** 32, nonce: checks.nonce, ...claims });
+    state.fault = (response) =>
+      response.end(JSON.stringify({ token_type: "Bearer", access_token: "a", id_token: token }));
+    await assert.rejects(
+      provider.finishLogin(`${origin}?code=a&state=${checks.state}${query}`, checks),
+      refused(message),
+    );
+  }
 });

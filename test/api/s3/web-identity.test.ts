@@ -46,6 +46,10 @@ test("Web identity: a token gives a key with the policies of its claim", async (
   const { server, auditLog, assume, use } = await startStore(t, provider.settings);
   const policy = "readwrite";
 
+  await t.test("also if the token is large", async () => {
+    assert.deepEqual(await use(await assume({ sub: "large", policy, roles: "x".repeat(40_000) })), [200, 200]);
+  });
+
   await t.test("in a form or the query, with any role, and never with those of a later token", async () => {
     const reader = await assume({ policy: "readonly,unknown" }, {}, true);
     const writer = await assume({ policy }, { RoleArn: "arn:aws:iam::123456789012:role/ci", RoleSessionName: "job" });

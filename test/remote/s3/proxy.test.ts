@@ -4,7 +4,7 @@ import http from "node:http";
 import https from "node:https";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { proxyFor } from "../../../node/remote/s3/connection.ts";
+import { type ProxyVariables, proxyFor } from "../../../node/base/outbound/proxy.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
@@ -16,6 +16,7 @@ const { signal } = new AbortController();
 const login = `Basic ${btoa("user:hidden")}`;
 /** The large one is sent with `Expect`, for which Node writes the head early. */
 const bodies = [Buffer.alloc(1), Buffer.alloc(2 << 20)];
+const proxyOf = (store: URL, variables: ProxyVariables) => proxyFor(store, variables, "remote-refused");
 
 function openStore(t: TestContext, url: string, changes: Partial<RemoteStoreSettings>) {
   const store = new S3Store({ ...settingsFor(url), random: () => 0, ...changes });
@@ -25,9 +26,9 @@ function openStore(t: TestContext, url: string, changes: Partial<RemoteStoreSett
 
 test("Proxy: the store's scheme chooses the variable, and lower case wins", () => {
   const variables = { HTTP_PROXY: "plain.test:3128", https_proxy: "https://lower.test", HTTPS_PROXY: "upper.test" };
-  assert.equal(proxyFor(new URL("http://store.test"), variables)?.origin, "http://plain.test:3128");
-  assert.equal(proxyFor(new URL("https://store.test"), variables)?.origin, "https://lower.test");
-  assert.equal(proxyFor(new URL("https://store.test"), { HTTP_PROXY: "plain.test" }), undefined);
+  assert.equal(proxyOf(new URL("http://store.test"), variables)?.origin, "http://plain.test:3128");
+  assert.equal(proxyOf(new URL("https://store.test"), variables)?.origin, "https://lower.test");
+  assert.equal(proxyOf(new URL("https://store.test"), { HTTP_PROXY: "plain.test" }), undefined);
 });
 
 test("Proxy: NO_PROXY exempts names with their subdomains, addresses and CIDR blocks", () => {
@@ -44,7 +45,7 @@ test("Proxy: NO_PROXY exempts names with their subdomains, addresses and CIDR bl
     ["[fd00::1]", "fd00::/8", true],
   ] as const)
     assert.equal(
-      !proxyFor(new URL(`http://${host}`), { HTTP_PROXY: "p.test", NO_PROXY }),
+      !proxyOf(new URL(`http://${host}`), { HTTP_PROXY: "p.test", NO_PROXY }),
       isExempt,
       `${host} ${NO_PROXY}`,
     );
@@ -52,7 +53,7 @@ test("Proxy: NO_PROXY exempts names with their subdomains, addresses and CIDR bl
 
 test("Proxy: a variable that cannot be used is refused, and not quoted", () => {
   for (const HTTP_PROXY of ["socks5://user:hidden@p.test", "http://user:hidden@", "http://user:hidden%@p.test"])
-    assert.throws(() => proxyFor(new URL("http://store.test"), { HTTP_PROXY }), {
+    assert.throws(() => proxyOf(new URL("http://store.test"), { HTTP_PROXY }), {
       code: "remote-refused",
       message: /^HTTP_PROXY is not(?!.*hidden)/,
     });

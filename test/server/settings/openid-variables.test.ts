@@ -108,3 +108,19 @@ test("OpenID variables: a configuration file takes the client's secret from the 
   });
   assert.deepEqual("config" in result && result.config.openid, { configUrl, clientId, clientSecret: "x" });
 });
+
+test("OpenID variables: those of the only provider may end in its name", () => {
+  const named = (values = {}) =>
+    Object.fromEntries(Object.entries(variables(values)).map(([name, value]) => [`${name}_PRIMARY_IAM`, value]));
+  const guide = named({ CLIENT_SECRET: "x", SCOPES: "openid,email", REDIRECT_URI_DYNAMIC: "on" });
+  const expected = { configUrl, clientId, clientSecret: "x", scopes: ["openid", "email"], redirectUri: undefined };
+  assert.deepEqual(read(guide), expected);
+  assert.deepEqual(read({ ...guide, DEPOSITO_OPENID_CLIENT_SECRET: "y" }), { ...expected, clientSecret: "y" });
+
+  const { node, warnings } = readServerSettings(["/data"], {}, { ...guide, MINIO_IDENTITY_OPENID_ROLE_POLICY: "a" });
+  assert.deepEqual(node.values["openid"], expected);
+  assert.match(warnings.join(), /end in _PRIMARY_IAM, .* no effect: MINIO_IDENTITY_OPENID_ROLE_POLICY$/);
+  assert.throws(() => read(named({ CLIENT_ID: "" })), /CLIENT_ID_PRIMARY_IAM: missing/);
+  assert.throws(() => read(named({ VENDOR: "keycloak" })), /VENDOR_PRIMARY_IAM: .*disable such people/);
+  assert.throws(() => read({ ...guide, MINIO_IDENTITY_OPENID_CONFIG_URL_B: configUrl }), /has one provider/);
+});

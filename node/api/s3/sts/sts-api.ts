@@ -20,8 +20,8 @@ const actions: ReadonlyMap<string, StsAction> = new Map([
 ]);
 
 const version = "2011-06-15";
-/** Room for a provider's token and an encoded policy. The body is read before its sender is known. */
-const maxBodyBytes = 32 * 1024;
+/** Room for a provider's two tokens and an encoded policy. The body is read before its sender is known. */
+const maxBodyBytes = 144 * 1024;
 
 /** Whether a request without a bucket is an STS or IAM call. These send their action in a form body or in the query. */
 export function isStsCall({ request, target }: Exchange): boolean {
@@ -59,7 +59,7 @@ export async function serveSts(
 
 async function readBody({ config }: S3Options, exchange: Exchange): Promise<Buffer> {
   if (!hasBody(exchange.request)) return Buffer.alloc(0);
-  const tooLarge = () => new S3Error("EntityTooLarge", "the body of an STS call is at most 32 KiB").toServiceError();
+  const tooLarge = () => new S3Error("EntityTooLarge", "the body of an STS call is at most 144 KiB").toServiceError();
   const bytes = documentBody(exchange, config.limits.uploadIdleMs, { maxBytes: maxBodyBytes, tooLarge });
   return Buffer.concat(await Array.fromAsync(bytes));
 }

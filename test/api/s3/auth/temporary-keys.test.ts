@@ -219,7 +219,7 @@ test("STS: what a call cannot honour is refused, and its signature must cover it
     { "PolicyArns.member.1.arn": "arn:aws:iam::aws:policy/ReadOnly" },
     { TokenCode: "123456" },
     { RoleSessionName: "n".repeat(257) },
-    { Policy: "p".repeat(33_000) },
+    { Policy: "p".repeat(148_000) },
   ])
     assert.equal(
       outcomeOf(await call(alice, fields)),

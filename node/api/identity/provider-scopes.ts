@@ -1,0 +1,73 @@
+/**
+ * Chooses the scopes of a sign-in. A provider does not say which scope carries the claim with the policies, so MinIO
+ * asks for all that it lists. But Keycloak also lists the scopes of other clients, and refuses the whole sign-in for one
+ * of them. So a node first tries each custom scope in a sign-in that shows no page (OpenID Connect Core §3.1.2.1).
+ */
+
+import { asExpectedError } from "../../base/errors.ts";
+import type { Documents } from "./provider-documents.ts";
+import type { ProviderFetch } from "./provider-fetch.ts";
+
+export interface ScopeSettings {
+  readonly scopes?: readonly string[] | undefined;
+  readonly claimName?: string | undefined;
+  readonly rolePolicy?: readonly string[] | undefined;
+}
+
+/** The scopes that providers come with. Some would ask for more than a sign-in needs, or change the claim `groups`. */
+const builtInScopes = [
+  /^(?:openid|profile|email|address|phone|offline|offline_access|device_sso|groups)$/,
+  /^(?:roles|acr|basic|web-origins|microprofile-jwt|organization|service_account)$/, // Keycloak
+  /^(?:api|sudo|admin_mode|read_\w+|write_\w+)$/, // GitLab
+];
+/** These claims need no custom scope. */
+const standardClaims = ["sub", "name", "preferred_username", "email"];
+const maxTriedScopes = 16;
+
+type Metadata = Documents["metadata"];
+/** Builds the URL of a new sign-in that asks for these scopes. */
+type SignInUrl = (scopes: readonly string[]) => Promise<string>;
+
+export class ProviderScopes {
+  readonly #settings: ScopeSettings;
+  readonly #fetch: ProviderFetch;
+  /** The provider's verdict on each scope lasts as long as the discovery document that lists the scope. */
+  readonly #verdicts = new WeakMap<Metadata, Map<string, boolean>>();
+
+  constructor(settings: ScopeSettings, fetch: ProviderFetch) {
+    this.#settings = settings;
+    this.#fetch = fetch;
+  }
+
+  /** Returns the scopes to ask for besides `openid`. */
+  async choose(metadata: Metadata, signInUrl: SignInUrl): Promise<readonly string[]> {
+    const { scopes, claimName = "policy", rolePolicy } = this.#settings;
+    const { scopes_supported: listed } = metadata;
+    if (listed === undefined) return scopes ?? ["profile", "email"];
+    // MinIO's guide for Keycloak gives this claim as a scope, which Keycloak refuses.
+    if (scopes !== undefined) return scopes.filter((scope) => scope !== "preferred_username" || listed.includes(scope));
+    const usual = ["profile", "email", claimName].filter((scope) => listed.includes(scope));
+    if (rolePolicy !== undefined || [...usual, ...standardClaims].includes(claimName)) return usual;
+
+    const custom = listed.filter((scope) => !builtInScopes.some((each) => each.test(scope))).slice(0, maxTriedScopes);
+    const verdicts = this.#verdicts.get(metadata) ?? new Map<string, boolean>();
+    this.#verdicts.set(metadata, verdicts);
+    for (const scope of custom) {
+      const verdict = verdicts.get(scope) ?? (await this.#isAccepted(new URL(await signInUrl([scope]))));
+      // Not remembered, because the cause may be a redirect URI that the caller has made up.
+      if (verdict === undefined) break;
+      verdicts.set(scope, verdict);
+    }
+    return [...usual, ...custom.filter((scope) => verdicts.get(scope))];
+  }
+
+  /** Undefined unless the provider redirects to the callback. */
+  async #isAccepted(signIn: URL): Promise<boolean | undefined> {
+    signIn.searchParams.set("prompt", "none");
+    const response = await this.#fetch(signIn.href).catch((error: unknown) => void asExpectedError(error));
+    const [address, query] = response?.headers.get("location")?.split("?") ?? [];
+    if (address !== signIn.searchParams.get("redirect_uri")) return undefined;
+    const error = new URLSearchParams(query).get("error");
+    return error === null || /^(?:login|interaction|consent)_required$/.test(error);
+  }
+}
