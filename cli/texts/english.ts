@@ -267,7 +267,7 @@ export const english = {
     "too-many-rules": (from: string) =>
       `the rules of ${from} stay behind, because a second set would exceed the limit on rules: see deposito rule ls`,
     "s3-settings": (from: string) =>
-      `the S3 versioning, lock, encryption or lifecycle configuration of ${from} stays behind, because it belongs to the bucket: see deposito rule ls`,
+      `the S3 versioning, lock, policy, encryption or lifecycle configuration of ${from} stays behind, because it belongs to the bucket: see deposito rule ls`,
   },
   deletedEarlier: (folder: string, days: number) =>
     `at the new name, the rule of ${folder} deletes files after ${days} d, which is earlier than before: change that with deposito rule set`,

@@ -268,7 +268,7 @@ export const portuguese: Texts = {
     "too-many-rules": (from) =>
       `as regras de ${from} ficam para trás, porque uma cópia delas excederia o limite de regras: veja deposito rule ls`,
     "s3-settings": (from) =>
-      `o versionamento, o bloqueio, a criptografia ou a configuração de ciclo de vida S3 de ${from} fica para trás, porque pertence ao bucket: veja deposito rule ls`,
+      `o versionamento, o bloqueio, a política, a criptografia ou a configuração de ciclo de vida S3 de ${from} fica para trás, porque pertence ao bucket: veja deposito rule ls`,
   },
   deletedEarlier: (folder, days) =>
     `no novo nome, a regra de ${folder} apaga arquivos após ${days} d, mais cedo do que antes: mude isso com deposito rule set`,

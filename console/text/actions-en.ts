@@ -71,7 +71,7 @@ export const actionsEn = {
     "too-many-rules":
       "The folder's rules stay with the old name, because a second set would exceed the limit on rules.",
     "s3-settings":
-      "S3 versioning, locks, default encryption and lifecycle configurations belong to a bucket, and stay with the old name.",
+      "S3 versioning, locks, policies, default encryption and lifecycle configurations belong to a bucket, and stay with the old name.",
   },
   picker: {
     title: "Choose a folder",

@@ -75,7 +75,7 @@ export const actionsPt: ActionsText = {
     "too-many-rules":
       "As regras da pasta ficam com o nome antigo, porque uma cópia delas excederia o limite de regras.",
     "s3-settings":
-      "O versionamento, os bloqueios, a criptografia padrão e as configurações de ciclo de vida do S3 pertencem ao bucket e ficam com o nome antigo.",
+      "O versionamento, os bloqueios, as políticas, a criptografia padrão e as configurações de ciclo de vida do S3 pertencem ao bucket e ficam com o nome antigo.",
   },
   picker: {
     title: "Escolher pasta",

@@ -130,7 +130,7 @@ export function createService(node: ServiceOptions): RunningService {
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
   const runDeposit = (request: DepositRequest) =>
     clients.track(() =>
-      depositAsAllowed(request, (allowed) =>
+      depositAsAllowed(options, request, (allowed) =>
         withMaskedTags(options, allowed, (masked) => deposit(depositOptions, masked)),
       ),
     );

@@ -16,6 +16,7 @@ import { encryptionFor } from "../deposit/choose-encryption.ts";
 import { isConfined } from "../policy/bucket-policy.ts";
 import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import { refusalOf, requireConfigure, requireDeposit, requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { deleteBucket } from "./delete-bucket.ts";
@@ -158,6 +159,7 @@ async function setBucket(
   const { hasMinioKeys, idleUploadsMs, quotaBytes, ...s3Settings } = change;
   requireBucketOptions(grant, bucket, change);
   if (Object.keys(s3Settings).length > 0) requireS3Settings(options, grant, bucket, s3Settings);
+  await checkNewBucket(options, grant, bucket);
   const hasOptions = [hasMinioKeys, idleUploadsMs, quotaBytes].some((value) => value !== undefined);
   if (hasOptions && !hasFeature(readLevel(replication.catalog), "bucketOptions"))
     throw new DepositoError(

@@ -13,6 +13,7 @@ import type { Grant } from "../request/grant.ts";
 import { requireConfigure, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
 import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../versions/s3-list.ts";
+import { refuseGuardedTrash } from "./lasting-denials.ts";
 import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
 import type { DeleteBucketContext, FolderOptions } from "./options.ts";
 import { checkBucketRemoval } from "./rules.ts";
@@ -35,6 +36,7 @@ export async function deleteBucket(
     if (!(await isBucketEmpty(options, grant.ofClient(), bucket))) return false;
     if (!isLegacyLevel(options)) requireRights(options, grant, bucket);
     if (!grant.hasFullAccess) await requireOnlyOwnUploads(options, grant, bucket);
+    await refuseGuardedTrash(catalog, grant, bucket);
     await checkBucketRemoval(options, grant, bucket);
     return true;
   };

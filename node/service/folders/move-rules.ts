@@ -31,6 +31,7 @@ import {
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
 import { encryptionAction } from "./encryption.ts";
+import { leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
 
@@ -66,8 +67,25 @@ export interface RulesAccess {
   replace(bucket: string, change: (rules: readonly FolderRules[]) => readonly FolderRules[]): Promise<void>;
 }
 
-/** @throws {DepositoError} `invalid-name` if a subfolder's new name is too long; the errors of `RulesAccess.replace` */
+/**
+ * @throws {DepositoError} `invalid-name` if a subfolder's new name is too long; `precondition-failed` if a bucket's files
+ * would lose a `Deny`; the errors of `RulesAccess.replace`
+ */
 export async function moveRules(
+  options: FolderOptions,
+  grant: Grant,
+  access: RulesAccess,
+  request: RulesMoveRequest,
+): Promise<RulesMoveResult> {
+  const { catalog } = options.replication;
+  const hasPolicy = leavesPolicy(catalog, grant, request.from);
+  if (hasPolicy) await refuseUnguardedRename(catalog, grant, request);
+  const result = await moveRows(options, grant, access, request);
+  if (!hasPolicy || "reason" in result) return result;
+  return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings" };
+}
+
+async function moveRows(
   options: FolderOptions,
   grant: Grant,
   access: RulesAccess,

@@ -24,6 +24,7 @@ import {
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { Grant } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -88,6 +89,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
     },
     async set(grant, folder, change, context = {}) {
       requireConfigure(grant, folder, "publish folders");
+      if (change.name !== null) await checkNewBucket(options, grant, folder);
       const { clientId } = grant;
       const current = () => publicationOf(readFolder(catalog, clientId, folder));
       if (typeof change.name === "string" && change.name !== current()?.name)

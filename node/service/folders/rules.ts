@@ -43,6 +43,7 @@ import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { parseCount } from "../placement/replica-count.ts";
 import { reserveRefusal, roomFor } from "../placement/undo-reserve.ts";
 import type { Grant } from "../request/grant.ts";
+import { checkNewBucket, checkTrashPeriod } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -233,6 +234,7 @@ async function checkChange(
   else if (change.s3Versions !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutBucketVersioning");
   if (change.encryption !== undefined) requireConfigure(grant, folder, rulesAction, encryptionAction);
   if (change.encryption) requireCanEncrypt(options);
+  await checkNewBucket(options, grant, folder);
   const { catalog } = options.replication;
   const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
   const changesRetention = change.retention !== undefined && !isDeepStrictEqual(change.retention, retention);
@@ -257,6 +259,8 @@ async function checkChange(
     acceptsEarlierExpiry,
   );
   const patch: BucketRulesChange = (rules) => withChange(options, rules, folder, change);
+  if (change.keepFormerMs !== undefined)
+    checkTrashPeriod(grant, folder, rulesFor(enclosing, folder), rulesFor(patch(enclosing), folder));
   return (await buildRulesCommand(options, grant, bucket, patch, request)).kept;
 }
 
@@ -410,6 +414,7 @@ async function replaceRules(
   context: ReplacementContext,
 ): Promise<void> {
   requireConfigure(grant, bucket, rulesAction);
+  await checkNewBucket(options, grant, bucket);
   await requireRoom(options, grant, bucket, change, context);
   const { isLifecycle, acceptsEarlierExpiry } = context;
   for (;;) {

@@ -30,6 +30,7 @@ import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import type { EditRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
+import { checkMoveFromTrash, checkNewBucket, risksDeniedBucket } from "../request/implied-actions.ts";
 import { withMaskedTags } from "../request/masked-tags.ts";
 import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
@@ -85,6 +86,9 @@ async function attemptEdit(
   consistency: ReadConsistency,
 ): Promise<FileRecord> {
   const { replication, clock } = options;
+  const { grant, newName } = request;
+  if (newName !== undefined && risksDeniedBucket(options, grant, newName))
+    await checkNewBucket(options, grant, newName);
   for (let attempt = 1; attempt <= maxAttempts; attempt++) {
     // Do not copy bytes, or refuse to, based on a stale catalog.
     if (!consistency.isFresh && fileToCopy(replication.catalog, request.grant, request, clock.wallMs()) !== undefined)
@@ -161,9 +165,10 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
  * @throws {DepositoError} the refusal that the edit itself would get.
  */
 export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, given: EditRequest): Promise<EditPlan> {
-  return withMaskedTags(options, restrictEdit(options.replication.catalog, given), (request) =>
-    ledger.runPlan(() => buildEditPlan(options, ledger, request)),
-  );
+  return withMaskedTags(options, restrictEdit(options.replication.catalog, given), async (request) => {
+    if (request.newName !== undefined) await checkNewBucket(options, request.grant, request.newName);
+    return await ledger.runPlan(() => buildEditPlan(options, ledger, request));
+  });
 }
 
 function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): EditPlan {
@@ -206,6 +211,7 @@ function prepareEdit(
   const loss = refuseUndecryptableSource(options, record, readFile(replication.catalog, record.clientId, newName));
   if (loss?.type === "refused") throw refusalError(loss);
   const isCopied = fileToCopy(replication.catalog, grant, request, at) !== undefined;
+  if (!isCopied) checkMoveFromTrash(replication.catalog, grant, record, newName);
   // A move without a copy may start from a stale catalog, and so leaves these checks to the log.
   if (isCopied || (isDryRun && hasFolderAndVersionRows(readLevel(replication.catalog)))) {
     const context = { index: replication.applied, actor: grant.actorFor(newName) };

@@ -4,7 +4,7 @@ import type { Coverage } from "../../base/pattern-set.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
 import { actionsOfRight, factsOf, type S3Action, versionActionOf } from "./actions.ts";
-import type { Decision, Exception, Question, RightName } from "./decide.ts";
+import type { Decision, Exception, Question, RightName, Statement } from "./decide.ts";
 import { type FactSources, factOf, type RequestFacts } from "./facts.ts";
 import type { Principal } from "./principal.ts";
 
@@ -63,6 +63,11 @@ export class Access {
 
   reach(right: RightName, name: string, details?: Details): Coverage {
     return this.decide(right, name, details).allows;
+  }
+
+  /** The first `Deny` that may apply to the action, whatever is allowed. By default, `name` is no prefix. */
+  denial(action: S3Action, name: string, details?: Details): Statement | undefined {
+    return this.#principal.denial(this.#question(action, "any", name, { isPrefix: false, ...details }));
   }
 
   /** The prefixes outside which the right is never allowed, in UTF-8 order. */

@@ -16,6 +16,8 @@ export interface RequestFacts {
   readonly copySource?: { readonly name: string } | "checked" | undefined;
   /** S3's `x-amz-` headers. `checked` for the later requests of an upload in parts, which do not repeat them. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | "checked";
+  /** The canned ACL that the request's grants amount to, in headers or in a document. */
+  readonly acl?: "public-read";
   /** The present time, for a request that lasts. */
   readonly nowMs?: number;
   /** There is no request, only a question about one. What that request would bring is unknown. */
@@ -61,6 +63,7 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   if (listingKeys.includes(key))
     return one(listing && (listing.get(key.slice(3)) ?? (key === "s3:prefix" ? "" : undefined)));
   if (key === "s3:x-amz-copy-source") return copySource === "checked" ? copySource : one(copySource?.name);
+  if (key === "s3:x-amz-acl" && sources.acl !== undefined) return [sources.acl];
   if (key.startsWith("s3:x-amz-")) return headers === "checked" ? headers : one(headers?.[key.slice(3)]);
   const isOfVersion = question.action?.includes("ObjectVersion") === true;
   if (key === "s3:versionid") return versionId === undefined && isOfVersion ? "unknown" : one(versionId);

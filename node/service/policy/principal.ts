@@ -53,15 +53,15 @@ export class Principal {
     if (decision.allows === "all" || question.isCurrent !== true) return decision;
     // `mc cp` names the version that it has just seen. That reveals no more than a read without the id.
     const action = currentReadOf(question.action);
-    if (action === undefined || this.#denies(question)) return decision;
+    if (action === undefined || this.denial(question) !== undefined) return decision;
     const withoutId = this.decide({ ...question, action });
     return withoutId.allows === "none" ? decision : withoutId;
   }
 
-  /** Whether a `Deny` may apply, whatever is allowed. */
-  #denies(question: Question): boolean {
+  /** The first `Deny` that may apply, whatever is allowed. */
+  denial(question: Question): Statement | undefined {
     const sets = this.#concerning(question.action, question.right);
-    return sets.some(({ denies }) => denies.some((deny) => deny.applies(question) !== "none"));
+    return sets.flatMap(({ denies }) => denies).find((deny) => deny.applies(question) !== "none");
   }
 
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */

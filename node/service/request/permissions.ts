@@ -14,11 +14,13 @@ import type { CatalogView, FileAttributes } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
 import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
+import { checkNewBucket, risksDeniedBucket } from "./implied-actions.ts";
 import { lackOf, missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
@@ -44,10 +46,12 @@ export function depositLimits(
 /**
  * Runs a deposit whose body is at hand. A key that may not read the name must not learn whether the file had the same
  * bytes, or inherit its attributes, so its deposit always makes a new version from the request alone. So does one with
- * tags from a key that may not delete versions: the same bytes would give the stored version these tags (`retagging.ts`).
+ * tags from a key that may not retag or delete versions: the same bytes would give the stored version these tags
+ * (`retagging.ts`).
  * @throws {DepositoError} `forbidden`, and the errors of `deposit`
  */
 export async function depositAsAllowed(
+  options: Pick<ServiceOptions, "replication">,
   request: DepositRequest,
   deposit: (allowed: DepositRequest) => Promise<DepositResult>,
 ): Promise<DepositResult> {
@@ -55,12 +59,15 @@ export async function depositAsAllowed(
   requireDeposit(grant, name);
   requireAttributes(grant, "add", name, metadata.attributes, aclOf !== undefined);
   const limited = { ...request, ...depositLimits(grant, request) };
+  if (risksDeniedBucket(options, grant, name)) await checkNewBucket(options, grant, name);
   const redact = (error: unknown): never => {
     throw redactDepositError(grant, name, error);
   };
   const { tags = {} } = metadata.attributes ?? {};
-  const mayKeepVersion =
-    grant.may("get", name) && (Object.keys(tags).length === 0 || grant.may("delete", name, { isVersion: true }));
+  const mayRetag = () =>
+    grant.may("delete", name, { isVersion: true }) &&
+    grant.access.denial("s3:PutObjectTagging", name, { attributes: { tags } }) === undefined;
+  const mayKeepVersion = grant.may("get", name) && (Object.keys(tags).length === 0 || mayRetag());
   if (mayKeepVersion || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
   const attributes = { ...metadata.attributes, tags };
   const fresh: DepositRequest = { ...limited, metadata: { ...metadata, attributes }, isNewVersion: true };

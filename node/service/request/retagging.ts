@@ -1,13 +1,36 @@
-/** A tag can put a stored version under a lifecycle rule. That is a way to delete it, and so needs the right to. */
+/** What a change of a stored version's tags needs, whichever request makes it. */
 
+import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { originalName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { matchingRules } from "../../catalog/tables/filtered-rules.ts";
+import { type S3Action, versionActionOf } from "../policy/actions.ts";
 import type { Grant } from "./grant.ts";
+import { refuseIfDenied } from "./implied-actions.ts";
 
-/** Checks an edit of a version's attributes. An upload may have any tags. @throws {DepositoError} `forbidden` */
+/** For giving a file's bytes other tags, in place or by a copy onto itself. @throws {DepositoError} `forbidden` */
+export function checkTagChange(grant: Grant, version: FileRecord, attributes: FileAttributes): void {
+  const { tags } = attributes;
+  if (tags === undefined || isDeepStrictEqual({ ...tags }, { ...version.attributes?.tags })) return;
+  const name = originalName(version.name) ?? version.name;
+  const isCurrent = version.ended === undefined;
+  const details = { attributes, isCurrent };
+  const forVersion = (action: S3Action) => (isCurrent ? action : versionActionOf(action));
+  if (Object.keys(tags).length === 0) {
+    const action = forVersion("s3:DeleteObjectTagging");
+    refuseIfDenied(grant, action, name, `remove the tags of ${name}`, details);
+    if ([action, versionActionOf(action)].some((each) => grant.may("put", name, { ...details, action: each }))) return;
+  }
+  refuseIfDenied(grant, forVersion("s3:PutObjectTagging"), name, `change the tags of ${name}`, details);
+}
+
+/**
+ * Checks an edit of a version's attributes. A tag can put the version under a lifecycle rule. That is a way to delete it,
+ * and so needs the right to. An upload may have any tags.
+ * @throws {DepositoError} `forbidden`
+ */
 export function requireRetagging(
   catalog: CatalogView,
   grant: Grant,
@@ -15,6 +38,7 @@ export function requireRetagging(
   { tags }: FileAttributes,
 ): void {
   if (tags === undefined) return;
+  checkTagChange(grant, version, { tags });
   const name = originalName(version.name) ?? version.name;
   const { filtered, s3Versions } = rulesOf(catalog, { clientId: version.clientId, name });
   const applies = { files: version.ended === undefined, versions: s3Versions !== undefined };

@@ -15,6 +15,7 @@ import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositLimits } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import {
   depositLimits,
   redactDepositError,
@@ -54,6 +55,7 @@ export class UploadRouter {
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
     // The limits are not stored: the deposit that ends the upload gets those that the key has by then.
     const candidates = precheck(grant, { ...info, ...depositLimits(grant, fields) });
+    await checkNewBucket(this.#options, grant, fields.name);
     const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
     const first = hasQuota ? quotaNodeFor(clientId, candidates) : self;
     let failure: DepositoError | undefined;

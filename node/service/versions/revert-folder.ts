@@ -24,6 +24,7 @@ import { addToClient, noClientTotals, TotalsDelta } from "../../catalog/tables/t
 import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import { redactQuotaError, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
@@ -97,6 +98,7 @@ async function revertPage(options: RestoreOptions, request: RevertFolderRequest)
   for await (const { name, past } of new PastReader(options, request).names()) {
     const planned = await copyIfSourceStays(options, request, planStep(options, request, { name, past, seen }), seen);
     const step = replay?.(name, planned) ?? planned;
+    if (step.type !== "nothing") await checkNewBucket(options, grant, name);
     await executor.add(name, step);
     names += 1;
     results += step.type === "nothing" && step.result === "unchanged" ? 0 : 1;

@@ -13,6 +13,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
@@ -36,6 +37,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
   const { grant, name, isAborted, onAbort, idempotency } = request;
   requireAction(grant, "put", name);
   await confirm?.();
+  await checkNewBucket(options, grant, name);
   if (request.from !== undefined && !hasFeature(readLevel(replication.catalog), "moveOrigins"))
     throw new DepositoError(
       "precondition-failed",

@@ -10,7 +10,7 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
-import { refusalOf } from "../../../service/request/permissions.ts";
+import { refusalOf, requireDeposit } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { requireAddObject, requireChangeBucketOrRules } from "../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -158,6 +158,7 @@ async function applyAclHeaders(options: S3Options, target: AclTarget, headers: I
       scope,
       "not make files public: publish the folder with the client's own secret",
     );
+  requireDeposit(grant, name);
   if (publication?.readsMarked !== true) await changePublication(options, target, { readsMarked: true });
   headers["x-amz-acl"] = acl;
 }
@@ -254,12 +255,15 @@ function conflictingAclError(): S3Error {
 }
 
 /** @throws {S3Error} `NotImplemented` if the grants amount to neither `private` nor `public-read` */
-function aclFromGrants(grants: readonly AclGrant[], { clientId }: S3Exchange["grant"]): Acl {
+function aclFromGrants(grants: readonly AclGrant[], { clientId, access }: S3Exchange["grant"]): Acl {
   for (const { grantee, permission } of grants) {
     if (grantee === allUsersUri && permission === "READ") continue;
     if (grantee !== clientId || permission !== "FULL_CONTROL") throw new S3Error("NotImplemented", aclLimitsMessage);
   }
-  return grants.some(({ grantee }) => grantee === allUsersUri) ? "public-read" : "private";
+  if (!grants.some(({ grantee }) => grantee === allUsersUri)) return "private";
+  // From here on, a policy's condition on the canned ACL also holds for this spelling of it.
+  access.describe({ acl: "public-read" });
+  return "public-read";
 }
 
 function emailGranteeError(): S3Error {

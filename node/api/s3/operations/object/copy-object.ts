@@ -24,6 +24,7 @@ import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { DepositRequest } from "../../../../service/request/file-requests.ts";
 import { lackOf } from "../../../../service/request/missing-right.ts";
 import { requireDeposit } from "../../../../service/request/permissions.ts";
+import { checkTagChange } from "../../../../service/request/retagging.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
@@ -72,6 +73,8 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const isRetagged = isReplaceDirective(headers, "x-amz-tagging-directive");
   const { replicas, contentType, attributes } = parseObjectMetadata(headers, options.settings);
   const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
+  if (isRetagged && (originalName(source.record.name) ?? source.record.name) === name)
+    checkTagChange(exchange.grant, source.record, { tags });
   // A source with a version id is restored as a new version and never edited in place, even if it is the current
   // version.
   const isSelfCopy = source.record.name === name && !hasSourceVersionId(headers);

@@ -1,0 +1,75 @@
+/**
+ * A request can have the effect of an action that it does not name: a deposit creates a missing bucket, for example.
+ * A `Deny` of such an implied action refuses the request. No `Allow` is needed, because programs work with policies that
+ * name only the request's own action.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { isConfigured, rulesOf } from "../../catalog/folders/read-folders.ts";
+import { type FileName, isHidden } from "../../catalog/model/names.ts";
+import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
+import { matchingRules } from "../../catalog/tables/filtered-rules.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import type { FileRules } from "../../catalog/tables/rules.ts";
+import { trashMsOf } from "../folders/trash.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Details } from "../policy/access.ts";
+import type { S3Action } from "../policy/actions.ts";
+import type { Grant } from "./grant.ts";
+
+type Options = Pick<ServiceOptions, "replication">;
+
+const createBucket = "s3:CreateBucket";
+const destroy = "s3:DeleteObjectVersion";
+
+/** `effect` says what the request would do, such as "create the bucket photos/". @throws {DepositoError} `forbidden` */
+export function refuseIfDenied(grant: Grant, action: S3Action, name: string, effect: string, details?: Details): void {
+  const denial = grant.access.denial(action, name, details);
+  if (denial !== undefined)
+    throw new DepositoError(
+      "forbidden",
+      `this request would ${effect}, and ${denial.source} denies ${action}: ask the owner to do that`,
+    );
+}
+
+/** For a new file or setting at `name`, which creates its bucket if that is missing. @throws {DepositoError} `forbidden` */
+export async function checkNewBucket({ replication }: Options, grant: Grant, name: string): Promise<void> {
+  if (!risksDeniedBucket({ replication }, grant, name)) return;
+  const bucket = bucketOf(name);
+  // Another node may just have created the bucket.
+  await replication.barrier();
+  const files = await replication.catalog.range({ ...fileRange(grant.clientId, bucket, undefined), limit: 1 });
+  if (files.length === 0 && !isConfigured(replication.catalog, grant.clientId, bucket))
+    refuseIfDenied(grant, createBucket, bucket, `create the bucket ${bucket}`);
+}
+
+/** Whether `checkNewBucket` has anything to look up. A caller that must not yield without need asks this first. */
+export function risksDeniedBucket({ replication }: Options, grant: Grant, name: string): boolean {
+  const bucket = grant.hasDocuments && !isHidden(name) ? bucketOf(name) : "";
+  if (bucket === "" || grant.access.denial(createBucket, bucket) === undefined) return false;
+  return !isConfigured(replication.catalog, grant.clientId, bucket);
+}
+
+/**
+ * For a move that leaves no version at the old name. A file that the key cannot destroy there must be as safe at the new
+ * name: in a trash that lasts as long, and that the key cannot empty.
+ * @throws {DepositoError} `forbidden`
+ */
+export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): void {
+  if (grant.access.denial(destroy, file.name) === undefined) return;
+  const before = rulesOf(catalog, file);
+  const after = rulesOf(catalog, { clientId: file.clientId, name: newName });
+  const isAsSafe =
+    trashMsOf(after) >= trashMsOf(before) &&
+    (after.s3Versions !== "enabled" || matchingRules(after.filtered, "versions", file).length === 0) &&
+    grant.access.denial(destroy, newName) !== undefined;
+  if (trashMsOf(before) > 0 && !isAsSafe)
+    refuseIfDenied(grant, destroy, file.name, `move ${file.name} to where it can be deleted for good sooner`);
+}
+
+/** For a new period of a folder's trash. The rules are those in force. @throws {DepositoError} `forbidden` */
+export function checkTrashPeriod(grant: Grant, folder: string, before: FileRules, after: FileRules): void {
+  if (trashMsOf(after) < trashMsOf(before))
+    refuseIfDenied(grant, destroy, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
+}
