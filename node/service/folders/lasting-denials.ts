@@ -10,7 +10,9 @@ import { bucketOf } from "../../catalog/folders/folder.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogReader, CatalogView } from "../../catalog/model/types.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
+import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
 import { anyVariable, type PolicyStatement } from "../policy/parse-policy.ts";
 import { literalStart } from "../policy/patterns.ts";
@@ -21,8 +23,13 @@ const guardedActions = /^s3:(?:GetObject|(?:DeleteObject|ListBucket)(?:Versions?
 
 /** For the deletion of an empty bucket. @throws {DepositoError} `precondition-failed` */
 export async function refuseGuardedTrash(catalog: CatalogReader, grant: Grant, bucket: string): Promise<void> {
+  // The traces of moves have no bytes, but they reveal names.
+  const historyIn = (prefix: string) => [
+    fileRange(grant.clientId, noncurrentPrefixOf(prefix), undefined),
+    eventRange(grant.clientId, prefix),
+  ];
   for (const denial of denialsOver(catalog, grant, bucket))
-    if (await hasRows(catalog, grant, guardedPrefixes(denial, bucket).map(noncurrentPrefixOf)))
+    if (await hasRows(catalog, guardedPrefixes(denial, bucket).flatMap(historyIn)))
       throw new DepositoError(
         "precondition-failed",
         `the trash of ${bucket} would outlast its policy, whose ${denial.label} denies access to it. First remove the bucket's policy, or empty the trash: deposito purge ${bucket}`,
@@ -41,9 +48,10 @@ export async function refuseUnguardedRename(
   grant: Grant,
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
+  const filesIn = (prefix: string) => fileRange(grant.clientId, prefix, undefined);
   const kept = new Set(denialsOver(catalog, grant, to).map((denial) => meaningIn(denial, to)));
   for (const denial of denialsOver(catalog, grant, from))
-    if (!kept.has(meaningIn(denial, from)) && (await hasRows(catalog, grant, guardedPrefixes(denial, from))))
+    if (!kept.has(meaningIn(denial, from)) && (await hasRows(catalog, guardedPrefixes(denial, from).map(filesIn))))
       throw new DepositoError(
         "precondition-failed",
         `the policy of ${from} would stay behind, and its ${denial.label} denies access to the files. First give the bucket ${bucketOf(to)} a policy with the same Deny for ${to}, or remove the policy of ${from}`,
@@ -88,8 +96,7 @@ function namesBucket({ resources }: PolicyStatement, bucket: string): boolean {
   return patterns.matches(bucket) || patterns.matches(bucket.slice(0, -1));
 }
 
-async function hasRows(catalog: CatalogReader, { clientId }: Grant, prefixes: readonly string[]): Promise<boolean> {
-  for (const prefix of new Set(prefixes))
-    if ((await catalog.range({ ...fileRange(clientId, prefix, undefined), limit: 1 })).length > 0) return true;
+async function hasRows(catalog: CatalogReader, ranges: readonly KeyRange[]): Promise<boolean> {
+  for (const range of ranges) if ((await catalog.range({ ...range, limit: 1 })).length > 0) return true;
   return false;
 }

@@ -144,3 +144,13 @@ test("an implied action needs no Allow", async () => {
   await expect(200, user, "PUT /plain/a", retag("plain/a", "class=open"));
   await expect(200, user, "PATCH /v1/records/plain/a", { body: { name: "fresh/a" } });
 });
+
+test("a bucket stays while its history has the denied names of files that were moved away", async () => {
+  await attach(allow("s3:*"));
+  await create("left");
+  await denyInBucket("left", "s3:ListBucket");
+  await owner("PATCH /v1/records/left/a", { body: { name: "elsewhere/b" } });
+  await expect(409, user, "DELETE /left");
+  await owner("POST /v1/purges", { body: { prefix: "left/" } });
+  await expect(204, user, "DELETE /left");
+});
