@@ -568,6 +568,7 @@ export const unsafeFilePage = z
       description:
         "Pass as `after` to get the next page; null on the last page. A short or empty page may still have a `next`",
     }),
+    isPartial,
   })
   .meta({ id: "UnsafeFilePage" });
 export type UnsafeFilePage = z.infer<typeof unsafeFilePage>;

@@ -38,8 +38,10 @@ test("Every answer about a folder above the caller's own is marked, although no 
       assert.equal(JSON.parse((await user(`POST /v1/${path}`, { body })).text).isPartial, mark, path);
     assert.equal((await user(`GET /v1/archive?prefix=${prefix}`)).headers["deposito-partial"], mark && "true");
   }
-  assert.equal(JSON.parse((await user("GET /v1/buckets")).text).isPartial, true);
-  assert.equal(JSON.parse((await owner("GET /v1/buckets")).text).isPartial, undefined);
+  for (const line of ["GET /v1/buckets", "GET /v1/cluster/unsafe-files"]) {
+    assert.equal(JSON.parse((await user(line)).text).isPartial, true, line);
+    assert.equal(JSON.parse((await owner(line)).text).isPartial, undefined, line);
+  }
 });
 
 test("A listing of all-files is refused, with the bucket's name, if a Deny would take a bucket out of it", async () => {

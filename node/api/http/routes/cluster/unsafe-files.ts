@@ -18,6 +18,7 @@ import type { UnsafeFile } from "../../../../service/types.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson } from "../../../response.ts";
+import { partialMark } from "../../json/partial-mark.ts";
 import { healthJson } from "../../json/record-json.ts";
 import { jsonResponse, nodeIdParameter } from "../../openapi/common-schemas.ts";
 import type { Route, RouteOptions } from "../../route.ts";
@@ -53,6 +54,7 @@ export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
             : fileJson(file),
         ),
         next: next === undefined ? null : await cursors.seal(next),
+        ...(grant && partialMark(grant, "")),
       };
       sendCompressedJson(exchange, json);
     },
