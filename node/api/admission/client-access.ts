@@ -5,6 +5,7 @@
 
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { Pacer } from "../../base/flow/pacer.ts";
 import type { EventRequest } from "../../catalog/events/event.ts";
 import { maxRequestFactLength } from "../../catalog/events/outbox.ts";
 import type { Grant } from "../../service/request/grant.ts";
@@ -51,6 +52,7 @@ export class ClientAccess {
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
+    if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);

@@ -56,7 +56,10 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
     await ticks.acquire();
     const batch = new BatchProposer(replication, idempotency);
     return await settleEach(items, (item) =>
-      batch.track(async () => replay(item) ?? (await run(item, { ...context, batch }))),
+      batch.track(async () => {
+        if (context.grant.pacer) await context.grant.pacer.next();
+        return replay(item) ?? (await run(item, { ...context, batch }));
+      }),
     );
   }
 

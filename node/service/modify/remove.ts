@@ -47,6 +47,8 @@ async function attemptRemoval(
   const { grant, name, preconditions, needsNoFile: allowsMissing, imported } = removal;
   // If the cluster's level does not support this name, no such file exists, and the log would not accept the command.
   if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
+  // The files of a batch all resume from the same read barrier.
+  if (grant.pacer) await grant.pacer.next();
   const { clientId } = grant;
   const at = clock.wallMs();
   const command = { type: "remove", clientId, name, preconditions, allowsMissing, imported, at } as const;

@@ -5,6 +5,7 @@
 
 import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, onlyAdding } from "../../catalog/apply/access/resolve-actor.ts";
 import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
@@ -112,6 +113,8 @@ export class Grant {
   onChange: ChangeListener | undefined;
   /** Describes the request for the events of its changes. */
   describeRequest: (() => EventRequest) | undefined;
+  /** Set if policies take part. Their wildcards can cost milliseconds for a name, so a loop over names waits for it. */
+  pacer: Pacer | undefined;
   readonly #identity: Identity;
   #session: SessionClaims | undefined;
   #includesOthersUploads = false;
@@ -388,6 +391,15 @@ export class Grant {
     const grant = new Grant({ ...this.#identity, rights, principal }, undefined);
     grant.#session = this.#session;
     return grant;
+  }
+
+  /** Returns whether each of these files may be read, for a writer of listings, which cannot wait for the pacer. */
+  async readableAmong(files: readonly { readonly name: string }[]): Promise<(name: string) => boolean> {
+    const mayRead = (name: string) => this.may("get", name);
+    if (this.pacer === undefined) return mayRead;
+    const names = files.map(({ name }) => name);
+    const readable = new Set(await filterPaced(this.pacer, names, mayRead));
+    return (name) => readable.has(name);
   }
 
   /** The limits that the log will derive from the key behind a command for this name, and those that it cannot know. */

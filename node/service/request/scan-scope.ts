@@ -1,6 +1,7 @@
 /** Limits a scan of a client's files or versions to the names that a grant may list, and says if those are all. */
 
 import { DepositoError } from "../../base/errors.ts";
+import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
@@ -59,7 +60,7 @@ export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string):
   const scope = scopeOf(catalog, grant, prefix, prefixes);
   if (!grant.hasDocuments || prefixes.every((each) => listsWhole(grant, each))) return scope;
   const isShown = ({ key }: Row) => grant.may("list", nameOfKey(key), { isPrefix: false });
-  const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, bounds);
+  const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, grant.pacer, bounds);
   return { ...scope, catalog: { get: (key) => catalog.get(key), range } };
 }
 
@@ -75,12 +76,13 @@ const minRowsPerRead = 256;
 async function readShown(
   catalog: CatalogReader,
   isShown: (row: Row) => boolean,
+  pacer: Pacer | undefined,
   bounds: Parameters<CatalogReader["range"]>[0],
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (let { from, limit } = bounds; rows.length < bounds.limit; limit = Math.max(limit, minRowsPerRead)) {
     const found = await catalog.range({ ...bounds, from, limit, groups: undefined });
-    rows.push(...found.filter(isShown));
+    rows.push(...(await filterPaced(pacer, found, isShown)));
     const last = found.at(-1);
     if (last === undefined || found.length < limit) break;
     from = keyAfter(last.key);

@@ -4,6 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { filterPaced } from "../../base/flow/pacer.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
@@ -50,7 +51,9 @@ export async function removeS3Versions(
   request: RemoveVersionsRequest,
 ): Promise<ReadonlyMap<VersionRemoval, DepositoError>> {
   const refusals = new Map<VersionRemoval, DepositoError>();
-  let remaining = request.removals.filter((removal) => needsRemoval(options, request, removal, refusals));
+  let remaining = await filterPaced(request.grant.pacer, request.removals, (removal) =>
+    needsRemoval(options, request, removal, refusals),
+  );
   for (let attempt = 1; remaining.length > 0; attempt++) {
     if (attempt > maxAttempts)
       throw new DepositoError("no-quorum", "concurrent requests keep changing this file; retry the request");

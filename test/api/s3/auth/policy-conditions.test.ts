@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Principal } from "../../../../node/service/policy/principal.ts";
 import { openWithUser } from "../support/users.ts";
 
 const arn = "arn:aws:s3:::";
@@ -144,4 +145,29 @@ test("Policies: costly wildcards are limited in every kind of policy, and a sing
   await assert.rejects(attach(costly), { message });
   await assert.rejects(owner("PUT /bkt?policy", { body: documentOf({ ...costly, Principal: "*" }) }), { message });
   assert.throws(() => service.policies.checkTemporaryKey(cluster.grant, documentOf(costly)), { message });
+});
+
+test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {
+  const keys = Array.from({ length: 60 }, (_, at) => `many/${at}`);
+  for (const key of keys) await owner(`PUT /bkt/${key}`, { body: "x" });
+  await attach(everything, deny("s3:ListBucket", "bkt", { StringLike: { "s3:prefix": "*/secret/*" } }));
+  // Each name takes 5 ms in each tick that asks about it.
+  const inTick = new Set<string>();
+  let [addedMs, most] = [0, 0];
+  const monotonicMs = cluster.clock.monotonicMs.bind(cluster.clock);
+  t.mock.method(cluster.clock, "monotonicMs", () => monotonicMs() + addedMs);
+  const { decide } = Principal.prototype;
+  t.mock.method(Principal.prototype, "decide", function (this: Principal, question: Parameters<typeof decide>[0]) {
+    if (inTick.size === 0) setImmediate(() => inTick.clear());
+    if (!inTick.has(question.name)) addedMs += 5;
+    most = Math.max(most, inTick.add(question.name).size);
+    return decide.call(this, question);
+  });
+  const body = `<Delete>${keys.map((key) => `<Object><Key>${key}</Key></Object>`).join("")}</Delete>`;
+  const deletion = ["POST /bkt?delete", { body }] as const;
+
+  for (const [line, options] of [["GET /v1/records?prefix=bkt/many/", {}] as const, deletion, deletion]) {
+    assert.equal(await statusOf(line, options), 200, line);
+    assert.ok(most > 0 && most < 20, `${line}: ${most} names in one tick`);
+  }
 });

@@ -225,7 +225,7 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
         ...partialMark(grant, prefix),
       };
       const source = { healthView: service.healthView(), clusterKeys: service.clusterKeys };
-      const body = serializeRecordList(page.records, source, rest, (name) => grant.may("get", name));
+      const body = serializeRecordList(page.records, source, rest, await grant.readableAmong(page.records));
       sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
     },
   };

@@ -207,6 +207,7 @@ async function deleteEach(
   const deleted: XmlFields[] = [];
   let anyExisted = false;
   for (const [index, { key: Key, deletion }] of prepared.entries()) {
+    await exchange.grant.pacer?.next();
     const VersionId = objects[index]?.VersionId || undefined;
     const name = prefixOf(exchange.bucket) + Key;
     const result = results[index];
@@ -247,6 +248,7 @@ async function prepareDeletion(
   exchange: S3Exchange,
   object: ObjectElement,
 ): Promise<PreparedDeletion> {
+  await exchange.grant.pacer?.next();
   let key = object.Key ?? "";
   try {
     key = resolveKey(options, { ...exchange, key });

@@ -41,7 +41,7 @@ export async function listObjectsV2(options: S3Options, exchange: S3Exchange): P
   const startAfter = query.get("start-after");
   const after = token === undefined || token === "" ? startAfter : decodeContinuationToken(token);
   const page = await listPage(options, exchange, params, after);
-  sendList(
+  await sendList(
     options,
     exchange,
     page,
@@ -65,7 +65,7 @@ export async function listObjects(options: S3Options, exchange: S3Exchange): Pro
   // anyway.
   const next = page.next === undefined ? undefined : params.encode(keyOf(exchange, page.next));
   const fields = { Marker: params.encode(marker), NextMarker: next };
-  sendList(options, exchange, page, params, { withOwner: true }, fields);
+  await sendList(options, exchange, page, params, { withOwner: true }, fields);
 }
 
 export function parseListParams(query: ReadonlyMap<string, string>): ListParams {
@@ -121,24 +121,25 @@ function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListScope)
   return index === -1 ? after : after.slice(0, index + (delimiter ?? "").length);
 }
 
-function sendList(
+async function sendList(
   { defaultReplicas, service }: S3Options,
   exchange: S3Exchange,
   page: ListPage,
   params: ListParams,
   { withOwner }: { readonly withOwner: boolean },
   fields: XmlFields,
-): void {
+): Promise<void> {
   const { grant, bucket } = exchange;
   const { escaping, withMetadata } = params;
   const isOwner = grant.anonymous === undefined;
+  const mayRead = withMetadata && isOwner && (await grant.readableAmong(page.records));
   const body = writeObjectList({
     root: "ListBucketResult",
     before: { ...commonListFields(exchange, params, page.next !== undefined), ...fields },
     after: commonPrefixFields(exchange, params, page.prefixes),
     objects: page.records,
     extraFields: { Owner: withOwner && isOwner ? ownerOf(grant) : undefined },
-    withMetadata: withMetadata && isOwner && (({ name }) => grant.may("get", name)),
+    withMetadata: mayRead && (({ name }) => mayRead(name)),
     keyOffset: Buffer.byteLength(prefixOf(bucket)),
     escaping,
     defaultReplicas,

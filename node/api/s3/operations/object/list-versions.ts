@@ -44,6 +44,11 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
   if (items.length === 0) await requireStoredBucket(options, exchange);
   const commonPrefixes = items.flatMap((item) => (item.type === "group" ? [item.prefix] : []));
   const Owner = ownerOf(grant);
+  const versions = () =>
+    items.flatMap((item) =>
+      item.type !== "group" && item.entry.type === "version" ? versionRefOf(item.entry.record) : [],
+    );
+  const mayRead = withMetadata && (await grant.readableAmong(versions()));
   const body = writeVersionList({
     root: "ListVersionsResult",
     before: {
@@ -54,7 +59,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     },
     after: commonPrefixFields(exchange, params, commonPrefixes),
     entries: items.flatMap((item) => (item.type === "group" ? [] : [toListEntry(item, Owner)])),
-    withMetadata: withMetadata && ((file) => grant.may("get", versionRefOf(file).name)),
+    withMetadata: mayRead && ((file) => mayRead(versionRefOf(file).name)),
     keyOffset: Buffer.byteLength(bucketPrefix),
     escaping,
     defaultReplicas: options.defaultReplicas,
