@@ -79,6 +79,8 @@ export interface ResponseLocals {
   route: string;
   /** Set once a client is authenticated. */
   access: CredentialGuard | undefined;
+  /** When the request's session or temporary key expires. */
+  expiresAtMs?: number;
   /** The request slots that it holds. */
   slots?: (readonly [pool: FairSharePool, owner: string])[];
   /** The value of the `Vary` header, as accumulated by `varyBy`. */

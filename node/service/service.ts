@@ -92,7 +92,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   readonly clusterKeys: ClusterKeys;
   /** Limits the guesses at chosen secrets. The two methods above apply it; whoever uses `signer` must do so too. */
   readonly guesses: Pick<GuessLimit, "gate">;
-  /** Whether the secret behind the grant is still valid, according to this node's catalog. */
+  /** Whether the grant's request may go on, according to this node's catalog. See `Grant.revalidate`. */
   isValid(grant: Grant): boolean;
   /**
    * Returns the grant for an S3 access key, and the secret that verifies its signatures. Passes the read barrier.

@@ -1,6 +1,6 @@
 /**
  * The admission step after authentication, shared by the HTTP API and S3. It limits each client to its share of the
- * request slots, and aborts long requests whose credentials become invalid.
+ * request slots, and aborts long requests that would now be refused.
  */
 
 import { repeatEvery } from "../../base/clock.ts";
@@ -10,7 +10,7 @@ import type { EventRequest } from "../../catalog/events/event.ts";
 import { maxRequestFactLength } from "../../catalog/events/outbox.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
-import { type ApiResponse, type CredentialGuard, requesterOf } from "../exchange.ts";
+import { type ApiResponse, type CredentialGuard, type Exchange, requesterOf } from "../exchange.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { acquireSlot } from "./request-pipeline.ts";
 
@@ -53,6 +53,7 @@ export class ClientAccess {
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
     if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
+    if (grant.temporaryKey !== undefined) response.locals.expiresAtMs = grant.temporaryKey.expiresAtMs;
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
@@ -68,7 +69,7 @@ export class ClientAccess {
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
-  /** Returns a guard that aborts a long request when the secret or the rights that it started with are replaced. */
+  /** Returns a guard that aborts a long request when its secret is replaced, or its rights no longer allow it. */
   #credentialGuard(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): CredentialGuard {
     const { clock, service } = this.#options;
     const startMs = clock.monotonicMs();
@@ -90,9 +91,21 @@ export class ClientAccess {
   }
 }
 
+/** For a request without an end of its own, which would otherwise outlive its session or temporary key for ever. */
+export function abortAtExpiry({ response, clock }: Pick<Exchange, "response" | "clock">): void {
+  const { expiresAtMs } = response.locals;
+  if (expiresAtMs === undefined || response.destroyed) return;
+  const endMs = clock.monotonicMs() + expiresAtMs - clock.wallMs();
+  // A temporary key may last longer than a single timer can wait.
+  const stop = repeatEvery(clock, recheckIntervalMs, () => {
+    if (clock.monotonicMs() >= endMs) response.destroy();
+  });
+  response.once("close", stop);
+}
+
 /** Express reads the address and the protocol from a proxy's headers only if the proxy is trusted. */
 function describeConnection(grant: Grant, { req: request }: ApiResponse, { admission }: ClientAccessOptions): void {
-  if (!grant.hasDocuments) return;
+  // Also without a policy, since one may be set while the request runs.
   const { referer, "user-agent": userAgent } = request.headers;
   const connection = {
     // Few policies ask for these two, and Express works them out anew each time.

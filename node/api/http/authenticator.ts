@@ -65,8 +65,8 @@ export class Authenticator {
   readonly #failedSignIns: FailedSignIns;
   readonly #sessions: SessionTokens;
   readonly #clock: ApiOptions["clock"];
-  /** The responses that are aborted when their session expires. A long request is authenticated more than once. */
-  readonly #expiring = new WeakSet<Response>();
+  /** A long request is authenticated more than once. */
+  readonly #resumed = new WeakMap<Response, Session>();
   /** Caches the parsed credentials of each connection, since most connections send the same ones with every request. */
   readonly #lastByConnection = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
 
@@ -249,15 +249,11 @@ export class Authenticator {
     return { clientId, fingerprint, limits };
   }
 
-  /** Opens a token, and aborts the response when the session expires: an event stream would never end otherwise. */
+  /** Opens a token. Its expiry limits the start of a request, so the check after a long body accepts it again. */
   async #resumeSession(owner: SessionOwner, token: string, response: Response): Promise<Session> {
-    const nowMs = this.#clock.wallMs();
-    const session = await this.#sessions.open(owner, token, nowMs);
-    if (!response.destroyed && !this.#expiring.has(response)) {
-      this.#expiring.add(response);
-      const cancel = this.#clock.after(session.expiresAtMs - nowMs, () => response.destroy());
-      response.once("close", cancel);
-    }
+    const session = this.#resumed.get(response) ?? (await this.#sessions.open(owner, token, this.#clock.wallMs()));
+    this.#resumed.set(response, session);
+    response.locals.expiresAtMs = session.expiresAtMs;
     return session;
   }
 }

@@ -4,6 +4,7 @@ import type { ServerResponse } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { abortAtExpiry } from "../admission/client-access.ts";
 import { releaseSlots } from "../admission/request-pipeline.ts";
 import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
@@ -64,6 +65,7 @@ export class EventStreams {
     response.write(opening);
     const end = () => (breaksAtEnd ? void response.destroy() : endWithoutWaiting(response));
     if (this.#isClosed) return end();
+    abortAtExpiry({ response, clock });
     const send = (text: string) => (isAuthorized() ? this.#write(response, text) : end());
     const stream = { send, end };
     this.#open.add(stream);

@@ -105,9 +105,9 @@ export async function authenticateOptimistically(
   if (grant !== undefined) {
     const confirm = async () => {
       await barrier.pass();
-      if (grant.isValid(replication.catalog, clock.wallMs())) return;
+      if (grant.revalidate(replication.catalog, clock.wallMs())) return;
       const latest = readRow(options, credentials);
-      if (latest?.secretHash !== row?.secretHash || !latest?.principal.parts.documents?.length) throw unauthenticated();
+      if (latest?.secretHash !== row?.secretHash || !latest?.principal.hasDocuments) throw unauthenticated();
       throw new DepositoError("no-quorum", "a bucket policy was set during the request: send it again");
     };
     return { grant, confirm };
@@ -145,10 +145,10 @@ async function verify(
   return grant;
 }
 
-/** Whether the secret behind the grant is still valid according to the local catalog. */
+/** Implements `Service.isValid`. */
 export function isValid({ replication, clock }: Pick<ServiceOptions, "replication" | "clock">, grant: Grant): boolean {
   try {
-    return grant.isValid(replication.catalog, clock.wallMs());
+    return grant.revalidate(replication.catalog, clock.wallMs());
   } catch (error) {
     if (hasCode(error, "no-quorum")) return true; // the catalog is closed: the node is stopping, which aborts all responses anyway
     throw error;

@@ -153,7 +153,7 @@ function outcomeOf(effect: BatchEffect) {
 
 /** A retry answers with the current record, which a key that may not read the file gets only if it is still its own. */
 function mayReplay({ grant, idempotency }: BatchContext, record: FileRecord): boolean {
-  return grant.may("get", record.name) || idempotency?.isLater(record) === false;
+  return grant.mayAlso("get", record.name) || idempotency?.isLater(record) === false;
 }
 
 /** @throws {DepositoError} `precondition-failed`: another request has changed the file since */

@@ -124,7 +124,7 @@ export class PendingDeposit {
   }
 
   get #mayRead(): boolean {
-    return this.request.grant.may("get", this.request.name);
+    return this.request.grant.mayAlso("get", this.request.name);
   }
 
   /** How many copies to make if the deposit replaces `file`. */

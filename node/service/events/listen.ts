@@ -7,6 +7,7 @@ import type { FileEvent } from "../../catalog/events/event.ts";
 import { currentEventsOf } from "../../catalog/events/file-events.ts";
 import { isHidden } from "../../catalog/model/names.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import { isValid } from "../access/authentication.ts";
 import { healthOf } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -38,8 +39,10 @@ export type Subscribe = (listener: Listener) => () => void;
  */
 export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string): Subscribe {
   const { replication, clock, barrier, ticks } = options;
-  const requireListing = () => scanScope(replication.catalog, atPresent(options, grant), prefix);
+  const requireListing = () =>
+    grant.access.peek(() => scanScope(replication.catalog, atPresent(options, grant), prefix));
   requireListing();
+  grant.access.relyOn(() => grant.narrowPrefix(prefix).length > 0);
   return ({ onEvents, onLost }) => {
     const waiting: FileEvent[] = [];
     let isSending = false;
@@ -93,14 +96,14 @@ export function replicaEvents(options: Options, grant: Grant, listener: (event: 
   });
 }
 
-/** A stream outlives the time of its request, on which a policy's conditions may depend. */
-function atPresent({ clock }: Options, grant: Grant): Grant {
-  if (grant.hasDocuments) grant.access.describe({ nowMs: clock.wallMs() });
+/** A stream outlives the rights and the time of its request, so it decides each name by the present ones. */
+function atPresent(options: Options, grant: Grant): Grant {
+  if (isValid(options, grant) && grant.hasDocuments) grant.access.describe({ nowMs: options.clock.wallMs() });
   return grant;
 }
 
 function mayList(grant: Grant, name: string): boolean {
-  return !isHidden(name) && grant.may("list", name, { isPrefix: false });
+  return !isHidden(name) && grant.mayAlso("list", name, { isPrefix: false });
 }
 
 /** A listing does not show a limited key who made a change, nor the metadata of a file that it may not read. */
@@ -112,5 +115,5 @@ function redacted({ replication }: Options, grant: Grant, event: FileEvent): Fil
   const { tags, s3Tag } = record.attributes ?? {};
   // A policy's conditions see the tags of the current file, which may have replaced this one already.
   const isVersion = !isDeepStrictEqual(tags, readFile(replication.catalog, grant.clientId, file)?.attributes?.tags);
-  return grant.may("get", file, { isVersion }) ? shown : { ...shown, record: { ...record, attributes: { s3Tag } } };
+  return grant.mayAlso("get", file, { isVersion }) ? shown : { ...shown, record: { ...record, attributes: { s3Tag } } };
 }

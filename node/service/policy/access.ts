@@ -1,4 +1,9 @@
-/** Puts the questions of one request to its principal, with the actions that it declares and the facts that it has. */
+/**
+ * Puts the questions of one request to its principal, with the actions that it declares and the facts that it has.
+ *
+ * Rights may change while the request runs. So `relyOn` remembers the checks that let the request go ahead, and `follow`
+ * repeats them with the new rights. If they still pass, the new rights answer all further questions.
+ */
 
 import type { Coverage } from "../../base/pattern-set.ts";
 import type { Action } from "../../catalog/model/rights.ts";
@@ -30,9 +35,16 @@ const excepts: Readonly<Partial<Record<RightName, Action>>> = {
 } satisfies Record<Exception, Action>;
 const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
 const noAction = [undefined] as const;
+/**
+ * Of a request about many files, the first checks admitted it, and the latest are about the files that it works on.
+ * `follow` repeats them without a pause, so they are few.
+ */
+const keptChecks = { first: 256, latest: 128 };
 
 export class Access {
-  readonly #principal: Principal;
+  readonly #checks: (() => boolean)[] = [];
+  #isPeeking = false;
+  #principal: Principal;
   #sources: FactSources;
   #declared: readonly S3Action[] = [];
 
@@ -48,6 +60,40 @@ export class Access {
 
   describe(facts: RequestFacts): void {
     this.#sources = { ...this.#sources, ...facts };
+  }
+
+  /** Runs a check of rights. If it passes, the request may run only as long as it does. */
+  relyOn(check: () => boolean): boolean {
+    const passes = this.peek(check);
+    if (!passes || this.#isPeeking) return passes;
+    const { first, latest } = keptChecks;
+    if (this.#checks.push(check) === first + 2 * latest) this.#checks.splice(first, latest);
+    return true;
+  }
+
+  /** Asks without relying on the answer: for what only shapes a response, such as whether a stream shows a name. */
+  peek<Answer>(ask: () => Answer): Answer {
+    const wasPeeking = this.#isPeeking;
+    this.#isPeeking = true;
+    try {
+      return ask();
+    } finally {
+      this.#isPeeking = wasPeeking;
+    }
+  }
+
+  /**
+   * Goes on with `principal` if it passes the checks that the request relies on. Otherwise the request must end. The old
+   * principal then stays, so that a listing cannot lose names in its last moment and still look whole.
+   */
+  follow(principal: Principal, nowMs: number): boolean {
+    if (principal === this.#principal) return true;
+    const before = [this.#principal, this.#sources] as const;
+    this.#principal = principal;
+    this.describe({ nowMs });
+    const passes = this.peek(() => this.#checks.every((check) => check()));
+    if (!passes) [this.#principal, this.#sources] = before;
+    return passes;
   }
 
   /** Where several actions answer for the right, this is the decision of the one that is allowed least. */
@@ -67,7 +113,8 @@ export class Access {
 
   /** The first `Deny` that may apply to the action, whatever is allowed. By default, `name` is no prefix. */
   denial(action: S3Action, name: string, details?: Details): Statement | undefined {
-    return this.#principal.denial(this.#question(action, "any", name, { isPrefix: false, ...details }));
+    const find = () => this.#principal.denial(this.#question(action, "any", name, { isPrefix: false, ...details }));
+    return this.relyOn(() => find() === undefined) ? undefined : find();
   }
 
   /** The prefixes outside which the right is never allowed, in UTF-8 order. */

@@ -25,8 +25,8 @@ export interface PrincipalParts {
   readonly canChange?: boolean;
   /** What it may do, for a refusal, if no right can be added: such as "only read". */
   readonly limit?: string | undefined;
-  /** The documents among its sources. Without any, it is no more than rights on folders. */
-  readonly documents?: readonly string[];
+  /** Whether a policy's document is among its sources. Without one, it is no more than rights on folders. */
+  readonly hasDocuments?: boolean;
 }
 
 export interface PersonParts {
@@ -90,7 +90,7 @@ export class Principal {
 
   /** Whether a policy's document takes part in the decisions. */
   get hasDocuments(): boolean {
-    return (this.parts.documents?.length ?? 0) > 0;
+    return this.parts.hasDocuments === true;
   }
 
   /** The rights to show. The log's are exact, and cost nothing, unless a document takes part. */

@@ -142,14 +142,14 @@ function withdrawnPrincipal(reason: string): Principal {
     applies: () => "all",
     prefixes: () => [""],
   };
-  return new Principal({ sets: [[denial]], canChange: true, documents: [reason] });
+  return new Principal({ sets: [[denial]], canChange: true, hasDocuments: true });
 }
 
 function principalOf(
   { holder, sets }: Holding,
   key: AccessKey | undefined,
   clientId: ClientId,
-  policies: readonly StoredBucketPolicy[],
+  policies: readonly BucketPolicy[],
   role: readonly Source[] | undefined,
 ): Principal {
   const userName = holder === undefined ? clientId : publicIdOf(holder);
@@ -157,27 +157,20 @@ function principalOf(
   const canChange = key?.isUser === true || key?.parent !== undefined;
   if (sets === undefined) return new Principal({ sets: [[]], userName, canChange });
   const [attached = [], ...narrowing] = sets.map((set) => set.flatMap((source) => statementsOf(source, variables)));
-  const documents = sets.flat().flatMap(({ written }) => (written.isExact && written.document) ?? []);
-  const ofBuckets = policies.flatMap((policy) => {
-    const statements = signedStatements(policy, variables, holder?.isUser === true);
-    if (statements.length > 0) documents.push(policy.document);
-    return statements;
-  });
-  // Other claims give other rights with the same documents, and requests in flight must notice that.
-  if (variables.claims !== undefined && documents.length > 0) documents.push(JSON.stringify(variables.claims));
+  const ofBuckets = policies.flatMap((policy) => signedStatements(policy, variables, holder?.isUser === true));
+  const hasExact = sets.flat().some(({ written }) => written.isExact && written.document !== undefined);
+  const hasDocuments = hasExact || ofBuckets.length > 0 || role !== undefined;
   const isOwner = key === undefined || isFullAccess(key);
   const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(sparingThePolicy) : ofBuckets)];
   const limit = canChange || key === undefined ? undefined : limits[key.can];
-  if (role !== undefined) {
+  if (role !== undefined)
     narrowing.unshift([...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
-    documents.push(JSON.stringify(role));
-  }
   const person: PersonParts | undefined = variables.claims && {
     claims: variables.claims,
     newest: [...attached, ...ofBuckets],
     ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, claims }, true)),
   };
-  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, documents });
+  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, hasDocuments });
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;
@@ -210,17 +203,12 @@ export function statementsOf({ origin: name, written }: Source, variables: Varia
   return statements.map((statement) => bindStatement(statement, { origin, ...variables }));
 }
 
-type StoredBucketPolicy = BucketPolicy & { readonly document: string };
-const ofBucketList = new WeakMap<readonly string[], readonly StoredBucketPolicy[]>();
+const ofBucketList = new WeakMap<readonly string[], readonly BucketPolicy[]>();
 
-function bucketPolicies(
-  view: CatalogView,
-  clientId: ClientId,
-  buckets: readonly string[],
-): readonly StoredBucketPolicy[] {
+function bucketPolicies(view: CatalogView, clientId: ClientId, buckets: readonly string[]): readonly BucketPolicy[] {
   const read = (bucket: string) => {
     const document = readFolderRow(view, clientId, bucket)?.policy;
-    return document === undefined ? [] : { document, ...readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)) };
+    return document === undefined ? [] : readBucketPolicy(JSON.parse(document), bucket.slice(0, -1));
   };
   const policies = ofBucketList.get(buckets) ?? buckets.flatMap(read);
   ofBucketList.set(buckets, policies);
@@ -228,11 +216,7 @@ function bucketPolicies(
 }
 
 /** The policy of the bucket that a folder is in, unless its publication says it all. */
-export function readPolicyOver(
-  view: CatalogView,
-  client: ClientRecord,
-  folder: string,
-): StoredBucketPolicy | undefined {
+export function readPolicyOver(view: CatalogView, client: ClientRecord, folder: string): BucketPolicy | undefined {
   return bucketPolicies(view, client.clientId, readBucketsWithPolicy(view, client)).find(
     ({ bucket }) => `${bucket}/` === bucketOf(folder),
   );
@@ -272,6 +256,6 @@ export function readAnonymous(view: CatalogView, client: ClientRecord, access: P
   return new Principal({
     sets: [statements],
     limit: "only read",
-    documents: policy === undefined ? [] : [policy.document],
+    hasDocuments: policy !== undefined,
   });
 }

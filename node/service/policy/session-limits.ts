@@ -51,8 +51,14 @@ export function narrowPrincipal(
     sets.push(setOf([{ origin: "of the temporary key", written: { document: policy, isExact: true } }]));
   if (link !== undefined) sets.push([statementOfLink(link)]);
   // The log knows nothing of the limits, so they count as a document even if they are only names.
-  const documents = [...(parts.documents ?? []), JSON.stringify([limits, named])];
-  const principal = new Principal({ ...parts, sets, isOutdated, documents, canChange: true, limit: undefined });
+  const principal = new Principal({
+    ...parts,
+    sets,
+    isOutdated,
+    hasDocuments: true,
+    canChange: true,
+    limit: undefined,
+  });
   ofLimits.set(limits, { parent, named, principal });
   return principal;
 }

@@ -4,7 +4,6 @@
  */
 
 import { hash, timingSafeEqual } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, onlyAdding } from "../../catalog/apply/access/resolve-actor.ts";
@@ -103,7 +102,7 @@ export class Grant {
   /** The client's record at the time of authentication. */
   readonly client: ClientRecord;
   readonly key: AccessKey | undefined;
-  /** Decides for the rights at the time of authentication. */
+  /** Decides by the rights at authentication, or at the latest `revalidate` that passed. */
   readonly access: Access;
   /** The fingerprint of the secret that was used. Undefined if a node of an older release authenticated the request. */
   readonly provenBy: SecretFingerprint | undefined;
@@ -115,7 +114,7 @@ export class Grant {
   describeRequest: (() => EventRequest) | undefined;
   /** Set if policies take part. Their wildcards can cost milliseconds for a name, so a loop over names waits for it. */
   pacer: Pacer | undefined;
-  readonly #identity: Identity;
+  #identity: Identity;
   #session: SessionClaims | undefined;
   #includesOthersUploads = false;
 
@@ -244,32 +243,30 @@ export class Grant {
     return isWanted && describeRequest !== undefined ? { provenBy, request: describeRequest() } : { provenBy };
   }
 
-  /** Whether authenticating again would still yield this grant. */
-  isValid(catalog: CatalogView, nowMs: number): boolean {
-    if (this.anonymous !== undefined) {
-      const current = Grant.ofAnonymous(catalog, this.anonymous.name, nowMs);
-      return (
-        current !== undefined &&
-        isDeepStrictEqual(current.anonymous, this.anonymous) &&
-        this.#hasRightsOf(current.#identity)
-      );
-    }
-    const row = readSecretRow(catalog, this.publicId, nowMs, this.#identity.openid);
-    if (row?.secretHash !== (this.key ?? this.client).secretHash) return false;
-    if (this.#session === undefined) return this.#hasRightsOf(row);
-    const { fingerprint, limits, temporaryKey } = this.#session;
-    // A link's time says until when a download may start.
-    if (temporaryKey !== undefined && temporaryKey.expiresAtMs <= nowMs && limits?.link === undefined) return false;
-    return fingerprintOf(row.key ?? row.client, limits) === fingerprint && this.#hasRightsOf(narrowed(row, limits));
+  /**
+   * Whether the request may go on: its credentials are not withdrawn, and the current rights allow what it relies on.
+   * If so, the grant has those rights from now on. A token's expiry only says until when a request may start.
+   */
+  revalidate(catalog: CatalogView, nowMs: number): boolean {
+    const current = this.#readIdentity(catalog, nowMs);
+    if (current === undefined || !this.access.follow(current.principal, nowMs)) return false;
+    this.#identity = current;
+    return true;
   }
 
-  #hasRightsOf({ principal, rights }: Identity): boolean {
-    const own = this.#identity;
-    if (principal === own.principal) return true;
-    return isDeepStrictEqual(
-      [rights, principal.parts.documents ?? []],
-      [own.rights, own.principal.parts.documents ?? []],
-    );
+  /** What the same credentials yield now. Undefined if they have been withdrawn. */
+  #readIdentity(catalog: CatalogView, nowMs: number): Identity | undefined {
+    if (this.anonymous !== undefined) {
+      const current = Grant.ofAnonymous(catalog, this.anonymous.name, nowMs);
+      const isSameFolder = current?.clientId === this.clientId && current.anonymous?.folder === this.anonymous.folder;
+      return isSameFolder ? current.#identity : undefined;
+    }
+    const row = readSecretRow(catalog, this.publicId, nowMs, this.#identity.openid);
+    if (row?.secretHash !== (this.key ?? this.client).secretHash) return undefined;
+    if (this.hasFullAccess && row.key !== undefined && !isFullAccess(row.key)) return undefined;
+    if (this.#session === undefined) return row;
+    const { fingerprint, limits } = this.#session;
+    return fingerprintOf(row.key ?? row.client, limits) === fingerprint ? narrowed(row, limits) : undefined;
   }
 
   /** Whether the grant has all the rights of the client. */
@@ -281,11 +278,17 @@ export class Grant {
   /**
    * Whether the key may do this to a name, or to everything under a prefix. Every authorization comes down to this.
    * Hidden files hold unfinished uploads, so a key that may upload may read and change its own.
+   * The request relies on a yes: it ends if that becomes a no.
    */
   may(right: Action | Exception, name: string, details?: Details): boolean {
-    if (!isHidden(name)) return this.access.reach(right, name, details) === "all";
+    if (!isHidden(name)) return this.access.relyOn(() => this.access.reach(right, name, details) === "all");
     if (right === "bucket" || right === "configure") return false;
     return this.mayAnywhere("add") && (this.#includesOthersUploads || this.ownsUpload(name));
+  }
+
+  /** Like `may`, for a right without which the request is allowed too. */
+  mayAlso(right: Action, name: string, details?: Details): boolean {
+    return this.access.peek(() => this.may(right, name, details));
   }
 
   /** Whether the key started the upload that a hidden name belongs to. A key with full access owns them all. */
@@ -303,12 +306,12 @@ export class Grant {
   }
 
   mayAnywhere(right: Action | Exception, details?: Details): boolean {
-    return this.access.reach(right, "", details) !== "none";
+    return this.access.relyOn(() => this.access.reach(right, "", details) !== "none");
   }
 
   /** False also if a key and its user may each list something, but nothing in common. `mayAnywhere` cannot tell that. */
   get listsAnything(): boolean {
-    return this.narrowPrefix("").length > 0;
+    return this.access.peek(() => this.narrowPrefix("").length > 0);
   }
 
   /** A summary for people and programs: where the key has each right, at least for some names or requests. */
@@ -343,7 +346,7 @@ export class Grant {
 
   /** Whether the key may list all of the client's files, and therefore learn their totals. */
   get coversAll(): boolean {
-    return this.may("list", "");
+    return this.mayAlso("list", "");
   }
 
   /** Whether the grant was authenticated with the root key, which also signs in as operator. Its temporary keys do not. */
@@ -368,7 +371,12 @@ export class Grant {
    */
   narrowPrefix(prefix: string, right: "list" | "any" = "list", details?: Details): readonly string[] {
     if (!isListable(prefix)) return [];
-    const reach = (each: string) => this.access.reach(right, each, { ...details, isPrefix: true });
+    const reach = (each: string) => {
+      const ask = () => this.access.reach(right, each, { ...details, isPrefix: true });
+      // A scan of a whole folder does not ask about its names, so it relies on all of them.
+      if (this.access.relyOn(() => ask() === "all")) return "all";
+      return this.access.relyOn(() => ask() !== "none") ? "some" : "none";
+    };
     const whole = reach(prefix);
     if (whole !== "some") return whole === "all" ? [prefix] : [];
     // An anonymous listing is allowed or refused whole.
@@ -395,7 +403,7 @@ export class Grant {
 
   /** Returns whether each of these files may be read, for a writer of listings, which cannot wait for the pacer. */
   async readableAmong(files: readonly { readonly name: string }[]): Promise<(name: string) => boolean> {
-    const mayRead = (name: string) => this.may("get", name);
+    const mayRead = (name: string) => this.mayAlso("get", name);
     if (this.pacer === undefined) return mayRead;
     const names = files.map(({ name }) => name);
     const readable = new Set(await filterPaced(this.pacer, names, mayRead));
@@ -404,7 +412,7 @@ export class Grant {
 
   /** The limits that the log will derive from the key behind a command for this name, and those that it cannot know. */
   actorFor(name: FileName): Actor {
-    const isNarrowed = this.anonymous !== undefined || (this.hasDocuments && !this.may("delete", name));
+    const isNarrowed = this.anonymous !== undefined || (this.hasDocuments && !this.mayAlso("delete", name));
     const actor = isNarrowed ? onlyAdding : actorFor(this.key, this.#identity.rights, name);
     return this.sessionLimits === undefined ? actor : { ...actor, isLimited: true };
   }

@@ -47,8 +47,12 @@ export async function checkNewBucket({ replication }: Options, grant: Grant, nam
 /** Whether `checkNewBucket` has anything to look up. A caller that must not yield without need asks this first. */
 export function risksDeniedBucket({ replication }: Options, grant: Grant, name: string): boolean {
   const bucket = grant.hasDocuments && !isHidden(name) ? bucketOf(name) : "";
-  if (bucket === "" || grant.access.denial(createBucket, bucket) === undefined) return false;
-  return !isConfigured(replication.catalog, grant.clientId, bucket);
+  if (bucket === "") return false;
+  return !grant.access.relyOn(
+    () =>
+      grant.access.denial(createBucket, bucket) === undefined ||
+      isConfigured(replication.catalog, grant.clientId, bucket),
+  );
 }
 
 /**

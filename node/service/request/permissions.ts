@@ -67,7 +67,7 @@ export async function depositAsAllowed(
   const mayRetag = () =>
     grant.may("delete", name, { isVersion: true }) &&
     grant.access.denial("s3:PutObjectTagging", name, { attributes: { tags } }) === undefined;
-  const mayKeepVersion = grant.may("get", name) && (Object.keys(tags).length === 0 || mayRetag());
+  const mayKeepVersion = grant.mayAlso("get", name) && (Object.keys(tags).length === 0 || mayRetag());
   if (mayKeepVersion || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
   const attributes = { ...metadata.attributes, tags };
   const fresh: DepositRequest = { ...limited, metadata: { ...metadata, attributes }, isNewVersion: true };
@@ -117,7 +117,7 @@ export function mayBypassGovernance(grant: Grant, name: FileName): boolean {
 
 /** Whether the key may learn a file's entity tags, size and time. Listings show them too. */
 function maySee(grant: Grant, name: FileName): boolean {
-  return grant.may("get", name) || grant.may("list", name);
+  return grant.access.relyOn(() => grant.may("get", name) || grant.may("list", name));
 }
 
 /** For a condition, which would confirm a guess about the file. @throws {DepositoError} `forbidden` */

@@ -18,7 +18,7 @@ import { lackOf } from "./missing-right.ts";
  * @throws {DepositoError} `file-not-found` if the key has no action for the name; `forbidden`
  */
 export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get", details?: Details): void {
-  if (grant.may("get", name, details) || grant.may(purpose, name, details)) return;
+  if (grant.access.relyOn(() => grant.may("get", name, details) || grant.may(purpose, name, details))) return;
   throw grant.covers(name) ? lackOf(grant, purpose, name, details) : fileNotFound();
 }
 

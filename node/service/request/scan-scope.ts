@@ -59,7 +59,7 @@ export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string):
   if (prefixes.length === 0) throw lackOf(grant, "list", prefix, { isPrefix: true });
   const scope = scopeOf(catalog, grant, prefix, prefixes);
   if (!grant.hasDocuments || prefixes.every((each) => listsWhole(grant, each))) return scope;
-  const isShown = ({ key }: Row) => grant.may("list", nameOfKey(key), { isPrefix: false });
+  const isShown = ({ key }: Row) => grant.mayAlso("list", nameOfKey(key), { isPrefix: false });
   const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, grant.pacer, bounds);
   return { ...scope, catalog: { get: (key) => catalog.get(key), range } };
 }

@@ -79,8 +79,8 @@ export class UploadRouter {
   async append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
     const { provenBy } = grant;
     requireLatestPolicies(grant);
-    // Only this node knows the connection that a policy's conditions are about.
-    const { name } = grant.hasDocuments ? await this.status(grant, uploadId) : {};
+    // Only this node knows the connection that a policy's conditions are about, and can end it if rights change.
+    const { name } = grant.hasDocuments || grant.canChange ? await this.status(grant, uploadId) : {};
     if (name !== undefined) requireDeposit(grant, parseFileName(name));
     return await this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
   }

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { request } from "node:http";
 import { test } from "node:test";
 import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
+import { deny, documentOf } from "../../service/policy/statements.ts";
 import { startS3Server } from "../s3/support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(2);
@@ -49,6 +52,44 @@ for (const [kind, prepare] of Object.entries(replacements))
     await cluster.pass(500);
     assert.equal(String(await cluster.retrieve(0, "docs/target")), "precious");
   });
+
+const denials = [
+  ["uploads of other names", deny("PutObject", "docs/other/*"), 200],
+  ["reading and deleting", deny("GetObject DeleteObject", "docs/*"), 200],
+  ["other addresses", deny("PutObject", "docs/*", { NotIpAddress: { "aws:SourceIp": "127.0.0.0/8" } }), 200],
+  ["plain HTTP", deny("PutObject", "docs/*", { Bool: { "aws:SecureTransport": "false" } }), 403],
+  ["its name", deny("PutObject", "docs/slow"), 403],
+] as const;
+
+for (const [what, statement, status] of denials)
+  test(`Admission: a running upload gets ${status}, like a new one, once a bucket policy denies ${what}`, async (t) => {
+    t.after(() => s3.request("DELETE", "/docs?policy"));
+    const [path, body] = ["/docs/slow", what];
+    const headers = s3.sign("PUT", path, { body, headers: { expect: "100-continue" } });
+    const sent = request({ host: "127.0.0.1", port: s3.port, method: "PUT", path, headers, agent: false });
+    await once(sent, "continue");
+    const policy = JSON.stringify(documentOf({ ...statement, Principal: "*" }));
+    assert.equal((await s3.request("PUT", "/docs?policy", { body: policy })).status, 204);
+    const [response] = await once(sent.end(body), "response");
+    assert.deepEqual(
+      [response.resume().statusCode, (await s3.request("PUT", path, { body })).status],
+      [status, status],
+    );
+  });
+
+test("Admission: a request about many files keeps relying on its first and its latest checks", async () => {
+  const { service } = cluster.node(0);
+  const as = await newUser("archiver");
+  const reading = (...prefixes: string[]) =>
+    users.set(cluster.grant, as.clientId, { rights: prefixes.map((prefix) => ({ prefix, actions: ["get"] })) });
+  const grant = await service.authenticate(as);
+  const many = Array.from({ length: 20_000 }, (_, index) => `many/${index}`);
+  assert.ok(["first/a", ...many, "last/a"].every((name) => grant.may("get", name)));
+  for (const kept of [["first/"], ["last/"], ["first/", "last/"]]) {
+    await reading("many/", ...kept);
+    assert.equal(service.isValid(grant), kept.length === 2);
+  }
+});
 
 test("Admission: a user's requests take nothing from the owner's share of any pool", async (t) => {
   const as = await newUser("sharer");

@@ -29,6 +29,7 @@ test("Groups: a member gets each policy that the group gains, and loses all righ
   await groups.set(owner, "staff", { attach: ["docs"] });
   const member = await signIn("anna");
   assert.deepEqual(member.rights, gets("docs/", "own/"));
+  assert.ok(member.may("get", "docs/a"));
   await groups.set(owner, "staff", { isDisabled: true });
   assert.equal(service.isValid(member), false);
   const suspended = await signIn("anna");

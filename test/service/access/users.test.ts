@@ -29,14 +29,16 @@ async function newUser(name: string, rights: readonly Right[] = []) {
   return await signIn(name);
 }
 
-test("Users: rights are the user's own and those of its policies, and a change ends requests in flight", async () => {
+test("Users: rights are the user's own and those of its policies, and a request ends when it loses one that it needs", async () => {
   const before = await newUser("anna", reads("docs/"));
   assert.deepEqual(before.rights, reads("docs/"));
+  assert.ok(before.may("get", "docs/a"));
   await setPolicy("photos", [{ prefix: "photos/", actions: ["put"] }]);
   await users.set(cluster.grant, "anna", { attach: ["photos"] });
   const attached = await signIn("anna");
   assert.deepEqual(attached.rights, [...reads("docs/"), { prefix: "photos/", actions: ["add", "put"] }]);
-  assert.deepEqual([other.isValid(before), other.isValid(attached)], [false, true]);
+  assert.ok(attached.may("put", "photos/a"));
+  assert.deepEqual([other.isValid(before), other.isValid(attached)], [true, true]);
   await setPolicy("photos", reads("pictures/"));
   assert.deepEqual((await signIn("anna")).rights, [...reads("docs/"), ...reads("pictures/")]);
   assert.equal(other.isValid(attached), false);

@@ -56,7 +56,8 @@ export function admitAction(
   const isAllowed = (each: S3Action | undefined) =>
     grant.access.reach("any", name, { action: each, isPrefix: key === "", isCurrent }) !== "none";
   // As in MinIO, ListBuckets without its action shows the buckets that the caller can use.
-  if (isAllowed(bucket === "" ? undefined : action) || (or !== undefined && isAllowed(or))) return;
+  const isAdmitted = () => isAllowed(bucket === "" ? undefined : action) || (or !== undefined && isAllowed(or));
+  if (grant.access.relyOn(isAdmitted)) return;
   throw forbiddenAction(action, name, grant.access.decide("any", name, { action, isPrefix: key === "" }));
 }
 

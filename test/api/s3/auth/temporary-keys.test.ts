@@ -264,7 +264,7 @@ test("Temporary keys: the audit log has the parent and the key's id, and neither
   assert.ok(![as.token, as.secret].some((text) => JSON.stringify(lines).includes(text)));
 });
 
-test("Temporary keys: expiry aborts a running upload, and refuses further requests", async () => {
+test("Temporary keys: expiry lets a running upload finish, ends a stream of events, and refuses further requests", async () => {
   const as = await assume(client, { DurationSeconds: "900" });
   cluster.clock.advance(890_000);
   const headers = s3.sign("PUT", "/photos/slow", { as, body: "slow", headers: { expect: "100-continue" } });
@@ -277,9 +277,20 @@ test("Temporary keys: expiry aborts a running upload, and refuses further reques
     agent: false,
   });
   await once(sent, "continue");
-  const aborted = once(sent, "error");
+  const path = "/photos?events=s3%3AObjectRemoved%3A%2A";
+  const listening = request({
+    host: "127.0.0.1",
+    port: s3.port,
+    path,
+    headers: s3.sign("GET", path, { as }),
+    agent: false,
+  });
+  const [stream] = await once(listening.end(), "response");
+  const answered = once(sent, "response");
   cluster.clock.advance(11_000);
-  await aborted;
+  await assert.rejects(stream.toArray(), { code: "ECONNRESET" });
+  sent.end("slow");
+  assert.equal((await answered)[0].resume().statusCode, 200);
   assert.equal(await attempt(as), "400 ExpiredToken");
   assert.equal(outcomeOf(await call(as, { Action: "GetCallerIdentity" })), "403 ExpiredToken");
 });

@@ -12,6 +12,7 @@ import {
 } from "../../../../../client/batch-wire.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireAnywhere } from "../../../../service/request/permissions.ts";
+import { abortAtExpiry } from "../../../admission/client-access.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
@@ -42,6 +43,8 @@ export function depositArchiveRoute(options: RouteOptions): Route {
 async function receive(options: RouteOptions, exchange: Exchange, grant: Grant): Promise<void> {
   const { request, response } = exchange;
   requireAnywhere(grant, "add");
+  // The sender can keep appending files.
+  abortAtExpiry(exchange);
   const { prefix } = readQuery(exchange, depositArchiveQuery);
   const digests = checkArchiveHeaders(exchange);
   const defaults = {

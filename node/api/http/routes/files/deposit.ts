@@ -76,7 +76,7 @@ async function deposit(options: RouteOptions, exchange: Exchange, { grant, confi
     options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
     const { record: latest, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
     // Another key may have edited the file during the wait.
-    const record = latest.version === result.record.version || grant.may("get", name) ? latest : result.record;
+    const record = latest.version === result.record.version || grant.mayAlso("get", name) ? latest : result.record;
     const json: DepositAnswerJson = { ...recordJson(options.service, record), outcome: result.outcome };
     const responseHeaders = { ETag: json.etag, ...applied };
     if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });

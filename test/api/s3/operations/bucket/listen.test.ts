@@ -163,6 +163,20 @@ test("Listening: the tags of a later file do not reveal the metadata of an earli
   stream.close();
 });
 
+test("Listening: a stream shows each name by the current rights, and ends when it may show none", async () => {
+  await service.users.set(cluster.grant, as.clientId, { policies: [] });
+  await allow({ "photos/": ["list"] });
+  const stream = await listen(`/photos?${created}`, { as });
+  for (const folder of ["one", "two"]) {
+    await allow({ [`photos/${folder}/`]: ["list"] });
+    for (const name of ["photos/one/a", "photos/two/a"]) await cluster.deposit(0, name, Buffer.from(folder));
+    assert.equal(await stream.next(), `s3:ObjectCreated:Put photos ${folder}/a`);
+  }
+  await allow({ "photos/": ["get"] });
+  await cluster.pass(1000);
+  assert.equal(await stream.closed, false);
+});
+
 test("Listening: the stream of a removed key ends, also if nothing happens", async () => {
   const reader = await key("read");
   const stream = await listen(`/photos?${created}`, { as: reader });
