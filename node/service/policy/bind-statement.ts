@@ -29,7 +29,8 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   const { effect, actions, isNotResource } = written;
   if (failsClosed(written, binding)) {
     const closed = { ...written, resources: effect === "Deny" ? ["*"] : [], isNotResource: false, conditions: [] };
-    return bindStatement(closed, binding);
+    // An action that is named outright, such as that of the metrics, needs no resource.
+    return bindStatement({ ...closed, named: [] }, binding);
   }
   const fill = (patterns: readonly string[]) =>
     patterns.flatMap((text) => {

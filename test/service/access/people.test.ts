@@ -158,6 +158,13 @@ test("People: a claim gives a home folder, and one that is no plain name widens 
   }
 });
 
+test("People: a statement whose variable has no value does not allow the metrics either", async () => {
+  const action = "admin:Prometheus";
+  const Condition = { StringEquals: { "jwt:email": variable("jwt:upn") } };
+  await setPolicy("metrics", { Effect: "Allow", Action: action, Resource: "*", Condition });
+  assert.equal((await signIn("4", ["metrics"])).access.reach("any", "", { action }), "none");
+});
+
 test("People: a claim is a condition key", async () => {
   const Condition = { "ForAnyValue:StringEquals": { "jwt:groups": "staff" } };
   await setPolicy("staff", get("Allow", { Resource: "*", Condition }));
