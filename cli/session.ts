@@ -13,6 +13,7 @@ import {
   OperatorClient,
   type Retry,
 } from "../client/index.ts";
+import type { PartialMark } from "../client/wire.ts";
 import { type ExitReason, exitCodes } from "../node/process/exit-codes.ts";
 import { onExitSignal } from "../node/process/exit-signals.ts";
 import { forceExit } from "../node/process/force-exit.ts";
@@ -228,8 +229,10 @@ export class Session {
   /**
    * Reports, once, that the key may not list every name under the prefix. The command continues with the other names,
    * and fails if the prefix is a folder. A prefix such as `photos` only warns: a key for `photos/` has all of its folder.
+   * A key with fixed folders is only warned too, because it sees all that it has ever seen.
    */
-  reportPartial(prefix: string, { fails = prefix === "" || prefix.endsWith("/") } = {}): void {
+  reportPartial(prefix: string, { fixedFolders, mayFail = true }: PartialMark & { readonly mayFail?: boolean }): void {
+    const fails = mayFail && fixedFolders === undefined && (prefix === "" || prefix.endsWith("/"));
     if (this.#partialPrefixes.has(prefix)) return;
     this.#partialPrefixes.add(prefix);
     const { partialListing, partialListingHint } = this.output.texts;

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { bucketNameRule } from "./base/bucket-names.ts";
 import { maxDays } from "./rules-wire.ts";
-import { isPartial, pageLimit, time } from "./wire.ts";
+import { pageLimit, partialMark, time } from "./wire.ts";
 
 const count = z.number().int().nonnegative();
 const fileCount = z.object({ files: count, bytes: count });
@@ -39,7 +39,7 @@ export const bucketsQuery = z.strictObject({
 
 /** The response to `GET /v1/buckets`. */
 export const bucketPage = z
-  .object({ buckets: z.array(bucket), next: z.string().nullable(), isPartial })
+  .object({ buckets: z.array(bucket), next: z.string().nullable(), ...partialMark.shape })
   .meta({ id: "BucketPage" });
 export type BucketPage = z.infer<typeof bucketPage>;
 

@@ -25,7 +25,7 @@ import type { FileToPut } from "./batch/upload-archive.ts";
 import type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
-import { collect, type PartialListener, pagesOf, queryOf } from "./connection/paging.ts";
+import { collect, markOf, type PartialListener, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
@@ -522,7 +522,7 @@ export class DepositoClient extends ClusterView {
   }: Omit<PageOptions, "limit"> & PartialListener & Abortable = {}): AsyncGenerator<FileRecordJson | CommonPrefix> {
     const read = (after?: string) => this.page({ ...options, after, limit: 1000 });
     for await (const page of pagesOf(read, options.after)) {
-      if (page.isPartial === true) onPartial?.();
+      if (page.isPartial === true) onPartial?.(markOf(page));
       yield* sortedEntries(page);
     }
   }

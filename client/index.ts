@@ -104,6 +104,7 @@ export type {
   NodeMembershipJson,
   NodePruning,
   NodeStateJson,
+  PartialMark,
   RecordPage,
   RegisteredClient,
   RepairProgress,

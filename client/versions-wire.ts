@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { flag, isPartial, lockedUntil } from "./wire.ts";
+import { flag, lockedUntil, partialMark } from "./wire.ts";
 
 const time = z.iso
   .datetime()
@@ -80,7 +80,7 @@ export const versionPage = z
       .optional()
       .meta({ description: "In the history of a single file: the deletions and moves that fall within this page" }),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "VersionPage" });
 export type VersionPage = z.infer<typeof versionPage>;
@@ -156,7 +156,7 @@ export const pastPage = z
       description: "The history is complete from this time on. If `at` is earlier, files may be missing from the list",
     }),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "PastPage" });
 export type PastPage = z.infer<typeof pastPage>;
@@ -213,7 +213,7 @@ export const folderReverted = z
       description:
         "In a dry run: the node's current time. To undo a revert that follows the dry run, revert to just before this time",
     }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "FolderReverted" });
 export type FolderReverted = z.infer<typeof folderReverted>;
@@ -240,7 +240,7 @@ export const purged = z
       .string()
       .nullable()
       .meta({ description: "Pass as `after` in the next request; null when the folder is done" }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "Purged" });
 export type Purged = z.infer<typeof purged>;

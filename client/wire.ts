@@ -482,9 +482,16 @@ export const recordsQuery = listQuery.extend({
     }),
 });
 
-export const isPartial = z.boolean().optional().meta({
-  description: "True if the caller may not list every name that the request covers, whether or not such files exist",
+/** The fields of an answer that may omit names. */
+export const partialMark = z.object({
+  isPartial: z.boolean().optional().meta({
+    description: "True if the caller may not list every name that the request covers, whether or not such files exist",
+  }),
+  fixedFolders: z.array(z.string()).readonly().optional().meta({
+    description: "With `isPartial`, for a key whose folders never change: the answer omits only names outside these",
+  }),
 });
+export type PartialMark = z.infer<typeof partialMark>;
 
 /** The response to `GET /v1/records`, ordered by the UTF-8 bytes of the names. */
 export const recordPage = z
@@ -492,7 +499,7 @@ export const recordPage = z
     records: z.array(fileRecord),
     prefixes: z.array(z.string()),
     next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "RecordPage" });
 export type RecordPage = z.infer<typeof recordPage>;
@@ -524,7 +531,7 @@ export const usagePage = z
     next: z.string().nullable().meta({
       description: "Pass as `after` to get the next page, and add up the totals of all pages; null on the last page",
     }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "UsagePage" });
 export type UsagePage = z.infer<typeof usagePage>;
@@ -568,7 +575,7 @@ export const unsafeFilePage = z
       description:
         "Pass as `after` to get the next page; null on the last page. A short or empty page may still have a `next`",
     }),
-    isPartial,
+    ...partialMark.shape,
   })
   .meta({ id: "UnsafeFilePage" });
 export type UnsafeFilePage = z.infer<typeof unsafeFilePage>;

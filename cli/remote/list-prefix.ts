@@ -12,7 +12,9 @@ export interface PrefixSummary {
 
 /** Yields all files whose names start with `prefix`, in name order, one page at a time. Reports a partial listing. */
 export function listPrefix(session: Session, prefix: string): AsyncIterable<FileRecordJson> {
-  return session.client().list({ prefix, signal: session.signal, onPartial: () => session.reportPartial(prefix) });
+  return session
+    .client()
+    .list({ prefix, signal: session.signal, onPartial: (mark) => session.reportPartial(prefix, mark) });
 }
 
 /**

@@ -4,6 +4,7 @@
 
 import { stat } from "node:fs/promises";
 import type { FileRecordJson } from "../../client/index.ts";
+import type { PartialMark } from "../../client/wire.ts";
 import type { ReportedLinks } from "../download/download-target.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { searchOptionsFor } from "../fs/local-files.ts";
@@ -59,14 +60,14 @@ export async function listRemoteFiles(
   session: Session,
   { prefix }: SyncRoots,
   selection: FileSelection,
-): Promise<{ readonly files: RemoteFile[]; readonly isPartial: boolean }> {
+): Promise<{ readonly files: RemoteFile[]; readonly mark: PartialMark }> {
   const files: RemoteFile[] = [];
-  let isPartial = false;
-  const records = session.client().list({ prefix, signal: session.signal, onPartial: () => (isPartial = true) });
+  let mark: PartialMark = {};
+  const records = session.client().list({ prefix, signal: session.signal, onPartial: (ofPage) => (mark = ofPage) });
   for await (const { placement: _, ...record } of records) {
     const relativePath = record.name.slice(prefix.length);
     const isFolderMarker = record.size === 0 && (relativePath === "" || relativePath.endsWith("/"));
     if (!isFolderMarker && !selection.isExcluded(relativePath)) files.push({ ...record, relativePath });
   }
-  return { files, isPartial };
+  return { files, mark };
 }

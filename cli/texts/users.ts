@@ -26,7 +26,7 @@ export const englishUsers = {
   stillAllowed: (name: string, folder: string, actions: string) =>
     `in ${folder}, a right on a parent folder or a policy still allows ${name} this: ${actions}. See deposito user ls`,
   narrowed: (name: string, folder: string) =>
-    `S3 listings by ${name} now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
+    `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
     `The sessions, temporary keys and share links of ${name} have ended. Their keys still work, and they can sign in again: --disable stops both.`,
   takenHint: "choose another name, or change that user with deposito user set",
@@ -75,7 +75,7 @@ export const portugueseUsers: typeof englishUsers = {
   stillAllowed: (name, folder, actions) =>
     `em ${folder}, um direito em uma pasta acima ou uma política ainda permite a ${name}: ${actions}. Veja deposito user ls`,
   narrowed: (name, folder) =>
-    `as listagens S3 de ${name} agora omitem arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
+    `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
     `As sessões, as chaves temporárias e os links de compartilhamento de ${name} foram encerrados. Suas chaves continuam valendo, e a pessoa pode entrar de novo: --disable impede as duas coisas.`,
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",

@@ -37,3 +37,19 @@ export function narrowedFolders(before: readonly Right[], after: readonly Right[
     return !allows(after, "list", folder) && listed(after).some((prefix) => prefix.startsWith(bucket));
   });
 }
+
+export interface UserRights {
+  readonly name: string;
+  readonly effectiveRights: readonly Right[];
+}
+
+/** Compares two lists of users, for a change of a policy or a group. See `narrowedFolders`. */
+export function narrowedUsers(
+  before: readonly UserRights[],
+  after: readonly UserRights[],
+): readonly { readonly user: string; readonly folder: string }[] {
+  const earlier = new Map(before.map(({ name, effectiveRights }) => [name, effectiveRights]));
+  return after.flatMap(({ name, effectiveRights }) =>
+    narrowedFolders(earlier.get(name) ?? [], effectiveRights).map((folder) => ({ user: name, folder })),
+  );
+}

@@ -1,5 +1,7 @@
 /** Builds query strings, and follows the cursors of the API's paged responses. */
 
+import type { PartialMark } from "../wire.ts";
+
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Returns `?name=value&…` without the undefined values, or an empty string if none is left. */
@@ -34,5 +36,10 @@ export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]>
 
 export interface PartialListener {
   /** Called before the entries of each page that may omit names, because the key may not list the whole prefix. */
-  readonly onPartial?: (() => void) | undefined;
+  readonly onPartial?: ((mark: PartialMark) => void) | undefined;
+}
+
+/** The mark of a page, for a total over several pages. Empty if the page is whole. */
+export function markOf({ isPartial, fixedFolders }: PartialMark): PartialMark {
+  return isPartial === true ? { isPartial, fixedFolders } : {};
 }

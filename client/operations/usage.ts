@@ -1,5 +1,6 @@
 /** Adds up the pages of `GET /v1/usage` into the storage totals that `DepositoClient.usage` returns. */
 
+import { markOf } from "../connection/paging.ts";
 import type { FolderUsage, UsagePage } from "../wire.ts";
 
 /** The total storage that files use, and the totals of each folder if a delimiter was given. */
@@ -11,7 +12,7 @@ export async function sumUsagePages(pages: AsyncIterable<UsagePage>): Promise<Us
   const folders = new Map<string, FolderUsage>();
   for await (const page of pages) {
     add(sum, page);
-    if (page.isPartial === true) sum.isPartial = true;
+    Object.assign(sum, markOf(page));
     for (const folder of page.folders) {
       const existing = folders.get(folder.prefix);
       if (existing === undefined) folders.set(folder.prefix, { ...folder });

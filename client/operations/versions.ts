@@ -4,7 +4,7 @@ import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
-import { type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
+import { markOf, type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
 import { folderReverted, pastPage, purged, record, versionPage } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type { FileVersion, FolderReverted, HistoryEvent, PastPage, Purged, VersionPage } from "../versions-wire.ts";
@@ -27,7 +27,7 @@ export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "un
 
 export interface FolderRevertResult
   extends FolderRevertSums,
-    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial"> {
+    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial" | "fixedFolders"> {
   /** The names of the files behind each total. Older nodes return no names. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];
@@ -167,7 +167,7 @@ export class Versions {
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
-    let isPartial = false;
+    const mark = {};
     const names: Record<(typeof nameLists)[number], string[]> = {
       revertedNames: [],
       deletedNames: [],
@@ -185,10 +185,10 @@ export class Versions {
       for (const list of nameLists) names[list].push(...(part[list] ?? []));
       const { plannedAt, completeSince } = part;
       times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
-      isPartial ||= part.isPartial === true;
+      Object.assign(mark, markOf(part));
       after = part.next;
     }
-    return { ...sums, ...names, ...times, ...(isPartial && { isPartial }) };
+    return { ...sums, ...names, ...times, ...mark };
   }
 
   /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
@@ -227,7 +227,7 @@ export class Versions {
         this.#connection.requestJson({ ...request, json: { prefix, after, upTo } }, purged);
       for await (const part of pagesOf(read)) {
         addTo(sums, part);
-        if (part.isPartial === true) sums.isPartial = true;
+        Object.assign(sums, markOf(part));
       }
     } catch (error) {
       if (!isUnknownRoute(error)) throw error;
@@ -264,9 +264,9 @@ export class Versions {
     query: Query,
     { onPartial, ...options }: Abortable & PartialListener,
   ): AsyncGenerator<FileVersion> {
-    for await (const { versions, isPartial } of this.#pages(path, query, options)) {
-      if (isPartial === true) onPartial?.();
-      yield* versions;
+    for await (const page of this.#pages(path, query, options)) {
+      if (page.isPartial === true) onPartial?.(markOf(page));
+      yield* page.versions;
     }
   }
 

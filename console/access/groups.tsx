@@ -141,6 +141,7 @@ function GroupDialog({ client, group, onClose, onSaved }: GroupDialogProps) {
           />
         ))}
       </fieldset>
+      {group !== undefined && <p class="dim">{access.users.narrowedByGroup}</p>}
       {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>
   );

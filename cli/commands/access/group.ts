@@ -1,6 +1,7 @@
 /** `deposito group add|ls|set|remove`: manages groups, which give their policies to their members. */
 
 import type { Command } from "commander";
+import { narrowedUsers } from "../../../client/base/rights.ts";
 import type { Group } from "../../../client/index.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -101,7 +102,11 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   };
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", output.texts.users.nothingToChange, output.texts.groups.nothingToChangeHint);
-  await print(output, [await session.client().setGroup(name, edit, { signal })]);
+  const client = session.client();
+  const before = await client.users({ signal });
+  await print(output, [await client.setGroup(name, edit, { signal })]);
+  for (const { user, folder } of narrowedUsers(before, await client.users({ signal })))
+    output.warning({ warning: "narrowed", user, folder }, output.texts.users.narrowed(user, folder || "/"));
 }
 
 function print(output: Output, groups: readonly Group[]): Promise<void> {

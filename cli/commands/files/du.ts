@@ -24,7 +24,7 @@ async function du(session: Session, typedFolder: string): Promise<void> {
   const { output, signal } = session;
   const prefix = /^\.\/?$/.test(typedFolder) ? "" : toFolderPrefix(typedFolder);
   const { folders, ...totals } = await session.client().usage({ prefix, delimiter: "/", signal });
-  if (totals.isPartial === true) session.reportPartial(prefix);
+  if (totals.isPartial === true) session.reportPartial(prefix, totals);
   if (totals.files === 0 && prefix !== "") throw emptyPrefixError(session, prefix);
   const account = prefix === "" ? await session.client().account({ signal }) : undefined;
   const { quotaBytes, versionBytes } = account ?? {};

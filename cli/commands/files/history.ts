@@ -41,7 +41,7 @@ async function history(session: Session, name: string, deleted: boolean): Promis
   const isFolder = deleted || name.endsWith("/");
   const prefix = toPrefix(name);
   const found = isFolder
-    ? versions.list({ prefix, deleted, signal, onPartial: () => session.reportPartial(prefix) })
+    ? versions.list({ prefix, deleted, signal, onPartial: (mark) => session.reportPartial(prefix, mark) })
     : versions.entries(name, { followMoves: true, signal });
   let pending: Entry[] = [];
   const flush = async () => {

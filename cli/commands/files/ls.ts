@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { Bucket } from "../../../client/index.ts";
+import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toPrefix } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
@@ -46,7 +47,8 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   const folderLine = (folder: string) => `${" ".repeat(indent)}${output.styled("blue", folder)}`;
   let isEmpty = true;
   // A bare `ls` asks which folders the key has, and that answer is complete.
-  const onPartial = prefix === "" && recursive !== true ? undefined : () => session.reportPartial(prefix);
+  const onPartial =
+    prefix === "" && recursive !== true ? undefined : (mark: PartialMark) => session.reportPartial(prefix, mark);
   for await (const entry of session.client().list({ prefix, delimiter, signal, onPartial })) {
     if (output.isStdoutClosed) return;
     isEmpty = false;

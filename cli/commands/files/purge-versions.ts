@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { FileVersion } from "../../../client/index.ts";
+import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseFolder } from "../../options/right-options.ts";
@@ -38,7 +39,7 @@ async function purge(session: Session, prefix: string, { leftBehind, force }: Pu
   const folder = prefix || "/";
   // Only the versions that are counted here are deleted, whatever enters the trash during the confirmation.
   const chosen: Pick<FileVersion, "name" | "version">[] = [];
-  const onPartial = () => session.reportPartial(prefix);
+  const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark);
   for await (const { name, version } of versions.list({ prefix, leftBehind, signal, onPartial }))
     chosen.push({ name, version });
   if (force !== true && chosen.length > 0) {

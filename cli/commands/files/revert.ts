@@ -207,14 +207,14 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const gapOf = ({ completeSince }: FolderRevertResult) =>
     !isComplete && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
   const report = (result: FolderRevertResult, extraFields: object = {}) => {
-    if (result.isPartial === true) session.reportPartial(prefix);
+    if (result.isPartial === true) session.reportPartial(prefix, result);
     const gap = gapOf(result);
     const lines = formatResult(result, { texts, to, isPlan: fields.dryRun, gap, maxNames: Number.POSITIVE_INFINITY });
     output.result({ ...fields, ...result, incomplete: gap !== undefined, ...extraFields }, lines);
     if (result.busy > 0) session.setExitReason("conflict");
     if (result.lost > 0 || gap !== undefined) session.setExitReason("notFound");
   };
-  if (plan.isPartial === true) session.reportPartial(prefix);
+  if (plan.isPartial === true) session.reportPartial(prefix, plan);
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);
   await warnOfRulesLeft(session, plan);
   if (fields.dryRun) return report(plan);

@@ -136,7 +136,7 @@ async function* versionsToDelete(
   const { versions } = session.client();
   if (name !== undefined)
     for await (const version of versions.history(name, { signal })) if (version.ended !== null) yield version;
-  yield* versions.list({ prefix, signal, onPartial: () => session.reportPartial(prefix) });
+  yield* versions.list({ prefix, signal, onPartial: (mark) => session.reportPartial(prefix, mark) });
 }
 
 async function tally(

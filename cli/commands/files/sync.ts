@@ -5,6 +5,7 @@
 
 import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
+import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -104,12 +105,14 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
     : downloadDirection(session, roots, selection);
   const links = new ReportedLinks();
   const locals = await listLocalFiles(session, roots, selection, links);
-  const { files: remotes, isPartial } = await listRemoteFiles(session, roots, selection);
-  // An upload that deletes nothing sends every local file, whatever else the folder holds.
-  if (isPartial && (!roots.isUpload || options.delete === true)) session.reportPartial(roots.prefix);
+  const { files: remotes, mark } = await listRemoteFiles(session, roots, selection);
   const pairs = pairFiles(locals, remotes);
   const wanted = pairs.filter((pair) => direction.isSource(pair));
   const extraneous = pairs.filter((pair) => !direction.isSource(pair) && direction.isRemovable(pair));
+  const isDeletionRefused = options.delete === true && !isListedWhole(mark, roots, extraneous);
+  // An upload that deletes nothing sends every local file, whatever else the folder holds.
+  if (mark.isPartial === true && (!roots.isUpload || options.delete === true))
+    session.reportPartial(roots.prefix, isDeletionRefused ? { isPartial: true } : mark);
   if (wanted.length === 0) return refuseEmpty(session, roots, options, extraneous.length);
   await warnIfCold(
     session,
@@ -121,8 +124,8 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
     options.checksum === true ? "bytes" : direction.requiredWork(pair, precisionMs),
   );
   const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
-  if (options.delete === true && isPartial) session.output.note(session.output.texts.nothingDeleted);
-  const removed = options.delete === true && !isPartial ? deletable(session, extraneous, options) : [];
+  if (isDeletionRefused) session.output.note(session.output.texts.nothingDeleted);
+  const removed = options.delete === true && !isDeletionRefused ? deletable(session, extraneous, options) : [];
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
@@ -133,6 +136,16 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   await run.remove(removed);
   await run.apply([...deferred], "bytes");
   session.output.note(run.summary);
+}
+
+/** Whether the listing is whole in the folders of these files, so that a name which it lacks does not exist. */
+function isListedWhole(
+  { isPartial, fixedFolders }: PartialMark,
+  { prefix }: SyncRoots,
+  pairs: readonly SyncPair[],
+): boolean {
+  if (fixedFolders === undefined) return isPartial !== true;
+  return pairs.every(({ relativePath }) => fixedFolders.some((folder) => (prefix + relativePath).startsWith(folder)));
 }
 
 /** Handles an empty source. Nothing is deleted, because the folder's disk may just not be mounted. */

@@ -14,6 +14,7 @@ import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
+import type { Condition } from "../policy/conditions.ts";
 import { anyVariable, type PolicyStatement } from "../policy/parse-policy.ts";
 import { literalStart } from "../policy/patterns.ts";
 import type { Grant } from "../request/grant.ts";
@@ -63,8 +64,17 @@ function denialsOver(catalog: CatalogView, { clientId }: Grant, folder: string):
   const document = readFolderRow(catalog, clientId, bucket)?.policy;
   if (document === undefined) return [];
   return readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)).statements.filter(
-    ({ effect, actions }) => effect === "Deny" && actions.values().some((action) => guardedActions.test(action)),
+    ({ effect, actions, conditions }) =>
+      effect === "Deny" &&
+      !conditions.some(isWithoutTls) &&
+      actions.values().some((action) => guardedActions.test(action)),
   );
+}
+
+/** A `Deny` with this condition keeps nobody from the files: whoever it refuses may send the same request over TLS. */
+function isWithoutTls({ operator, key, values }: Condition): boolean {
+  const isFalse = values.every((value) => value.toLowerCase() === "false");
+  return key === "aws:securetransport" && /^(?:Bool|StringEquals)(?:IfExists)?$/.test(operator) && isFalse;
 }
 
 /** Outside these prefixes the statement guards nothing. A variable without a value makes a `Deny` apply everywhere. */

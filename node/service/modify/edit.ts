@@ -30,7 +30,7 @@ import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import type { EditRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
-import { checkMoveFromTrash, checkNewBucket, risksDeniedBucket } from "../request/implied-actions.ts";
+import { checkCarriedTags, checkMoveFromTrash, checkNewBucket, risksDeniedBucket } from "../request/implied-actions.ts";
 import { withMaskedTags } from "../request/masked-tags.ts";
 import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
@@ -211,6 +211,7 @@ function prepareEdit(
   const loss = refuseUndecryptableSource(options, record, readFile(replication.catalog, record.clientId, newName));
   if (loss?.type === "refused") throw refusalError(loss);
   const isCopied = fileToCopy(replication.catalog, grant, request, at) !== undefined;
+  checkCarriedTags(grant, record, newName);
   if (!isCopied) checkMoveFromTrash(replication.catalog, grant, record, newName);
   // A move without a copy may start from a stale catalog, and so leaves these checks to the log.
   if (isCopied || (isDryRun && hasFolderAndVersionRows(readLevel(replication.catalog)))) {

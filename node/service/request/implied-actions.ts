@@ -7,7 +7,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { isConfigured, rulesOf } from "../../catalog/folders/read-folders.ts";
-import { type FileName, isHidden } from "../../catalog/model/names.ts";
+import { type FileName, isHidden, originalName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { matchingRules } from "../../catalog/tables/filtered-rules.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
@@ -76,4 +76,14 @@ export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: Fil
 export function checkTrashPeriod(grant: Grant, folder: string, before: FileRules, after: FileRules): void {
   if (trashMsOf(after) < trashMsOf(before))
     refuseIfDenied(grant, destroy, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
+}
+
+/** For a move or a copy that keeps the tags, which the key could then read at the new name. @throws {DepositoError} `forbidden` */
+export function checkCarriedTags(grant: Grant, source: FileRecord, newName: FileName): void {
+  if (Object.keys(source.attributes?.tags ?? {}).length === 0) return;
+  if (grant.access.peek(() => grant.access.denial("s3:GetObjectTagging", newName)) !== undefined) return;
+  const name = originalName(source.name) ?? source.name;
+  const effect = `reveal the tags of ${name} at ${newName}`;
+  refuseIfDenied(grant, "s3:GetObjectTagging", name, effect);
+  if (name !== source.name) refuseIfDenied(grant, "s3:GetObjectVersionTagging", name, effect);
 }

@@ -5,6 +5,7 @@ import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
+import { foldersOf } from "../../catalog/tables/access-keys.ts";
 import { type KeyRange, table } from "../../catalog/tables/key-space.ts";
 import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
@@ -21,6 +22,13 @@ export interface ScanScope {
 /** Whether a listing has every name under the prefix. Rights alone decide, so this reveals nothing about hidden files. */
 export function listsWhole(grant: Grant, prefix: string): boolean {
   return !isListable(prefix) || grant.may("list", prefix, { isPrefix: true });
+}
+
+/** For a key whose folders never change: those under the prefix. Undefined if a policy hides names in one of them. */
+export function fixedFolders(grant: Grant, prefix: string): readonly string[] | undefined {
+  if (grant.canChange || grant.key === undefined) return undefined;
+  const folders = within(prefix, foldersOf(grant.key));
+  return folders.length > 0 && folders.every((folder) => listsWhole(grant, folder)) ? folders : undefined;
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Marks an answer about a prefix under which the caller may not list every name. */
 
 import type { ServerResponse } from "node:http";
+import type { PartialMark } from "../../../../client/wire.ts";
 import type { Grant } from "../../../service/request/grant.ts";
-import { listsWhole } from "../../../service/request/scan-scope.ts";
+import { fixedFolders, listsWhole } from "../../../service/request/scan-scope.ts";
 
-export function partialMark(grant: Grant, prefix: string): { readonly isPartial?: true } {
-  return listsWhole(grant, prefix) ? {} : { isPartial: true };
+export function partialMark(grant: Grant, prefix: string): PartialMark {
+  return listsWhole(grant, prefix) ? {} : { isPartial: true, fixedFolders: fixedFolders(grant, prefix) };
 }
 
 /** For an answer that is not JSON. */

@@ -23,6 +23,14 @@ export const userCalls: AdminCalls = {
     const users = await options.service.users.list(grant);
     return Object.fromEntries(users.map((user) => [user.name, userJson(user)]));
   }),
+  // MinIO has no such call. The image's `mc` compares its answers before and after a change, to warn about mirrors.
+  "GET deposito-user-rights": adminCall(
+    { query: { after: z.string().optional() } },
+    async ({ options, grant }, { after }) => {
+      const { users, next = null } = await options.service.users.page(grant, after);
+      return { users: users.map(({ name, effectiveRights }) => ({ name, effectiveRights })), next };
+    },
+  ),
   "PUT set-user-status": adminCall(
     { query: { ...query, status: statusField } },
     async ({ options, grant, context }, { accessKey, status }) => {

@@ -154,3 +154,39 @@ test("a bucket stays while its history has the denied names of files that were m
   await owner("POST /v1/purges", { body: { prefix: "left/" } });
   await expect(204, user, "DELETE /left");
 });
+
+test("a Deny of requests without TLS keeps nobody out, so its bucket can be renamed and deleted", async () => {
+  await attach(allow("s3:*"));
+  for (const [bucket, secure, renamed, deleted] of [
+    ["tls-only", "false", 200, 204],
+    ["plain-only", "true", 412, 409],
+  ] as const) {
+    await create(bucket);
+    const denial = deny("s3:GetObject*", `${bucket}/*`, { Bool: { "aws:SecureTransport": secure } });
+    await expect(204, owner, `PUT /${bucket}?policy`, { body: documentOf({ ...denial, Principal: "*" }) });
+    await expect(renamed, user, "POST /v1/rule-moves?dryRun=true", { body: { from: `${bucket}/`, to: "new/" } });
+    await owner(`DELETE /${bucket}/a`);
+    await expect(deleted, user, `DELETE /${bucket}`);
+  }
+});
+
+test("a user cannot move a file out from under a Deny of reading or deleting it", async () => {
+  await attach(allow("s3:*"));
+  await create("guarded");
+  for (const action of ["s3:GetObject", "s3:DeleteObject", "s3:DeleteObjectVersion", "s3:*"]) {
+    await denyInBucket("guarded", action);
+    await expect(403, user, "PATCH /v1/records/guarded/a", { body: { name: "open/a" } });
+  }
+});
+
+test("neither a move nor a copy takes tags out from under a Deny of reading them", async () => {
+  await attach(allow("s3:*"));
+  await create("labels");
+  await create("outside");
+  await denyInBucket("labels", "s3:GetObjectTagging");
+  await expect(403, user, "PUT /outside/b", { headers: { "x-amz-copy-source": "labels/a" } });
+  await expect(403, user, "PATCH /v1/records/labels/a", { body: { name: "outside/b" } });
+  await expect(403, user, "POST /v1/copies/outside/b", { body: { from: "labels/a" } });
+  await expect(200, user, "PUT /outside/b", retag("labels/a", ""));
+  await expect(200, user, "PATCH /v1/records/labels/a", { body: { name: "labels/b" } });
+});

@@ -1,29 +1,51 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("A command on a folder above the key's own exits with 5, and one on the key's folder succeeds", async (t) => {
+const { client, environment } = await startCliUser();
+const folders = ["team/own/", "target/"];
+
+/** `check` runs a command while `team/own/a` exists, and returns its standard error. */
+function runAs(t: TestContext, id: string, secret: string) {
   const folder = temporaryFolder(t);
-  const { client, environment } = await startCliUser();
-  const { keyId, secret } = await client.addKey({ can: "write", folders: ["team/own/", "target/"] });
-  const asKey = { ...environment, DEPOSITO_CLIENT_ID: keyId, DEPOSITO_CLIENT_SECRET: secret };
+  const credentials = { ...environment, DEPOSITO_CLIENT_ID: id, DEPOSITO_CLIENT_SECRET: secret };
   const check = async (line: string, expected: number) => {
     await client.put("team/own/a", "a");
-    const { code, stderr } = await runCommand(line.split(" "), asKey, { folder });
+    const { code, stderr } = await runCommand(line.split(" "), credentials, { folder });
     assert.equal(code, expected, `${line}: ${stderr}`);
-    assert.equal(stderr.includes("only a part of team/,"), expected !== 0, line);
+    return stderr;
   };
+  return { folder, check };
+}
+
+test("A command on a folder above a user's own exits with 5, and one on the user's folder succeeds", async (t) => {
+  const rights = folders.map((prefix) => ({ prefix, actions: ["list", "get", "put", "delete"] as const }));
+  await client.addUser({ name: "ana", password: "a long password", rights });
+  const { check } = runAs(t, "ana", "a long password");
   const reads = ["ls @", "du @", "history @", "get @", "sync @ ./mirror"];
   const changes = ["sync --delete ./mirror @", "cp @ target/", "mv @ target/", "rm -rf @", "purge -f @"];
-  for (const line of [...reads, ...changes]) await check(line.replace("@", "team/"), 5);
-  for (const line of [
-    "ls",
-    "ls -r team/own",
-    "sync ./mirror team/",
-    "sync --delete team/own/ ./own",
-    "rm -rf team/own/",
-  ])
-    await check(line, 0);
+  for (const line of [...reads, ...changes])
+    assert.match(await check(line.replace("@", "team/"), 5), /only a part of team\/,/, line);
+  const whole = ["ls", "ls -r team/own", "sync ./mirror team/", "sync --delete team/own/ ./own", "rm -rf team/own/"];
+  for (const line of whole) assert.doesNotMatch(await check(line, 0), /only a part of team\/,/, line);
+});
+
+test("A key that is fixed to folders is only warned, unless sync would delete a local file outside them", async (t) => {
+  const { keyId, secret } = await client.addKey({ can: "write", folders });
+  const { folder, check } = runAs(t, keyId, secret);
+  for (const line of ["du", "ls -r", "history team/", "get team/", "sync / ./all"])
+    assert.match(await check(line, 0), /only a part of/, line);
+  for (const [name, code] of [
+    ["own/gone", 0],
+    ["unseen", 5],
+  ] as const) {
+    const path = join(folder, "all/team", name);
+    writeFileSync(path, "x");
+    await check("sync --delete team/ ./all/team", code);
+    assert.equal(existsSync(path), code !== 0);
+  }
 });

@@ -8,6 +8,7 @@ import { copyRequest, type DepositAnswerJson, depositResponse } from "../../../.
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { contentTag } from "../../../../catalog/model/preconditions.ts";
+import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { DepositResult, RequestContext } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf } from "../../../exchange.ts";
@@ -95,6 +96,7 @@ async function copy(
   const tag = shownFileTag(service.clusterKeys, source.record);
   if (ifMatch !== undefined && !matchesTag(ifMatch, tag))
     throw new DepositoError("precondition-failed", `fromIfMatch: the entity tag of ${from} is now ${tag}`);
+  checkCarriedTags(context.grant, source.record, context.name);
   const metadata = metadataFromJson(fields);
   // The source's count may include a remote that the copy's folder does not have.
   const { total } = service.rules.maxReplicasOf({ clientId: context.grant.clientId, name: context.name });

@@ -22,6 +22,7 @@ import { fileNameOf } from "../../../../s3-format/object/key.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { DepositRequest } from "../../../../service/request/file-requests.ts";
+import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import { lackOf } from "../../../../service/request/missing-right.ts";
 import { requireDeposit } from "../../../../service/request/permissions.ts";
 import { checkTagChange } from "../../../../service/request/retagging.ts";
@@ -75,6 +76,7 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
   if (isRetagged && (originalName(source.record.name) ?? source.record.name) === name)
     checkTagChange(exchange.grant, source.record, { tags });
+  if (!isRetagged) checkCarriedTags(exchange.grant, source.record, name);
   // A source with a version id is restored as a new version and never edited in place, even if it is the current
   // version.
   const isSelfCopy = source.record.name === name && !hasSourceVersionId(headers);
