@@ -74,6 +74,7 @@ async function sortedEntries(source: Source, request: UploadListRequest): Promis
     await pause(source, request);
     let doneGroup: string | undefined;
     for (const file of rows.map((row) => listedFile(clientId, row))) {
+      if (grant.pacer) await grant.pacer.next();
       const entry = entryOf(request, file, uploadTargetName(file));
       if (entry === undefined || entry.target === doneGroup) continue;
       doneGroup = entry.id === undefined ? entry.target : undefined;
@@ -102,6 +103,7 @@ async function unsortedEntries(source: Source, request: UploadListRequest): Prom
     await pause(source, request);
     for (const file of rows.map((row) => listedFile(clientId, row))) {
       const target = uploadTargetName(file) || (await request.readTarget(uploadIdIn(file.name)));
+      if (grant.pacer) await grant.pacer.next();
       const entry = target === undefined ? undefined : entryOf(request, file, target);
       if (entry !== undefined) found.push({ entry, startedAt: uploadStartOf(file) });
     }

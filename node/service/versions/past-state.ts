@@ -73,7 +73,7 @@ export class PastReader {
 
   async *names(): AsyncGenerator<PastName> {
     const reader = this.#reader;
-    const { folder, isExact, to } = this.#scope;
+    const { grant, folder, isExact, to } = this.#scope;
     if (reader === undefined) return;
     for (let entry = await reader.next(); entry !== undefined; entry = this.#next ?? (await reader.next())) {
       const { name }: HistoryEntry = entry;
@@ -82,6 +82,7 @@ export class PastReader {
       const finder = new PointInTimeFinder(to);
       for (; entry?.name === name; entry = await reader.next()) if (!finder.visit(entry)) reader.skipName(name);
       this.#next = entry;
+      if (grant.pacer) await grant.pacer.next();
       yield { name, past: finder.result };
     }
   }

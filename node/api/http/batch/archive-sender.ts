@@ -105,6 +105,7 @@ export class ArchiveSender {
 
   async #read(name: FileName): Promise<PrefetchedFile | undefined> {
     const { service, clock } = this.#options;
+    if (this.#grant.pacer) await this.#grant.pacer.next();
     const startMs = clock.monotonicMs();
     for (let attempt = 0; ; attempt++) {
       try {

@@ -145,11 +145,18 @@ test("Policies: costly wildcards are limited in every kind of policy, and a sing
   await assert.rejects(attach(costly), { message });
   await assert.rejects(owner("PUT /bkt?policy", { body: documentOf({ ...costly, Principal: "*" }) }), { message });
   assert.throws(() => service.policies.checkTemporaryKey(cluster.grant, documentOf(costly)), { message });
+
+  // As an earlier release stored it.
+  const stored = { clientId: cluster.client, policy: "tried", document: documentOf(costly), rights: [], at: 1 };
+  await cluster.node(0).replication.propose({ type: "set-policy", ...stored, isExact: true });
+  await attach(costly);
+  await assert.rejects(attach(costly, everything), { message });
 });
 
 test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {
   const keys = Array.from({ length: 60 }, (_, at) => `many/${at}`);
   for (const key of keys) await owner(`PUT /bkt/${key}`, { body: "x" });
+  await Promise.all(keys.map((key) => owner(`POST /bkt/${key}?uploads`)));
   await attach(everything, deny("s3:ListBucket", "bkt", { StringLike: { "s3:prefix": "*/secret/*" } }));
   // Each name takes 5 ms in each tick that asks about it.
   const inTick = new Set<string>();
@@ -166,8 +173,23 @@ test("Policies: a request for many names lets the event loop turn between slow d
   const body = `<Delete>${keys.map((key) => `<Object><Key>${key}</Key></Object>`).join("")}</Delete>`;
   const deletion = ["POST /bkt?delete", { body }] as const;
 
-  for (const [line, options] of [["GET /v1/records?prefix=bkt/many/", {}] as const, deletion, deletion]) {
-    assert.equal(await statusOf(line, options), 200, line);
-    assert.ok(most > 0 && most < 20, `${line}: ${most} names in one tick`);
-  }
+  const stalling: string[] = [];
+  const check = async (...request: Parameters<typeof user>) => {
+    most = 0;
+    assert.equal(await statusOf(...request), 200, request[0]);
+    if (most === 0 || most >= 20) stalling.push(`${request[0]}: ${most} names in one tick`);
+  };
+
+  await check("GET /v1/records?prefix=bkt/many/");
+  // A listing that hides nothing asks about no name, so it cannot pace the decisions that follow it.
+  await attach(everything, deny("s3:*", "other/*/secret/*"));
+  const to = new Date(cluster.clock.wallMs()).toISOString();
+  await check("GET /bkt?uploads");
+  await check("GET /v1/archive?prefix=bkt/many/");
+  await check("POST /v1/archive/selection", { body: { names: keys.map((key) => `bkt/${key}`), folder: "bkt/" } });
+  await check("POST /v1/reverts", { body: { prefix: "bkt/many/", to } });
+  await check(...deletion);
+  await check(...deletion);
+  await check("POST /v1/purges", { body: { prefix: "bkt/many/" } });
+  assert.deepEqual(stalling, []);
 });

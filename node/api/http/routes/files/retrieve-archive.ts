@@ -91,7 +91,11 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
           maxBytes: maxSelectionBytes,
         });
         const names = texts.map(parseFileName);
-        if (!checked) for (const name of names) await options.service.record(grant, name);
+        if (!checked)
+          for (const name of names) {
+            await grant.pacer?.next();
+            await options.service.record(grant, name);
+          }
         const prefixLength = names.every((name) => isValidWithoutPrefix(folder, name)) ? folder.length : 0;
         const archive = { names, prefixLength, isChecked: checked };
         await send(exchange, grant, archive, { format, title: folder.split("/").at(-2) ?? "" });
