@@ -6,13 +6,14 @@ import type { Jobs } from "../base/flow/job.ts";
 import type { CertificateWatcher } from "../config/certificate-watcher.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
-import { type ProviderRules, roleFailure } from "../service/policy/provider-rules.ts";
+import { type ProviderRules, providerDigestOf, roleFailure } from "../service/policy/provider-rules.ts";
 
 export type FeatureReport = Pick<
   NodeStatus,
   | "certificateRenewByMs"
   | "certificateFailure"
   | "auditLoss"
+  | "providerDigest"
   | "providerFailure"
   | "untrustedProxy"
   | "failingJobs"
@@ -43,6 +44,7 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(certificate && { certificateRenewByMs: certificate.renewByMs }),
     ...(certificate?.failure !== undefined && { certificateFailure: certificate.failure }),
     ...(audit?.loss && { auditLoss: audit.loss }),
+    providerDigest: providerDigestOf(sources.openid),
     ...(providerFailure && { providerFailure }),
     ...(proxies.latest && { untrustedProxy: proxies.latest }),
     ...(erasureFile.erased && { erased: erasureFile.erased }),

@@ -122,6 +122,8 @@ const status = z.object({
   /** See `IdentityProvider.failure`. */
   providerFailure: lenient(failure).optional(),
   failingJobs: lenient(z.array(failingJob).readonly()).optional(),
+  /** See `providerDigestOf`. Older nodes omit it. */
+  providerDigest: lenient(z.string()).optional(),
   /** See `UntrustedProxies.latest`. Older nodes omit it. */
   untrustedProxy: lenient(z.object({ address: z.string(), isLocal: z.boolean() })).optional(),
   /** The sender's wall clock. Older nodes omit it. */

@@ -1,5 +1,6 @@
 /** What a node's configuration says about the rights of people from an identity provider. */
 
+import { hash } from "node:crypto";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, readRootKey } from "../../catalog/tables/access-keys.ts";
 import { isPolicyName, readPolicyRights } from "../../catalog/tables/policies.ts";
@@ -20,6 +21,12 @@ export function policyClaimOf({ claimName = "policy", rolePolicy }: ProviderRule
 /** The settings that decide whose word counts for a person's policies. Rows store this text, so its form is fixed. */
 export function authorityOf(openid: ProviderRules): string {
   return JSON.stringify([openid.configUrl, openid.clientId, policyClaimOf(openid) ?? null]);
+}
+
+/** Equal on nodes that give people the same rights. Empty without a provider. */
+export function providerDigestOf(openid: ProviderRules | undefined): string {
+  if (openid === undefined) return "";
+  return hash("sha256", JSON.stringify([authorityOf(openid), openid.rolePolicy?.toSorted()]), "base64url").slice(0, 8);
 }
 
 /** Why nobody from the provider has any right, if the role lacks a policy. Skipping that one could skip a `Deny`. */

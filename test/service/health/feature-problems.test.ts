@@ -62,6 +62,19 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
   }
 });
 
+test("Problems: nodes that disagree about the identity provider are named", () => {
+  const problemsWith = (...digests: readonly (string | undefined)[]) =>
+    added({
+      nodes: healthy.nodes.map((node, at) => {
+        const status = nodeStatus(node.member.id, { ...node.status, providerDigest: digests[at] });
+        return { ...node, status: decodeStatus(encodeStatus(status)) };
+      }),
+    });
+  assert.deepEqual([problemsWith("a", "a"), problemsWith("", ""), problemsWith("a", undefined)], ["", "", ""]);
+  assert.equal(problemsWith("a", ""), "warning sign-on-failing");
+  assert.equal(problemsWith("a", "b"), "warning sign-on-failing, warning sign-on-failing");
+});
+
 test("Problems: a webhook's old error or an operator's pause is no warning, and a full backlog hides no cause", () => {
   const lastError = { at: 1, message: "secret" };
   for (const [change, expected] of [

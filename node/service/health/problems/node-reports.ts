@@ -20,14 +20,31 @@ const auditLossLastsMs = 15 * 60_000;
 /** Jobs fail for a moment at every election and restart. */
 const jobGraceMs = 10 * 60_000;
 
-export const reportedProblems = problemSource(codes, ({ nodes, nowMs }) =>
-  nodes.flatMap(({ state, status }) =>
+export const reportedProblems = problemSource(codes, ({ nodes, nowMs }) => {
+  const statuses = nodes.flatMap(({ state, status }) => (state === "up" && status !== undefined ? [status] : []));
+  return statuses.flatMap((status) => {
     // The times of failures are on the sender's clock.
-    state === "up" && status !== undefined
-      ? [...expiryOf(status, nowMs), ...failuresOf(status, status.wallMs ?? nowMs)]
-      : [],
-  ),
-);
+    const senderMs = status.wallMs ?? nowMs;
+    return [...expiryOf(status, nowMs), ...signOnOf(status, statuses, senderMs), ...failuresOf(status, senderMs)];
+  });
+});
+
+function* signOnOf(status: NodeStatus, all: readonly NodeStatus[], nowMs: number): Found {
+  const { node, providerFailure: failure } = status;
+  const isRecent = failure !== undefined && nowMs - failure.at < providerFailureLastsMs;
+  const error = isRecent ? failure.message : providerMismatchOf(status, all);
+  if (error === undefined) return;
+  const found = { subject: node, values: { node, error }, steps: [step("check-provider")], forClients: false };
+  yield { ...found, code: "sign-on-failing", severity: "warning" };
+}
+
+function providerMismatchOf({ providerDigest: own }: NodeStatus, all: readonly NodeStatus[]): string | undefined {
+  const other = all.find(({ providerDigest }) => providerDigest && providerDigest !== own);
+  if (own === undefined || other === undefined) return undefined;
+  return own === ""
+    ? `it lacks the OpenID settings of ${other.node}, so it refuses people from the provider and their keys`
+    : `its CONFIG_URL, CLIENT_ID, CLAIM_NAME or ROLE_POLICY differs from that of ${other.node}, so people's rights depend on the node`;
+}
 
 function* expiryOf(
   { node, certificateEndsMs: endsMs, certificateRenewByMs: sinceMs }: NodeStatus,
@@ -42,7 +59,7 @@ function* expiryOf(
 }
 
 function* failuresOf(status: NodeStatus, nowMs: number): Found {
-  const { node, certificateFailure, providerFailure, untrustedProxy, auditLoss, failingJobs = [] } = status;
+  const { node, certificateFailure, untrustedProxy, auditLoss, failingJobs = [] } = status;
   const warning = { severity: "warning", subject: node, forClients: false } as const;
   if (certificateFailure !== undefined)
     yield {
@@ -50,13 +67,6 @@ function* failuresOf(status: NodeStatus, nowMs: number): Found {
       code: "certificate-unusable",
       values: { node, error: certificateFailure },
       steps: [step("renew-certificate")],
-    };
-  if (providerFailure !== undefined && nowMs - providerFailure.at < providerFailureLastsMs)
-    yield {
-      ...warning,
-      code: "sign-on-failing",
-      values: { node, error: providerFailure.message },
-      steps: [step("check-provider")],
     };
   if (untrustedProxy !== undefined)
     yield {
