@@ -16,6 +16,7 @@ import { slowHash } from "../../node/service/access/chosen-secrets.ts";
 import * as derived from "../../node/service/access/derived-credentials.ts";
 import { SealedCursors } from "../../node/service/access/sealed-cursors.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
+import { carryClaims } from "../../node/service/policy/claims.ts";
 import { ann, id, sha } from "../catalog/support/fixture.ts";
 import { grantTo } from "../support/grants.ts";
 import { testKeys } from "../support/test-keys.ts";
@@ -29,7 +30,7 @@ const options = { secret: "the cluster secret", clusterId, random: fixedRandom }
 const limits = {
   policy: "{}",
   policyNames: ["readonly"],
-  claims: { email: "ozzyu-4yHAUc6mPN" },
+  claims: carryClaims([{ name: "email", values: ["ana@example.test"] }]).claims,
   link: { name: "b/c" },
 };
 const session: Session = { fingerprint: "0123456789abcdef", expiresAtMs: 1000 };

@@ -61,13 +61,14 @@ export class ProviderScopes {
     return [...usual, ...custom.filter((scope) => verdicts.get(scope))];
   }
 
-  /** Undefined unless the provider redirects to the callback. */
+  /** Undefined unless the provider redirects to the callback with a verdict. */
   async #isAccepted(signIn: URL): Promise<boolean | undefined> {
     signIn.searchParams.set("prompt", "none");
     const response = await this.#fetch(signIn.href).catch((error: unknown) => void asExpectedError(error));
     const [address, query] = response?.headers.get("location")?.split("?") ?? [];
     if (address !== signIn.searchParams.get("redirect_uri")) return undefined;
     const error = new URLSearchParams(query).get("error");
+    if (error === "server_error" || error === "temporarily_unavailable") return undefined;
     return error === null || /^(?:login|interaction|consent)_required$/.test(error);
   }
 }

@@ -49,8 +49,11 @@ export const tokenOriginFields = {
   authority: { number: 23, level: featureLevels.datedSignIns, ...text },
 } as const;
 
-export function isOlderToken(token: TokenOrigin, than: TokenOrigin): boolean {
-  return (token.issuedAt ?? 0) < (than.issuedAt ?? 0);
+const maxClockLeadMs = 300_000;
+
+/** A token from the far future outranks none, or one wrong time at the provider would freeze the person's rights. */
+export function isOlderToken(token: TokenOrigin, { issuedAt = 0 }: TokenOrigin, nowMs: number): boolean {
+  return (token.issuedAt ?? 0) < issuedAt && issuedAt <= nowMs + maxClockLeadMs;
 }
 
 export function personIdOf({ issuer, subject }: Pick<Person, "issuer" | "subject">): ClientId {

@@ -60,7 +60,7 @@ const keptDays = 7;
 const maxDisplayNameLength = 128;
 /** The provider does not tell when somebody leaves, so this bounds how long their keys then still work. */
 const maxKeyDays = 30;
-/** The provider, and a caller that asks for exactly the limit, have clocks of their own. */
+/** A caller that asks for exactly the limit has a clock of its own. */
 const clockSlackMs = 300_000;
 
 /** Implements `UserOperations.signInExternal`. */
@@ -116,17 +116,17 @@ async function record(
       each.issuedAt,
       each.authority,
     ]);
-    if (isOlderToken(row, known) || isDeepStrictEqual(stored, given)) return;
+    if (isOlderToken(row, known, clock.wallMs()) || isDeepStrictEqual(stored, given)) return;
   }
   const secretHash = hashSecret(newSecret(random));
   const outcome = await replication.propose({ type: "set-person", ...row, secretHash, at: clock.wallMs() });
   if (outcome.type === "refused") throw refusalError(outcome);
 }
 
-/** A token without a plausible time counts as issued now. One from the far future would outrank every later token. */
+/** A token without a usable time counts as issued now. */
 function issueTimeOf({ claims: { iat } }: Vouched, nowMs: WallMs): WallMs {
-  const isPlausible = typeof iat === "number" && iat > 0 && iat * 1000 <= nowMs + clockSlackMs;
-  return Math.floor(isPlausible ? iat : nowMs / 1000) * 1000;
+  const isUsable = typeof iat === "number" && iat > 0 && iat < 2 ** 32;
+  return Math.floor(isUsable ? iat : nowMs / 1000) * 1000;
 }
 
 function whyNoPolicy({ claims, policyNames }: Vouched, openid: ProviderRules): string {
@@ -145,7 +145,7 @@ function quoted(names: readonly string[]): string {
 export function limitsOfSignIn(catalog: CatalogReader, { clientId }: Grant, signIn: Vouched): SignInLimits {
   return {
     policyNames: existingPolicies(catalog, clientId, signIn),
-    claimValues: carryClaims(personOf(signIn).claims),
+    ...carryClaims(personOf(signIn).claims),
   };
 }
 

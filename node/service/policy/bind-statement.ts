@@ -15,6 +15,8 @@ export interface Variables {
   /** Undefined for an anonymous caller, for whom a text with a variable matches nothing. */
   readonly userName: string | undefined;
   readonly claims?: readonly Claim[] | undefined;
+  /** See `SessionClaimValues`. */
+  readonly unknownClaims?: readonly string[];
 }
 
 export interface Binding extends Variables {
@@ -25,7 +27,7 @@ export interface Binding extends Variables {
 }
 
 export function bindStatement(written: PolicyStatement, binding: Binding): Statement {
-  const { origin, userName, claims, bucket = "" } = binding;
+  const { origin, userName, claims, unknownClaims = [], bucket = "" } = binding;
   const { effect, actions, isNotResource } = written;
   if (failsClosed(written, binding)) {
     const closed = { ...written, resources: effect === "Deny" ? ["*"] : [], isNotResource: false, conditions: [] };
@@ -42,7 +44,11 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   const conditions = written.conditions.map((condition) => ({ ...condition, values: fill(condition.values) }));
   // A person's statement sets may have different claims, so these conditions are decided here and not by the request.
   const onClaims = conditions.filter(({ key }) => claims !== undefined && key.startsWith("jwt:"));
-  const isVoid = onClaims.some((condition) => testOf(condition, effect)(questionAbout(claims)) === "none");
+  const isVoid = onClaims.some((condition) =>
+    unknownClaims.includes(condition.key.slice("jwt:".length))
+      ? effect === "Allow"
+      : testOf(condition, effect)(questionAbout(claims)) === "none",
+  );
   const tests = conditions.filter((each) => !onClaims.includes(each)).map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
   const subjects = [...new Set([...actions].flatMap((action) => (action === metricsAction ? [] : factsOf(action).on)))];

@@ -1,5 +1,6 @@
 /** The claims of an identity provider that policies can use, as `${jwt:NAME}` and as the condition key `jwt:NAME`. */
 
+import { hash } from "node:crypto";
 import type { Claim } from "../../catalog/model/people.ts";
 
 /** MinIO's, without `jti`, which differs in each token, `address`, which is no text, and `picture`, which can be huge. */
@@ -33,30 +34,50 @@ export function knownClaims(given: Readonly<Record<string, unknown>>): readonly 
   });
 }
 
-/** By name, as a session's token carries them. `null` stands for a claim that it has no room for. */
-export type CarriedClaims = Readonly<Record<string, readonly string[] | null>>;
+/** The claims of a sign-in by name, as a session's token carries them. */
+export interface CarriedClaims {
+  /** A digest of each. Nodes of 0.6.0 write and read only these. */
+  readonly claims?: Readonly<Record<string, string>> | undefined;
+  /** The values of those that the token has room for. */
+  readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;
+}
+
+export interface SessionClaimValues {
+  readonly claims: readonly Claim[];
+  /** Claims that the sign-in had, with values that are no longer known. A condition cannot count them as missing. */
+  readonly unknownClaims: readonly string[];
+}
 
 /** The token travels in a header or a link, of which proxies accept about 8 KiB. */
 const maxCarriedBytes = 2048;
 
-/** Leaves out the longest claims until the rest fit. */
+/** Leaves out the values of the longest claims until the rest fit. */
 export function carryClaims(claims: readonly Claim[]): CarriedClaims {
   const sized = claims.map((claim) => ({ ...claim, bytes: Buffer.byteLength(JSON.stringify(claim.values)) }));
-  const carried: Record<string, readonly string[] | null> = {};
+  const claimValues: Record<string, readonly string[]> = {};
   let totalBytes = 0;
   for (const { name, values, bytes } of sized.sort((one, other) => one.bytes - other.bytes)) {
     totalBytes += bytes;
-    carried[name] = totalBytes <= maxCarriedBytes ? values : null;
+    if (totalBytes <= maxCarriedBytes) claimValues[name] = values;
   }
-  return carried;
+  return { claims: Object.fromEntries(claims.map(({ name, values }) => [name, digestOf(values)])), claimValues };
 }
 
-/** A session's claims. Those that its token does not carry are taken from the person's `newest`. */
-export function claimsOfSession(carried: CarriedClaims | undefined, newest: readonly Claim[]): readonly Claim[] {
-  if (carried === undefined) return newest;
-  return Object.entries(carried).flatMap(([name, values]) =>
-    values === null ? newest.filter((claim) => claim.name === name) : { name, values },
-  );
+function digestOf(values: Claim["values"]): string {
+  return hash("sha256", JSON.stringify(values), "base64url").slice(0, 16);
+}
+
+/** A session's claims. Values that its token does not carry are taken from the person's `newest`, if they are the same. */
+export function claimsOfSession(carried: CarriedClaims, newest: readonly Claim[]): SessionClaimValues {
+  if (carried.claims === undefined) return { claims: newest, unknownClaims: [] };
+  const claims: Claim[] = [];
+  const unknownClaims: string[] = [];
+  for (const [name, digest] of Object.entries(carried.claims)) {
+    const values = carried.claimValues?.[name] ?? valuesOfClaim(newest, name);
+    if (values !== undefined && digestOf(values) === digest) claims.push({ name, values });
+    else unknownClaims.push(name);
+  }
+  return { claims, unknownClaims };
 }
 
 export const claimVariable: RegExp = new RegExp(String.raw`\$\{jwt:(${claimNames.join("|")})\}`, "g");

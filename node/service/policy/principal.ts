@@ -10,6 +10,7 @@ import {
   type Rights,
 } from "../../catalog/model/rights.ts";
 import { actionsOfRight, currentReadOf, factsOf, type S3Action, s3Actions } from "./actions.ts";
+import type { SessionClaimValues } from "./claims.ts";
 import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
 
 export interface PrincipalParts {
@@ -35,7 +36,7 @@ export interface PersonParts {
   /** What the newest token gives: the statements of its policies, and those of bucket policies. */
   readonly newest: readonly Statement[];
   /** What bucket policies say about the person, for a token with these claims. */
-  readonly ofBuckets: (claims: readonly Claim[]) => readonly Statement[];
+  readonly ofBuckets: (claims: SessionClaimValues) => readonly Statement[];
 }
 
 export class Principal {

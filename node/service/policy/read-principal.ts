@@ -168,7 +168,7 @@ function principalOf(
   const person: PersonParts | undefined = variables.claims && {
     claims: variables.claims,
     newest: [...attached, ...ofBuckets],
-    ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, claims }, true)),
+    ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, ...claims }, true)),
   };
   return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, hasDocuments });
 }

@@ -8,13 +8,11 @@ import { allOrNone } from "./patterns.ts";
 import { Principal } from "./principal.ts";
 import { areSameSources, readSources, type Source, statementsOf } from "./read-principal.ts";
 
-export interface SessionLimits {
+export interface SessionLimits extends CarriedClaims {
   /** An IAM document, which the issuer has checked. */
   readonly policy?: string | undefined;
   /** The policies that a sign-in gave. They count as they are now, and a name without a policy gives nothing. */
   readonly policyNames?: readonly string[] | undefined;
-  /** The claims of that sign-in. A token of 0.6.0 has a field `claims` instead, which is not read. */
-  readonly claimValues?: CarriedClaims | undefined;
   /** Allows only reading this file, whose name includes its bucket. */
   readonly link?: { readonly name: string } | undefined;
 }
@@ -40,8 +38,8 @@ export function narrowPrincipal(
   if (known?.parent === parent && areSameSources(known.named, named)) return known.principal;
   const { parts } = parent;
   const { person } = parts;
-  const claims = person && claimsOfSession(limits.claimValues, person.claims);
-  const variables = { userName: parts.userName ?? clientId, claims };
+  const claims = person && claimsOfSession(limits, person.claims);
+  const variables = { userName: parts.userName ?? clientId, ...claims };
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
   const own = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];

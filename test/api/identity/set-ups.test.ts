@@ -10,12 +10,16 @@ import { recordingLogger } from "../../support/recording-logger.ts";
 const callback = "http://127.0.0.1/oauth_callback";
 const listed = ["openid", "profile", "offline_access", "groups", "foreign", "storage"];
 const tried: string[] = [];
+/** Each replaces the sign-in page for one request. */
+const faults: RequestListener[] = [];
 
 /** Like Keycloak, it lists a scope of another client, and shows a page for an unknown callback. */
 const respond: RequestListener = (request, response) => {
   const { pathname, searchParams: query } = new URL(request.url ?? "", issuer);
   const metadata = { issuer, jwks_uri: issuer, authorization_endpoint: `${issuer}/auth`, scopes_supported: listed };
   if (pathname !== "/auth") return void response.end(JSON.stringify({ ...metadata, keys: [] }));
+  const fault = faults.shift();
+  if (fault !== undefined) return fault(request, response);
   if (query.get("redirect_uri") !== callback || query.get("prompt") !== "none") return void response.end("<html>");
   const scope = query.get("scope") ?? "";
   tried.push(scope);
@@ -38,6 +42,13 @@ test("Provider scopes: a custom scope is asked for once the provider has accepte
   assert.equal(await scopes("http://127.0.0.1/unknown/oauth_callback"), "openid profile");
   assert.deepEqual([await scopes(), await scopes()], ["openid profile storage", "openid profile storage"]);
   assert.deepEqual(tried, ["openid foreign", "openid storage"]);
+});
+
+test("Provider scopes: a provider's passing failure is no verdict", async () => {
+  const { scopes } = connect({});
+  for (const error of ["invalid_scope", "temporarily_unavailable"])
+    faults.push((_, response) => response.writeHead(302, { location: `${callback}?error=${error}` }).end());
+  assert.deepEqual([await scopes(), await scopes()], ["openid profile", "openid profile storage"]);
 });
 
 test("Provider scopes: none is added if the settings say where the policies come from", async () => {

@@ -112,7 +112,7 @@ test("People: an older token gives nothing back, and one from the future does no
     const grant = await users.signInExternal({ ...older, untilMs: cluster.clock.wallMs() + days * dayMs });
     assert.deepEqual([grant.may("get", "b/a"), grant.may("add", "b/a")], [true, false]);
   }
-  await signIn("gil", ["readwrite"], { iat: 1e12 });
+  await signIn("gil", ["readwrite"], { iat: cluster.clock.wallMs() / 1000 + 3600 });
   assert.equal((await use()).may("add", "b/a"), true);
   await signIn("gil", ["readonly"]);
   assert.equal((await use()).may("add", "b/a"), false);
@@ -129,11 +129,51 @@ test("People: a later token's claims change a session only where a policy decide
   };
   assert.deepEqual(await readsAfter("finance", "interns", "choir"), [true, false]);
   await makeKey(await session());
-  const ofRelease6 = { policyNames: ["finance"], claims: { groups: "a digest" } };
-  assert.ok((await resume(await session(), ofRelease6)).may("get", "b/a"));
   assert.deepEqual(await readsAfter("finance"), [true, false]);
   await assert.rejects(makeKey(await session()), /sign in again/);
   assert.deepEqual(await readsAfter("choir"), [false, false]);
+});
+
+test("People: a session that does not carry a claim gains nothing when a later token changes it", async () => {
+  const onlyIn = (effect: string, group: string) => get(effect, { Resource: arn(`${group}/*`), ...inGroup(group) });
+  const open = get("Allow", { Resource: [arn("open/*"), arn("interns/*")] });
+  await setPolicy("by-group", open, onlyIn("Allow", "staff"), onlyIn("Allow", "board"), onlyIn("Deny", "interns"));
+  const padding = "g".repeat(3000);
+  const session = await openSession("ivo", ["by-group"], { groups: [padding, "staff", "interns"] });
+  const first = await session();
+  const ofRelease6 = () => resume(first, { ...first.sessionLimits, claimValues: undefined });
+  const readable = (grant: Grant) => ["open", "staff", "board", "interns"].filter((at) => grant.may("get", `${at}/a`));
+  for (const use of [session, ofRelease6]) assert.deepEqual(readable(await use()), ["open", "staff"]);
+  await signIn("ivo", ["by-group"], { groups: [padding, "board"] });
+  for (const use of [session, ofRelease6]) {
+    assert.deepEqual(readable(await use()), ["open"]);
+    await assert.rejects(makeKey(await use()), /sign in again/);
+  }
+});
+
+test("People: the newest token counts although the provider's clock is far ahead", async () => {
+  const now = Math.floor(cluster.clock.wallMs() / 1000);
+  await signIn("jo", ["readwrite"], { iat: now + 240 });
+  assert.equal((await signIn("jo", ["readonly"], { iat: now + 600 })).may("add", "b/a"), false);
+});
+
+test("People: at level 6 the token used last counts, and no policy has a name of level 7", async () => {
+  const atLevel6 = await InProcessCluster.start({ nodes: 1, level: 6, clusterSecret: "the secret of level 6" });
+  const old = atLevel6.node(0).service;
+  const { grant } = await old.ensureRootKey(undefined);
+  const document = JSON.stringify({ Statement: get("Deny", { Resource: "*" }) });
+  await assert.rejects(old.policies.set(grant, { name: "no pay", document }), /level/);
+  const who = { issuer: "https://id.example", subject: "kim", untilMs: cluster.clock.wallMs() };
+  for (const [iat, name] of [
+    [20, "readonly"],
+    [10, "readwrite"],
+  ] as const) {
+    const person = await old.users.signInExternal({ ...who, claims: { iat }, policyNames: [name, "no pay"] });
+    assert.deepEqual(
+      [person.key?.policies, person.key?.authority, person.may("get", "b/a")],
+      [[name], undefined, true],
+    );
+  }
 });
 
 test("People: a claim gives a home folder, and one that is no plain name widens nothing", async () => {

@@ -30,7 +30,7 @@ export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">):
     ...(known ?? fresh),
     isUser: true,
     isExternal: true,
-    ...(known !== undefined && isOlderToken(command, known) ? {} : ofToken),
+    ...(known !== undefined && isOlderToken(command, known, at) ? {} : ofToken),
     endsAt: Math.max(endsAt, known?.endsAt ?? 0),
   });
   return { type: "done" };
