@@ -28,6 +28,7 @@ import { type ChosenNodes, chooseNodesFor, requireCandidates, requireReserve } f
 import { precheckQuota } from "../placement/quota.ts";
 import { parseFileCount } from "../placement/replica-count.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
+import { mustStartAnew } from "../request/permissions.ts";
 import { isUnconditional, type ReadConsistency } from "../request/run-change.ts";
 import { type BodyInfo, tooLarge } from "./body-reader.ts";
 import { encryptionFor, mayReuseBlobs } from "./choose-encryption.ts";
@@ -198,6 +199,9 @@ export class PendingDeposit {
     );
     if (this.#attributes?.uploadId !== undefined && !this.#hasFeature("uploadOutcomes"))
       this.#attributes = { ...this.#attributes, uploadId: undefined };
+    // Rights may have been lost while the body arrived, and the log knows nothing of a `Deny`.
+    const startsAnew = (grant.canChange || grant.hasDocuments) && mustStartAnew(this.request);
+    const mayOnlyAdd = grant.hasDocuments && grant.actorFor(name).mayOnlyAdd;
     return {
       type: "deposit",
       clientId: grant.clientId,
@@ -205,12 +209,12 @@ export class PendingDeposit {
       replicas: this.count,
       defaultReplicas,
       contentType,
-      attributes: this.#attributes,
+      attributes: startsAnew ? { ...this.#attributes, tags: this.#attributes?.tags ?? {} } : this.#attributes,
       preconditions: this.#preconditions(contentType),
       at: this.#options.clock.wallMs(),
-      isNewVersion,
+      isNewVersion: startsAnew || isNewVersion,
       completes,
-      keepsNoncurrent,
+      keepsNoncurrent: mayOnlyAdd || keepsNoncurrent,
       isLimited: grant.sessionLimits && true,
       isAddOnly: this.#needsStandIn ? undefined : this.request.isAddOnly,
       isRevert,

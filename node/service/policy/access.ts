@@ -5,7 +5,9 @@
  * repeats them with the new rights. If they still pass, the new rights answer all further questions.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import type { Coverage } from "../../base/pattern-set.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
 import { actionsOfRight, factsOf, type S3Action, versionActionOf } from "./actions.ts";
@@ -35,14 +37,23 @@ const excepts: Readonly<Partial<Record<RightName, Action>>> = {
 } satisfies Record<Exception, Action>;
 const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
 const noAction = [undefined] as const;
-/**
- * Of a request about many files, the first checks admitted it, and the latest are about the files that it works on.
- * `follow` repeats them without a pause, so they are few.
- */
-const keptChecks = { first: 256, latest: 128 };
+/** `follow` repeats the checks without a pause, so they are few: this many as they were made, and as many by folder. */
+const maxChecks = 256;
+
+/** An answer that let a check pass. */
+interface Permit {
+  readonly right: RightName;
+  readonly name: string;
+  readonly details: Details;
+  readonly answer: "all" | "some" | "not-denied";
+}
 
 export class Access {
   readonly #checks: (() => boolean)[] = [];
+  /** What the checks after the first `maxChecks` rely on. If it has more entries than that, some are missing. */
+  #byFolder: Map<string, Permit> | undefined;
+  /** Collects the permits of the running check, if that will be kept by folder. */
+  #collected: Permit[] | undefined;
   #isPeeking = false;
   #principal: Principal;
   #sources: FactSources;
@@ -64,11 +75,43 @@ export class Access {
 
   /** Runs a check of rights. If it passes, the request may run only as long as it does. */
   relyOn(check: () => boolean): boolean {
+    if (this.#isPeeking) return check();
+    const permits: Permit[] | undefined = this.#checks.length < maxChecks ? undefined : [];
+    this.#collected = permits;
     const passes = this.peek(check);
-    if (!passes || this.#isPeeking) return passes;
-    const { first, latest } = keptChecks;
-    if (this.#checks.push(check) === first + 2 * latest) this.#checks.splice(first, latest);
+    this.#collected = undefined;
+    if (!passes) return false;
+    if (permits === undefined) this.#checks.push(check);
+    else for (const permit of permits) this.#keepByFolder(permit);
     return true;
+  }
+
+  /** One permit for a whole folder stands for all of its files, so that a request can be about any number of them. */
+  #keepByFolder(permit: Permit): void {
+    this.#byFolder ??= new Map();
+    const kept = this.#byFolder;
+    if (kept.size > maxChecks) return;
+    const { right, name, details, answer } = permit;
+    const ofFolder = { action: details.action, isVersion: details.isVersion, isPrefix: true };
+    const keyOf = (folder: string) => `${answer} ${right} ${details.action} ${details.isVersion} ${folder}`;
+    if (answer !== "some") {
+      if (kept.has(keyOf(bucketOf(name)))) return;
+      const allowed = this.prefixes(right, details).filter((prefix) => name.startsWith(prefix));
+      const folders = [bucketOf(name), ...allowed, name.slice(0, name.lastIndexOf("/") + 1)];
+      if (folders.some((folder) => kept.has(keyOf(folder)))) return;
+      const whole = folders
+        .map((folder) => ({ ...permit, name: folder, details: ofFolder }))
+        .find((each) => this.#holds(each));
+      if (whole !== undefined) return void kept.set(keyOf(whole.name), whole);
+    }
+    kept.set(JSON.stringify(permit), permit);
+  }
+
+  #holds({ right, name, details, answer }: Permit): boolean {
+    if (answer === "not-denied")
+      return this.#principal.denial(this.#question(details.action, right, name, details)) === undefined;
+    const reach = this.reach(right, name, details);
+    return reach === "all" || reach === answer;
   }
 
   /** Asks without relying on the answer: for what only shapes a response, such as whether a stream shows a name. */
@@ -88,10 +131,16 @@ export class Access {
    */
   follow(principal: Principal, nowMs: number): boolean {
     if (principal === this.#principal) return true;
+    const permits = [...(this.#byFolder?.values() ?? [])];
+    const { madeOf } = principal.parts;
+    // Checks are missing, so only the same rights are known to pass them.
+    if (permits.length > maxChecks && !(madeOf && isDeepStrictEqual(madeOf, this.#principal.parts.madeOf)))
+      return false;
     const before = [this.#principal, this.#sources] as const;
     this.#principal = principal;
     this.describe({ nowMs });
-    const passes = this.peek(() => this.#checks.every((check) => check()));
+    const passes =
+      this.peek(() => this.#checks.every((check) => check())) && permits.every((each) => this.#holds(each));
     if (!passes) [this.#principal, this.#sources] = before;
     return passes;
   }
@@ -104,6 +153,7 @@ export class Access {
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
+    this.#collected?.push({ right, name, details, answer: weakest?.allows === "all" ? "all" : "some" });
     return weakest as Decision;
   }
 
@@ -113,7 +163,12 @@ export class Access {
 
   /** The first `Deny` that may apply to the action, whatever is allowed. By default, `name` is no prefix. */
   denial(action: S3Action, name: string, details?: Details): Statement | undefined {
-    const find = () => this.#principal.denial(this.#question(action, "any", name, { isPrefix: false, ...details }));
+    const asked = { isPrefix: false, ...details, action };
+    const find = () => {
+      const found = this.#principal.denial(this.#question(action, "any", name, asked));
+      if (found === undefined) this.#collected?.push({ right: "any", name, details: asked, answer: "not-denied" });
+      return found;
+    };
     return this.relyOn(() => find() === undefined) ? undefined : find();
   }
 

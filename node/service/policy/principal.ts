@@ -28,6 +28,8 @@ export interface PrincipalParts {
   readonly limit?: string | undefined;
   /** Whether a policy's document is among its sources. Without one, it is no more than rights on folders. */
   readonly hasDocuments?: boolean;
+  /** Plain data. A principal is also rebuilt when no right changes, and this is then equal. */
+  readonly madeOf?: readonly unknown[];
 }
 
 export interface PersonParts {

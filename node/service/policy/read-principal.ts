@@ -149,7 +149,7 @@ function principalOf(
   { holder, sets }: Holding,
   key: AccessKey | undefined,
   clientId: ClientId,
-  policies: readonly BucketPolicy[],
+  policies: readonly StoredBucketPolicy[],
   role: readonly Source[] | undefined,
 ): Principal {
   const userName = holder === undefined ? clientId : publicIdOf(holder);
@@ -170,7 +170,8 @@ function principalOf(
     newest: [...attached, ...ofBuckets],
     ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, ...claims }, true)),
   };
-  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, hasDocuments });
+  const madeOf = [holder?.rights, isOwner, sets, variables, role, policies.map(({ document }) => document)];
+  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, hasDocuments, madeOf });
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;
@@ -203,12 +204,17 @@ export function statementsOf({ origin: name, written }: Source, variables: Varia
   return statements.map((statement) => bindStatement(statement, { origin, ...variables }));
 }
 
-const ofBucketList = new WeakMap<readonly string[], readonly BucketPolicy[]>();
+type StoredBucketPolicy = BucketPolicy & { readonly document: string };
+const ofBucketList = new WeakMap<readonly string[], readonly StoredBucketPolicy[]>();
 
-function bucketPolicies(view: CatalogView, clientId: ClientId, buckets: readonly string[]): readonly BucketPolicy[] {
+function bucketPolicies(
+  view: CatalogView,
+  clientId: ClientId,
+  buckets: readonly string[],
+): readonly StoredBucketPolicy[] {
   const read = (bucket: string) => {
     const document = readFolderRow(view, clientId, bucket)?.policy;
-    return document === undefined ? [] : readBucketPolicy(JSON.parse(document), bucket.slice(0, -1));
+    return document === undefined ? [] : { document, ...readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)) };
   };
   const policies = ofBucketList.get(buckets) ?? buckets.flatMap(read);
   ofBucketList.set(buckets, policies);
@@ -216,7 +222,11 @@ function bucketPolicies(view: CatalogView, clientId: ClientId, buckets: readonly
 }
 
 /** The policy of the bucket that a folder is in, unless its publication says it all. */
-export function readPolicyOver(view: CatalogView, client: ClientRecord, folder: string): BucketPolicy | undefined {
+export function readPolicyOver(
+  view: CatalogView,
+  client: ClientRecord,
+  folder: string,
+): StoredBucketPolicy | undefined {
   return bucketPolicies(view, client.clientId, readBucketsWithPolicy(view, client)).find(
     ({ bucket }) => `${bucket}/` === bucketOf(folder),
   );
@@ -257,5 +267,6 @@ export function readAnonymous(view: CatalogView, client: ClientRecord, access: P
     sets: [statements],
     limit: "only read",
     hasDocuments: policy !== undefined,
+    madeOf: [access, policy?.document],
   });
 }

@@ -54,6 +54,7 @@ export function narrowPrincipal(
     sets,
     isOutdated,
     hasDocuments: true,
+    madeOf: [parts.madeOf, named],
     canChange: true,
     limit: undefined,
   });

@@ -301,8 +301,11 @@ export class Grant {
    * must check each upload's target, which not every hidden name contains. Anonymous callers never reach a key's upload.
    */
   includeOthersUploads(target: string, details?: Details): void {
-    const reach = this.anonymous === undefined ? this.access.reach("others-uploads", target, details) : "none";
-    this.#includesOthersUploads = details?.isPrefix === true ? reach !== "none" : reach === "all";
+    const isAllowed = () => {
+      const reach = this.access.reach("others-uploads", target, details);
+      return details?.isPrefix === true ? reach !== "none" : reach === "all";
+    };
+    this.#includesOthersUploads = this.anonymous === undefined && this.access.relyOn(isAllowed);
   }
 
   mayAnywhere(right: Action | Exception, details?: Details): boolean {

@@ -46,7 +46,7 @@ export async function checkNewBucket({ replication }: Options, grant: Grant, nam
 
 /** Whether `checkNewBucket` has anything to look up. A caller that must not yield without need asks this first. */
 export function risksDeniedBucket({ replication }: Options, grant: Grant, name: string): boolean {
-  const bucket = grant.hasDocuments && !isHidden(name) ? bucketOf(name) : "";
+  const bucket = (grant.hasDocuments || grant.canChange) && !isHidden(name) ? bucketOf(name) : "";
   if (bucket === "") return false;
   return !grant.access.relyOn(
     () =>

@@ -44,10 +44,27 @@ export function depositLimits(
 }
 
 /**
- * Runs a deposit whose body is at hand. A key that may not read the name must not learn whether the file had the same
- * bytes, or inherit its attributes, so its deposit always makes a new version from the request alone. So does one with
- * tags from a key that may not retag or delete versions: the same bytes would give the stored version these tags
- * (`retagging.ts`).
+ * A key that may not read the name must not learn whether the file had the same bytes, or inherit its attributes, so its
+ * deposit always makes a new version from the request alone. So does one with tags from a key that may not retag or
+ * delete versions: the same bytes would give the stored version these tags (`retagging.ts`).
+ */
+export function mustStartAnew({
+  grant,
+  name,
+  metadata,
+  restoresLostBytes,
+}: Pick<DepositRequest, "grant" | "name" | "metadata" | "restoresLostBytes">): boolean {
+  const { tags = {} } = metadata.attributes ?? {};
+  const mayRetag = () =>
+    grant.may("delete", name, { isVersion: true }) &&
+    grant.access.denial("s3:PutObjectTagging", name, { attributes: { tags } }) === undefined;
+  const mayKeepVersion = () => grant.may("get", name) && (Object.keys(tags).length === 0 || mayRetag());
+  return restoresLostBytes !== true && !grant.access.peek(mayKeepVersion);
+}
+
+/**
+ * Runs a deposit whose body is at hand. Rights that it can do without may be lost while the body arrives, so
+ * `PendingDeposit.command` asks for those again.
  * @throws {DepositoError} `forbidden`, and the errors of `deposit`
  */
 export async function depositAsAllowed(
@@ -63,16 +80,17 @@ export async function depositAsAllowed(
   const redact = (error: unknown): never => {
     throw redactDepositError(grant, name, error);
   };
-  const { tags = {} } = metadata.attributes ?? {};
-  const mayRetag = () =>
-    grant.may("delete", name, { isVersion: true }) &&
-    grant.access.denial("s3:PutObjectTagging", name, { attributes: { tags } }) === undefined;
-  const mayKeepVersion = grant.mayAlso("get", name) && (Object.keys(tags).length === 0 || mayRetag());
-  if (mayKeepVersion || request.restoresLostBytes === true) return await deposit(limited).catch(redact);
-  const attributes = { ...metadata.attributes, tags };
-  const fresh: DepositRequest = { ...limited, metadata: { ...metadata, attributes }, isNewVersion: true };
-  const { outcome, record } = await deposit(fresh).catch(redact);
-  return { outcome: outcome === "created" ? outcome : "replaced", record };
+  const { attributes } = metadata;
+  const allowed: DepositRequest = mustStartAnew(request)
+    ? {
+        ...limited,
+        metadata: { ...metadata, attributes: { ...attributes, tags: attributes?.tags ?? {} } },
+        isNewVersion: true,
+      }
+    : limited;
+  const result = await deposit(allowed).catch(redact);
+  const isAnew = result.outcome !== "created" && (allowed !== limited || mustStartAnew(request));
+  return isAnew ? { outcome: "replaced", record: result.record } : result;
 }
 
 /**

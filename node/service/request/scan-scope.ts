@@ -19,9 +19,16 @@ export interface ScanScope {
   readonly catalog: CatalogReader;
 }
 
+/** The prefixes of which a request may have scanned only a part. Rights that it gains later do not fill the gaps. */
+const partial = new WeakMap<Grant, Set<string>>();
+
 /** Whether a listing has every name under the prefix. Rights alone decide, so this reveals nothing about hidden files. */
 export function listsWhole(grant: Grant, prefix: string): boolean {
-  return !isListable(prefix) || grant.may("list", prefix, { isPrefix: true });
+  const known = partial.get(grant);
+  if (known?.has(prefix)) return false;
+  if (!isListable(prefix) || grant.may("list", prefix, { isPrefix: true })) return true;
+  partial.set(grant, (known ?? new Set<string>()).add(prefix));
+  return false;
 }
 
 /** For a key whose folders never change: those under the prefix. Undefined if a policy hides names in one of them. */
@@ -66,7 +73,8 @@ export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string):
   const prefixes = grant.narrowPrefix(prefix);
   if (prefixes.length === 0) throw lackOf(grant, "list", prefix, { isPrefix: true });
   const scope = scopeOf(catalog, grant, prefix, prefixes);
-  if (!grant.hasDocuments || prefixes.every((each) => listsWhole(grant, each))) return scope;
+  if (listsWhole(grant, prefix) || !grant.hasDocuments || prefixes.every((each) => listsWhole(grant, each)))
+    return scope;
   const isShown = ({ key }: Row) => grant.mayAlso("list", nameOfKey(key), { isPrefix: false });
   const range: CatalogReader["range"] = (bounds) => readShown(scope.catalog, isShown, grant.pacer, bounds);
   return { ...scope, catalog: { get: (key) => catalog.get(key), range } };

@@ -82,6 +82,8 @@ export class UploadRouter {
     // Only this node knows the connection that a policy's conditions are about, and can end it if rights change.
     const { name } = grant.hasDocuments || grant.canChange ? await this.status(grant, uploadId) : {};
     if (name !== undefined) requireDeposit(grant, parseFileName(name));
+    // A key with fixed rights saves that lookup. In case a first bucket policy is set, it relies on all of its folders.
+    else for (const folder of grant.folders) grant.may("add", folder, { isPrefix: true });
     return await this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
   }
 
