@@ -8,6 +8,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { EventRequest } from "../../catalog/events/event.ts";
 import { maxRequestFactLength } from "../../catalog/events/outbox.ts";
+import type { ConnectionFacts } from "../../service/policy/facts.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import { type ApiResponse, type CredentialGuard, type Exchange, requesterOf } from "../exchange.ts";
@@ -103,23 +104,40 @@ export function abortAtExpiry({ response, clock }: Pick<Exchange, "response" | "
   response.once("close", stop);
 }
 
-/** Express reads the address and the protocol from a proxy's headers only if the proxy is trusted. */
+/** Also without a policy, since one may be set while the request runs. */
 function describeConnection(grant: Grant, { req: request }: ApiResponse, { admission }: ClientAccessOptions): void {
-  // Also without a policy, since one may be set while the request runs.
-  const { referer, "user-agent": userAgent } = request.headers;
-  const connection = {
-    // Few policies ask for these two, and Express works them out anew each time.
-    get sourceIp() {
-      admission.untrustedProxies.note(request);
-      return request.ip;
-    },
-    get isSecure() {
-      return request.secure;
-    },
-    referer,
-    userAgent,
-  };
-  grant.access.describe({ connection });
+  grant.access.describe({ connection: new Connection(request, admission) });
+}
+
+/**
+ * Few policies ask for these facts, so each is read on demand. An object literal with getters is slow to create.
+ * Express reads the address and the protocol from a proxy's headers only if the proxy is trusted.
+ */
+class Connection implements ConnectionFacts {
+  readonly #request: ApiResponse["req"];
+  readonly #admission: ClientAccessOptions["admission"];
+
+  constructor(request: ApiResponse["req"], admission: ClientAccessOptions["admission"]) {
+    this.#request = request;
+    this.#admission = admission;
+  }
+
+  get sourceIp(): string | undefined {
+    this.#admission.untrustedProxies.note(this.#request);
+    return this.#request.ip;
+  }
+
+  get isSecure(): boolean {
+    return this.#request.secure;
+  }
+
+  get referer(): string | undefined {
+    return this.#request.headers.referer;
+  }
+
+  get userAgent(): string | undefined {
+    return this.#request.headers["user-agent"];
+  }
 }
 
 function eventRequestOf({ req: request, locals }: ApiResponse): EventRequest {
