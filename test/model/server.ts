@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { ServerResponse } from "node:http";
+import type { Server as HttpServer, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { Client } from "undici";
@@ -10,11 +10,11 @@ import { localSessionTokens } from "../../node/api/admission/session-tokens.ts";
 import type { ApiResponse } from "../../node/api/exchange.ts";
 import { createApi } from "../../node/api/http/api.ts";
 import type { Route } from "../../node/api/http/route.ts";
+import type { IdentityProvider } from "../../node/api/identity/identity-provider.ts";
 import { HttpMetrics } from "../../node/api/observability/http-metrics.ts";
 import { defaultApiLimits } from "../../node/api/options.ts";
 import { createS3Server } from "../../node/api/s3/server.ts";
 import { ShareLinks } from "../../node/api/server/share-links.ts";
-import type { Clock } from "../../node/base/clock.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
 import { silentLogger as logger } from "../../node/base/telemetry/logger.ts";
@@ -29,6 +29,7 @@ import { simulatedLocation } from "../storage/test-disks.ts";
 import { InProcessCluster } from "../support/in-process-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
+import { type HeldTransfer, holdTransfer } from "./held-transfer.ts";
 import { addRemote } from "./remote.ts";
 import { type Actor, dayMs, idleUploadsDays, keyFolders, nodeCount } from "./steps.ts";
 
@@ -71,6 +72,10 @@ export interface Nodes extends Server {
   sendAs(request: Request, as: Credentials | undefined): Promise<Response & { readonly route: string }>;
   /** Opens a response that does not end. */
   listen(request: Request, as: Credentials): Promise<Stream & { readonly route: string }>;
+  /** Starts a download or an upload, and stalls it. */
+  hold(request: Request, as: Credentials): Promise<HeldTransfer>;
+  /** Fires the timers that are due within `ms`, which `advance` does not. */
+  fireTimers(ms: number): void;
   /** Opens the temporary key that has signed a link. No reader of the link can do that. */
   keyOfLink(link: URL): Promise<Credentials>;
   /** Grows with each change to the catalog. */
@@ -157,6 +162,11 @@ export class Connection {
     return { status: statusCode, read: () => Buffer.concat(chunks.splice(0)).toString() };
   }
 
+  hold(server: HttpServer, request: Request, as: Credentials, nowMs: number): Promise<HeldTransfer> {
+    const headers = { host: `127.0.0.1:${this.#port}`, ...this.#headersOf(request, as, nowMs) };
+    return holdTransfer(server, `${request.method} ${request.path}`, headers);
+  }
+
   async close(): Promise<void> {
     await Promise.all([this.#client, ...this.#streams].map((client) => client.destroy()));
   }
@@ -173,12 +183,18 @@ const adminToken = "the token of an operator, for tests";
 /** Shared by all clusters, because deriving its key is slow. */
 const sessions = localSessionTokens();
 
+interface NodesOptions {
+  readonly hasRemote?: boolean;
+  /** With a provider, the owner is the root key, because people share its client. */
+  readonly identity?: IdentityProvider | undefined;
+}
+
 /** Starts three nodes with one client and its restricted keys. The first node serves the HTTP API and S3. */
-export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
+export async function startNodes({ hasRemote = false, identity }: NodesOptions = {}): Promise<Nodes> {
   // Time jumps by days without firing timers, because some would fire millions of times.
   const startMs = Date.parse("2030-01-01T12:00:00Z");
   let wallMs = startMs;
-  const clock: Clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
+  const clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
   const options = {
     nodes: nodeCount,
     clusterSecret: "the secret of the cluster",
@@ -215,6 +231,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
     limits: defaultApiLimits,
     shareLinks: new ShareLinks(),
     sessions,
+    identity,
   };
   const api = createApi({ ...shared, metrics: createMetrics(), consolePage: async () => undefined });
   const servers = [
@@ -227,7 +244,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
       settings: { domains: [], storageClasses: {} },
       defaultReplicas: 2,
     }),
-  ];
+  ] as const;
   await Promise.all(servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")));
   const [http, s3] = servers.map((server) => new Connection((server.address() as AddressInfo).port)) as [
     Connection,
@@ -236,7 +253,8 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
   let lastResponse: ServerResponse | undefined;
   for (const server of servers) server.on("request", (_, response) => (lastResponse = response));
   const withRoute = <T>(response: T) => ({ ...response, route: (lastResponse as ApiResponse).locals.route ?? "" });
-  const owner = { clientId: cluster.client, secret: cluster.secret };
+  const root = identity && (await service.ensureRootKey(undefined));
+  const owner = { clientId: root?.id ?? cluster.client, secret: root?.generatedSecret ?? cluster.secret };
   const keys = new Map<Request["by"], Credentials>([["owner", owner]]);
   const signIn = async (key: Credentials): Promise<Credentials> => {
     const { text } = await http.send({ api: "http", method: "POST", path: "/v1/sessions" }, key, wallMs);
@@ -265,12 +283,15 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Nodes> {
   const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
   return {
     isS3Only: false,
-    clientId: cluster.client,
+    clientId: root?.grant.clientId ?? cluster.client,
     owner,
     httpRoutes: api.routes,
     send,
     sendAs: async (request, as) => withRoute(await (request.api === "s3" ? s3 : http).send(request, as, wallMs)),
     listen: async (request, as) => withRoute(await (request.api === "s3" ? s3 : http).listen(request, as, wallMs)),
+    hold: (request, as) =>
+      request.api === "s3" ? s3.hold(servers[1], request, as, wallMs) : http.hold(servers[0], request, as, wallMs),
+    fireTimers: (ms) => clock.advance(ms),
     async keyOfLink({ searchParams }) {
       const [clientId = ""] = String(searchParams.get("X-Amz-Credential")).split("/");
       const token = String(searchParams.get("X-Amz-Security-Token"));

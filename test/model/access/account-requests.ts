@@ -76,8 +76,11 @@ export async function accountRequest(
       return http("PATCH", "groups/team", { disabled: step.account === "disableGroup" });
     case "removeGroup":
       return http("DELETE", "groups/team");
-    case "setBucketPolicy":
-      return s3("PUT", "apricots?policy", {}, JSON.stringify(policyDocument(step.rights, step.user)));
+    case "setBucketPolicy": {
+      const path = `${step.bucket ?? "apricots"}?policy`;
+      const document = policyDocument(step.rights, accounts.credentials(step.user).clientId);
+      return step.rights.length === 0 ? s3("DELETE", path) : s3("PUT", path, {}, JSON.stringify(document));
+    }
     case "addServiceAccount": {
       const policy = step.rights && policyDocument(step.rights);
       const account = { targetUser: step.user, accessKey: `${step.user}-bot`, secretKey: secret, policy };

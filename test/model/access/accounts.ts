@@ -1,21 +1,38 @@
-/** The reference model of users, groups, policies, service accounts and keys: who may do what, and with which secret. */
+/** The reference model of users, people, groups, policies and keys: who may do what, and with which secret. */
 import type { Credentials } from "../server.ts";
-import type { Prefix } from "./markers.ts";
+import { type Bucket, buckets, type Prefix } from "./markers.ts";
 
 export const actions = ["list", "get", "add", "put", "delete", "lock", "bucket", "configure"] as const;
 export const users = ["ann", "bob"] as const;
+/** She comes from the identity provider. */
+export const person = "cleo";
+/** `ann-bot` is Ann's service account, `cleo-bot` is a key that Cleo has made, and `key` is an access key. */
+export const holders = [...users, person, "ann-bot", "bob-bot", "cleo-bot", "key"] as const;
+/** What a policy can deny apart from the action that includes it. */
+export const effects = ["destroy", "retag", "createBucket", "publish"] as const;
 export const customPolicies = ["first", "second"] as const;
 
 export type Action = (typeof actions)[number];
+export type Effect = (typeof effects)[number];
 export type Rights = readonly {
   readonly prefix: Prefix;
   readonly actions: readonly Action[];
   /** Only in a policy. */
   readonly isDenied?: true;
+  /** Only with `isDenied`. */
+  readonly effect?: Effect;
+  /** Only in a policy: the right counts for a token that has this group. */
+  readonly group?: string;
 }[];
 export type UserName = (typeof users)[number];
-/** `ann-bot` is Ann's service account, and `key` is an access key. */
-export type Holder = UserName | `${UserName}-bot` | "key";
+export type Holder = (typeof holders)[number];
+
+/** A token of the provider. */
+export interface Token {
+  readonly policies: readonly PolicyName[];
+  readonly groups: readonly string[];
+  readonly issuedMs: number;
+}
 
 const builtInPolicies = {
   readonly: [{ prefix: "", actions: ["get"] }],
@@ -56,8 +73,8 @@ interface Operations {
   disableGroup: object;
   enableGroup: object;
   removeGroup: object;
-  /** The owner puts a policy that names the user on the bucket `apricots`. Nobody may replace it afterwards. */
-  setBucketPolicy: { user: UserName; rights: Rights };
+  /** The owner replaces the policy of a bucket, by default `apricots`. Without rights, the policy is removed. */
+  setBucketPolicy: { user: UserName | typeof person; rights: Rights; bucket?: Bucket };
   /** `rights` is the account's own policy. */
   addServiceAccount: { user: UserName; rights?: Rights };
   removeServiceAccount: { user: UserName };
@@ -75,7 +92,6 @@ interface Account {
   isDisabled: boolean;
   isMember?: boolean;
   locksUploads?: boolean;
-  ofBucketPolicy?: Rights;
   readonly addedIn: number;
   /** Changes whenever the sessions end. */
   sessionEpoch: number;
@@ -94,7 +110,7 @@ function allows(rights: Rights, action: Action, path: string, isWhole: boolean):
   );
 }
 
-const parentOf = (holder: Holder) => users.find((user) => holder === `${user}-bot`);
+const parentOf = (holder: Holder) => holders.find((user) => holder === `${user}-bot`);
 
 /** What a holder may do at one moment. */
 export interface Abilities {
@@ -104,6 +120,8 @@ export interface Abilities {
   mayWithin(action: Action, path: string): boolean;
   /** Whether a policy's document has a say, and not only rights on folders. */
   readonly hasDocument?: boolean;
+  /** Whether a policy has a say, even a built-in one. Only a policy covers other keys' uploads. */
+  readonly hasPolicy?: boolean;
   /** A key with the preset `add` may lock what it uploads. */
   readonly locksUploads?: boolean;
 }
@@ -116,9 +134,51 @@ export class Accounts {
   /** The last secret of each holder, even of a removed one. */
   readonly #secrets = new Map<Holder, string>();
   #group: { policies: readonly PolicyName[]; isDisabled: boolean } | undefined;
+  readonly #bucketPolicies = new Map<string, { readonly user: Holder; readonly rights: Rights }>();
+  /** The ids that the node has generated. */
+  readonly #ids = new Map<Holder, string>();
+  #newestToken: Token | undefined;
 
   credentials(holder: Holder): Credentials {
-    return { clientId: holder, secret: this.#secrets.get(holder) ?? "a secret that nobody has" };
+    return {
+      clientId: this.#ids.get(holder) ?? holder,
+      secret: this.#secrets.get(holder) ?? "a secret that nobody has",
+    };
+  }
+
+  /** Returns the token without the policies that do not exist. If none is left, the sign-in is refused, but still counts. */
+  signOn(sent: Token, id: string, stepNumber: number): Token {
+    const token = { ...sent, policies: sent.policies.filter((name) => this.#policies.has(name)) };
+    if (token.policies.length > 0 && this.#create(person, [], "no secret", stepNumber) === "ok")
+      this.#ids.set(person, id);
+    if (this.exists(person) && token.issuedMs >= (this.#newestToken?.issuedMs ?? 0)) this.#newestToken = token;
+    return token;
+  }
+
+  addKeyOfPerson({ clientId, secret }: Credentials, stepNumber: number): void {
+    this.#create("cleo-bot", [{ prefix: "", actions: presets.write }], secret, stepNumber);
+    this.#ids.set("cleo-bot", clientId);
+  }
+
+  /** Whether the person's newest token says something else. */
+  isOutdated(token: Token | undefined): boolean {
+    const [own, newest] = [token, this.#newestToken].map((each) => JSON.stringify([each?.policies, each?.groups]));
+    return token !== undefined && own !== newest;
+  }
+
+  /** A bucket's policy goes with the bucket. */
+  keepBucketPolicies(exists: (bucket: string) => boolean): void {
+    for (const bucket of this.#bucketPolicies.keys()) if (!exists(bucket)) this.#bucketPolicies.delete(bucket);
+  }
+
+  ofBucketPolicies(holder: Holder): Rights {
+    return [...this.#bucketPolicies.values()].flatMap(({ user, rights }) =>
+      user === (parentOf(holder) ?? holder) ? rights : [],
+    );
+  }
+
+  denials(holder: Holder, token?: Token): Rights {
+    return [...new Set(this.#limitsOf(holder, token).flat())].filter(({ isDenied }) => isDenied);
   }
 
   exists(holder: Holder): boolean {
@@ -141,24 +201,43 @@ export class Accounts {
 
   /** What the holder's own rights name, and a bucket policy that is about it, even where they allow nothing. */
   prefixesNamedFor(holder: Holder): readonly Prefix[] {
-    const { rights = [], ofBucketPolicy = [] } = this.#accounts.get(holder) ?? {};
-    return [...rights, ...ofBucketPolicy].map(({ prefix }) => prefix);
+    const { rights = [] } = this.#accounts.get(holder) ?? {};
+    return [...rights, ...this.ofBucketPolicies(holder)].map(({ prefix }) => prefix);
   }
 
   /** The prefixes in all that gives the holder rights, even where a `Deny` takes them away again. */
-  allowedPrefixes(holder: Holder): readonly Prefix[] {
-    return this.#limitsOf(holder)
+  allowedPrefixes(holder: Holder, token?: Token): readonly Prefix[] {
+    return this.#limitsOf(holder, token)
       .flat()
       .flatMap(({ prefix, isDenied }) => (isDenied ? [] : prefix));
   }
 
-  /** The rights of the holder and of its parent, each with those of their policies. All must allow a request. */
-  #limitsOf(holder: Holder): Rights[] {
-    return [holder, parentOf(holder)].flatMap((each) => {
-      const { rights, policies: own = [], isMember } = (each && this.#accounts.get(each)) ?? {};
+  /** The buckets in which the holder would have a right if nothing were denied. */
+  allowedBuckets(holder: Holder, token?: Token): readonly Bucket[] {
+    return buckets.filter((bucket) =>
+      this.#limitsOf(holder, token).every((rights) =>
+        rights.some(({ prefix, isDenied }) => !isDenied && (bucket.startsWith(prefix) || prefix.startsWith(bucket))),
+      ),
+    );
+  }
+
+  /**
+   * The rights of the holder and of its parent, each with those of their policies. A person has those of the newest token
+   * and of the credential's own. All must allow a request.
+   */
+  #limitsOf(holder: Holder, token?: Token): Rights[] {
+    const given = (to: Holder, attached: readonly PolicyName[], groups: readonly string[] = []) =>
+      [...attached.flatMap((name) => this.#policies.get(name) ?? []), ...this.ofBucketPolicies(to)].filter(
+        ({ group }) => group === undefined || groups.includes(group),
+      );
+    return [holder, parentOf(holder) ?? []].flat().flatMap((each): Rights[] => {
+      if (each === person)
+        return [this.#newestToken ?? [], token ?? []].flat().map((one) => given(each, one.policies, one.groups));
+      const { rights, policies: own = [], isMember } = this.#accounts.get(each) ?? {};
+      if (rights === undefined) return [];
+      if (parentOf(each) !== undefined) return [rights];
       const group = isMember ? this.#group : undefined;
-      const attached = [...own, ...(group?.policies ?? [])];
-      return rights === undefined ? [] : [[...rights, ...attached.flatMap((name) => this.#policies.get(name) ?? [])]];
+      return [[...rights, ...given(each, [...own, ...(group?.policies ?? [])])]];
     });
   }
 
@@ -174,17 +253,17 @@ export class Accounts {
    * `listed` is the prefix of an S3 listing. As at Amazon, a `Deny` of longer prefixes does not apply to it. `narrowing`
    * is the policy of a temporary key.
    */
-  abilities(holder: Holder, listed?: string, narrowing?: Rights): Abilities {
+  abilities(holder: Holder, listed?: string, narrowing?: Rights, token?: Token): Abilities {
     const isInDisabledGroup = this.#group?.isDisabled && this.#accounts.get(parentOf(holder) ?? holder)?.isMember;
     if (!this.isActive(holder) || isInDisabledGroup) return noAbilities;
-    const limits = this.#limitsOf(holder);
+    const limits = this.#limitsOf(holder, token);
     if (narrowing !== undefined) limits.push([...narrowing]);
-    const ofBucket = this.#accounts.get(parentOf(holder) ?? holder)?.ofBucketPolicy ?? [];
+    const ofBucket = this.ofBucketPolicies(holder);
     const applies = ({ prefix, isDenied }: Rights[number]) => !isDenied || listed?.startsWith(prefix) !== false;
     const has = (action: Action, path: string, isWhole: boolean) =>
       limits.every((rights) =>
         allows(
-          [...rights, ...ofBucket].filter((right) => action !== "list" || applies(right)),
+          rights.filter((right) => action !== "list" || applies(right)),
           action,
           path,
           isWhole,
@@ -197,28 +276,18 @@ export class Accounts {
     const written = [...customPolicies.flatMap((name) => this.#policies.get(name) ?? []), ...ofBucket];
     const hasDocument =
       narrowing !== undefined ||
+      holder.startsWith(person) ||
       [...limits.flat(), ...ofBucket].some((right) => written.includes(right)) ||
       (parentOf(holder) !== undefined && this.#accounts.get(holder)?.rights !== undefined);
-    return { may, mayWithin, hasDocument, locksUploads: this.#accounts.get(holder)?.locksUploads === true };
+    const builtIn: Rights = Object.values(builtInPolicies).flat();
+    const hasPolicy = hasDocument || limits.flat().some((right) => builtIn.includes(right));
+    return { may, mayWithin, hasDocument, hasPolicy, locksUploads: this.#accounts.get(holder)?.locksUploads === true };
   }
 
   /** Applies a step, and returns `ok`, `idle` if the manual leaves open whether it is an error, or why it is refused. */
   apply(step: AccountStep, secret: string, stepNumber: number): string {
-    const create = (holder: Holder, rights: Rights | undefined, locksUploads = false) => {
-      if (this.exists(holder)) return "name taken";
-      this.#accounts.set(holder, {
-        secret,
-        rights,
-        locksUploads,
-        policies: [],
-        isDisabled: false,
-        addedIn: stepNumber,
-        sessionEpoch: stepNumber,
-        linkEpoch: stepNumber,
-      });
-      this.#secrets.set(holder, secret);
-      return "ok";
-    };
+    const create = (holder: Holder, rights: Rights | undefined, locksUploads = false) =>
+      this.#create(holder, rights, secret, stepNumber, locksUploads);
     const remove = (holder: Holder) => (this.#accounts.delete(holder) ? "ok" : "no such key");
     if (step.account === "addUser") return create(step.user, step.rights);
     if (step.account === "removeKey") return remove("key");
@@ -236,6 +305,10 @@ export class Accounts {
       if ([...this.#accounts.values(), this.#group].some((each) => each?.policies.includes(step.policy)))
         return "in use";
       return this.#policies.delete(step.policy) ? "ok" : "idle";
+    }
+    if (step.account === "setBucketPolicy") {
+      this.#bucketPolicies.set(step.bucket ?? "apricots", step);
+      return "ok";
     }
     if (!("user" in step)) return this.#changeGroup(step);
     const user = this.#accounts.get(step.user);
@@ -277,13 +350,19 @@ export class Accounts {
         return change({ isMember: true });
       case "leave":
         return this.#group === undefined ? "no such group" : change({ isMember: false });
-      case "setBucketPolicy":
-        return change({ ofBucketPolicy: step.rights });
       case "addServiceAccount":
         return create(`${step.user}-bot`, step.rights);
       case "removeServiceAccount":
         return remove(`${step.user}-bot`);
     }
+  }
+
+  #create(holder: Holder, rights: Rights | undefined, secret: string, addedIn: number, locksUploads = false): string {
+    if (this.exists(holder)) return "name taken";
+    const epochs = { addedIn, sessionEpoch: addedIn, linkEpoch: addedIn };
+    this.#accounts.set(holder, { secret, rights, locksUploads, policies: [], isDisabled: false, ...epochs });
+    this.#secrets.set(holder, secret);
+    return "ok";
   }
 
   #changeGroup(step: AccountStep): string {

@@ -5,7 +5,7 @@ import { Envelopes } from "../../../node/s3-format/admin/envelope.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { adminPath } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";
-import type { Action, Rights } from "./accounts.ts";
+import type { Action, Effect, Rights } from "./accounts.ts";
 import { type Context, type Operation, ownerOnly } from "./operation.ts";
 
 export function admin(method: string, call: string, json?: object): Request {
@@ -51,6 +51,13 @@ const policyActions: Readonly<Partial<Record<Action, readonly string[]>>> = {
   ],
 };
 
+const effectStatements: Readonly<Record<Effect, object>> = {
+  destroy: { Action: "s3:DeleteObjectVersion" },
+  retag: { Action: ["s3:PutObject*Tagging", "s3:DeleteObject*Tagging"] },
+  createBucket: { Action: "s3:CreateBucket" },
+  publish: { Action: "s3:PutObject*", Condition: { StringEquals: { "s3:x-amz-acl": "public-read" } } },
+};
+
 const isInBucket = (prefix: string) => /\/./.test(prefix);
 
 /**
@@ -71,19 +78,22 @@ export function expressible(rights: Rights): Rights {
 
 /** With a `user`, it is a bucket policy. */
 export function policyDocument(rights: Rights, user?: string): object {
-  const Statement = rights.flatMap(({ prefix, actions, isDenied }) =>
-    actions.map((action) => {
-      const statement = {
-        Effect: isDenied ? "Deny" : "Allow",
-        Principal: user && { AWS: `arn:aws:iam:::user/${user}` },
-        Action: policyActions[action]?.map((name) => `s3:${name}`),
-      };
-      if (action !== "list" || !isInBucket(prefix)) return { ...statement, Resource: `arn:aws:s3:::${prefix}*` };
+  const Statement = rights.flatMap(({ prefix, actions, isDenied, effect, group }) => {
+    const common = {
+      Effect: isDenied ? "Deny" : "Allow",
+      Principal: user && { AWS: `arn:aws:iam:::user/${user}` },
+      Resource: `arn:aws:s3:::${prefix}*`,
+      Condition: group === undefined ? undefined : { "ForAnyValue:StringEquals": { "jwt:groups": group } },
+    };
+    const ofActions = actions.map((action) => {
+      const statement = { ...common, Action: policyActions[action]?.map((name) => `s3:${name}`) };
+      if (action !== "list" || !isInBucket(prefix)) return statement;
       const [bucket, ...rest] = prefix.split("/");
-      const Condition = { StringLike: { "s3:prefix": `${rest.join("/")}*` } };
+      const Condition = { ...common.Condition, StringLike: { "s3:prefix": `${rest.join("/")}*` } };
       return { ...statement, Resource: `arn:aws:s3:::${bucket}`, Condition };
-    }),
-  );
+    });
+    return [...ofActions, ...(effect === undefined ? [] : [{ ...common, ...effectStatements[effect] }])];
+  });
   return { Version: "2012-10-17", Statement };
 }
 

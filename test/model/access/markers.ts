@@ -17,6 +17,7 @@ export const folders = ["", "apricots/", "apricots/drawers/", "bilberry/", "cher
 /** A right may also end inside a name. */
 export const prefixes = [...folders, "apricots/draw", "apricots/drawers/bassoon", "bil"] as const;
 
+export type Bucket = (typeof buckets)[number];
 export type Name = (typeof names)[number];
 export type Folder = (typeof folders)[number];
 export type Prefix = (typeof prefixes)[number];

@@ -12,17 +12,32 @@ import {
   Accounts,
   type Holder,
   noAbilities,
-  type Rights,
+  person,
+  type Token,
   users,
 } from "./accounts.ts";
 import { checkChanges, checkReceived, Whereabouts } from "./confinement.ts";
 import { Contexts } from "./contexts.ts";
+import { checkEffects, checkStillDenied, type Denied } from "./denials.ts";
 import { httpOperations } from "./http-operations.ts";
+import { Keyring, type Link } from "./keyring.ts";
 import { bucketOf, contentIn, type Name, names, pathsIn } from "./markers.ts";
 import type { Context, Operation, Verdict } from "./operation.ts";
 import { operationNamed } from "./operations.ts";
+import { exchangeToken, openSession, provider } from "./people.ts";
 import { routeOf } from "./routes.ts";
-import { type FileStep, opening, optionalFields, type Step, sequence } from "./steps.ts";
+import {
+  type AnyStep,
+  type FileStep,
+  opening,
+  optionalFields,
+  type RenameStep,
+  type SignOnStep,
+  type Step,
+  sequence,
+  type TransferStep,
+} from "./steps.ts";
+import { checkTransfers } from "./transfers.ts";
 import { readView, View } from "./view.ts";
 
 /** What the sequences have exercised. */
@@ -33,12 +48,6 @@ export class Coverage {
   readonly outcomes = new Set<string>();
 }
 
-interface TemporaryKey {
-  readonly credentials: Credentials;
-  readonly epoch: number | undefined;
-  readonly rights: Rights | undefined;
-}
-
 interface Listener {
   readonly by: Holder;
   readonly id: string;
@@ -47,22 +56,10 @@ interface Listener {
   readonly listed: string | undefined;
 }
 
-interface Link {
-  readonly by: Holder;
-  readonly epoch: number | undefined;
-  readonly name: Name;
-  readonly url: URL;
-}
-
-/** How a holder acts in one step. `limit` is what narrows its rights. */
-interface Proof {
-  readonly credentials: Credentials;
-  readonly isValid: boolean;
-  readonly limit?: { readonly rights?: Rights | undefined; readonly link?: Name };
-}
-
 /** Longer than the limit on wrong secrets remembers them. */
 const stepMs = 61_000;
+/** No session, temporary key or link of a sequence lasts longer. */
+const longestLifeMs = 600_001_000;
 const isAccepted = ({ status, text }: Response, refusal?: RegExp) => status < 300 && refusal?.test(text) !== true;
 const everythingIn = ({ headers, text }: Response) => `${JSON.stringify(headers)} ${text}`;
 
@@ -76,12 +73,9 @@ class Sequence {
   readonly #coverage: Coverage;
   readonly #accounts = new Accounts();
   readonly #whereabouts = new Whereabouts();
-  readonly #sessions = new Map<Holder, { readonly token: string; readonly epoch: number | undefined }>();
-  readonly #temporaryKeys = new Map<Holder, TemporaryKey>();
-  readonly #oldSecrets = new Map<Holder, string>();
+  readonly #keyring: Keyring;
   readonly #streams: Listener[] = [];
   readonly #contexts = new Contexts(this.#accounts);
-  readonly #lastLinks = new Map<Holder, Link>();
   #links: Link[] = [];
   #view = { changeCount: -1, facts: new View() };
   #number = 0;
@@ -91,11 +85,12 @@ class Sequence {
   constructor(nodes: Nodes, coverage: Coverage) {
     this.#nodes = nodes;
     this.#coverage = coverage;
+    this.#keyring = new Keyring(nodes, this.#accounts);
     this.#nowMs = nodes.advance(0);
     this.#past = iso(this.#nowMs + (opening.length - 2.5) * stepMs);
   }
 
-  async step(step: Step): Promise<void> {
+  async step(step: AnyStep): Promise<void> {
     if (
       "only" in step &&
       ((await this.#currentView()).get("file", step.name) === undefined) !== (step.only === "absent")
@@ -104,12 +99,11 @@ class Sequence {
     this.#number += 1;
     this.#nowMs = this.#nodes.advance(stepMs);
     // A replica that an earlier step has asked for may be reported just before this one takes a right away.
-    const listedBefore = new Map(this.#streams.map((each) => [each, "account" in step ? this.#listable(each) : []]));
-    if ("account" in step) {
-      await this.#changeAccounts(step);
-      await this.#checkLinks();
-    } else if (step.by === undefined) await this.#actAsOwner(step);
-    else await this.#act(step, step.by);
+    const listedBefore = new Map(this.#streams.map((each) => [each, "operation" in step ? [] : this.#listable(each)]));
+    if ("transfer" in step) await this.#transfer(step);
+    else if ("makeKey" in step) await this.#makeKey();
+    else if ("account" in step || "signOn" in step) await this.#changeRights(step);
+    else await this.#changeFiles(step);
     for (const listener of this.#streams) {
       const { by, stream } = listener;
       const events = stream.read();
@@ -133,8 +127,92 @@ class Sequence {
     return this.#view.facts;
   }
 
+  async #changeRights(step: AccountStep | SignOnStep): Promise<void> {
+    await ("account" in step ? this.#changeAccounts(step) : this.#signOn(step));
+    await this.#checkLinks();
+  }
+
+  async #transfer({ transfer: name, during }: TransferStep): Promise<void> {
+    // An upload that loses `put` but keeps `add` ends. Only an existing file makes the same request fail too.
+    const callers = (await this.#currentView()).get("file", name) === undefined ? [] : await this.#keyring.callers();
+    const options = { name, callers, isExpiry: during === "expiry" };
+    const change = () => (during === "expiry" ? this.#expire() : this.#changeRights(during));
+    for (const outcome of await checkTransfers(this.#nodes, options, change)) this.#coverage.outcomes.add(outcome);
+  }
+
+  #expire(): void {
+    this.#nowMs = this.#nodes.advance(longestLifeMs);
+    this.#keyring.forgetExpired();
+    this.#links = [];
+  }
+
+  /** Takes a step that names no policy, so every denial must outlast it. */
+  async #changeFiles(step: FileStep | RenameStep): Promise<void> {
+    const [nodes, accounts] = [this.#nodes, this.#accounts];
+    const denied: Denied[] = (await this.#keyring.callers(["http"]))
+      .map((caller) => ({ caller, denials: accounts.denials(caller.by, caller.token) }))
+      .filter(({ caller, denials }) => denials.length > 0 || accounts.ofBucketPolicies(caller.by).length > 0);
+    const before = denied.length > 0 ? await this.#currentView() : undefined;
+    if ("rename" in step) await this.#rename(step);
+    else await (step.by === undefined ? this.#actAsOwner(step) : this.#act(step, step.by));
+    if (before === undefined) return;
+    const after = await this.#currentView();
+    for (const { caller, denials } of before === after ? [] : denied) {
+      if ((await checkStillDenied(nodes, { caller, denials }, [before, after])) > 0)
+        this.#coverage.outcomes.add(`still denied: ${caller.by}`);
+      if (!("rename" in step) || before.get("file", step.rename) === undefined || after.get("file", step.rename))
+        continue;
+      // A user's policy is about names, but a bucket's policy is about that bucket's files.
+      const ofBucket = denials.filter((each) => accounts.ofBucketPolicies(caller.by).includes(each));
+      await checkStillDenied(nodes, { caller, denials: ofBucket }, [before, after], (name) =>
+        name === step.rename ? step.to : name,
+      );
+    }
+    accounts.keepBucketPolicies((bucket) => after.get("bucket", `${bucket}/`) !== undefined);
+  }
+
+  async #rename({ rename: name, to }: RenameStep): Promise<void> {
+    this.#whereabouts.learn(await this.#currentView());
+    const moveRules = http("POST", "rule-moves", { from: `${bucketOf(name)}/`, to: `${bucketOf(to)}/` });
+    let isDone = true;
+    for (const request of [moveRules, http("PATCH", `records/${name}`, { name: to }), moveRules])
+      isDone &&= isAccepted(await this.#nodes.send(request));
+    this.#coverage.outcomes.add(`rename: ${isDone ? "accepted" : "refused"}`);
+  }
+
+  async #signOn({ signOn, policies, groups = [], age = 0 }: SignOnStep): Promise<void> {
+    const sent = { policies, groups, issuedMs: this.#nowMs - age * stepMs };
+    const { response, id, credentials } = await (signOn === "session" ? openSession : exchangeToken)(this.#nodes, sent);
+    const token = this.#accounts.signOn(sent, id, this.#number);
+    if (token.policies.length > 0 ? !isAccepted(response) : response.status !== 403)
+      throw new Difference(
+        `a sign-in with ${token.policies.length} policies returned ${response.status}`,
+        response.text,
+      );
+    if (!isAccepted(response) || signOn === "elsewhere") return;
+    const issued = signOn === "session" ? this.#keyring.sessions : this.#keyring.temporaryKeys;
+    issued.set(person, { credentials, token, epoch: this.#accounts.sessionEpoch(person) });
+  }
+
+  async #makeKey(): Promise<void> {
+    const { credentials, isValid, token } = await this.#keyring.proofOf(person, "session", "http");
+    if (!isValid || this.#accounts.isOutdated(token) || this.#accounts.exists("cleo-bot")) return;
+    const response = await this.#nodes.sendAs(
+      http("POST", "keys", { can: "write", endsAt: iso(this.#nowMs + 4 * longestLifeMs) }),
+      credentials,
+    );
+    if (!isAccepted(response)) throw new Difference("a person cannot make a key", response.text);
+    const { keyId, secret } = JSON.parse(response.text) as { keyId: string; secret: string };
+    this.#accounts.addKeyOfPerson({ clientId: keyId, secret }, this.#number);
+    await this.#listen("cleo-bot");
+  }
+
   async #changeAccounts(step: AccountStep): Promise<void> {
     const [nodes, accounts] = [this.#nodes, this.#accounts];
+    if (step.account === "setBucketPolicy") {
+      const bucket = (await this.#currentView()).get("bucket", `${step.bucket ?? "apricots"}/`);
+      if (bucket === undefined || !accounts.exists(step.user)) return;
+    }
     const secret = `secret number ${this.#number}`;
     const user = "user" in step ? step.user : undefined;
     const own = user && accounts.credentials(user);
@@ -151,13 +229,16 @@ class Sequence {
     this.#coverage.outcomes.add(`${step.account}: ${outcome}`);
     if (outcome !== "ok") return;
     if (isByUser) this.#coverage.routes.add(routeOf(request, response.route));
-    if (user && own && own.secret !== accounts.credentials(user).secret) this.#oldSecrets.set(user, own.secret);
+    if (user && own && own.secret !== accounts.credentials(user).secret) this.#keyring.oldSecrets.set(user, own.secret);
     if (step.account === "signIn") {
       const { token } = JSON.parse(response.text) as { token: string };
-      this.#sessions.set(step.user, { token, epoch: accounts.sessionEpoch(step.user) });
+      this.#keyring.sessions.set(step.user, {
+        credentials: { clientId: step.user, secret: token },
+        epoch: accounts.sessionEpoch(step.user),
+      });
     }
     if (step.account === "assumeRole") {
-      this.#temporaryKeys.set(step.user, {
+      this.#keyring.temporaryKeys.set(step.user, {
         credentials: temporaryKeyIn(response.text),
         epoch: accounts.sessionEpoch(step.user),
         rights: step.rights,
@@ -187,10 +268,12 @@ class Sequence {
 
   /** A link works exactly as long as its maker may read the file, and its maker's links have not been ended. */
   async #checkLinks(): Promise<void> {
-    for (const { by, epoch, name, url } of this.#links) {
+    for (const { by, epoch, name, url, token } of this.#links) {
       const path = url.pathname + url.search;
       const response = await this.#nodes.sendAs({ api: "http", method: "GET", path }, undefined);
-      const isValid = epoch === this.#accounts.linkEpoch(by) && this.#accounts.abilities(by).may("get", name);
+      const isValid =
+        epoch === this.#accounts.linkEpoch(by) &&
+        this.#accounts.abilities(by, undefined, undefined, token).may("get", name);
       if (!isValid) checkReceived("a link", everythingIn(response), noAbilities, name);
       else if (response.status !== 200 && (await this.#currentView()).get("file", name) !== undefined)
         throw new Difference("a valid link fails", response.text);
@@ -220,14 +303,22 @@ class Sequence {
     const what = step.operation;
     const before = await this.#currentView();
     this.#whereabouts.learn(before);
-    const { credentials, isValid, limit } = await this.#proofOf(step, by, operation);
+    const api = what in httpOperations ? "http" : "s3";
+    const { credentials, isValid, limit, token, via } = await this.#keyring.proofOf(by, step.via, api);
     const context = this.#contextOf(step, before, credentials);
     const listed = operation.hasPrefix && !step.allFiles && context.folder !== "" ? context.folder : undefined;
-    const whole = isValid ? this.#accounts.abilities(by, listed, limit?.rights) : noAbilities;
+    const whole = isValid ? this.#accounts.abilities(by, listed, limit?.rights, token) : noAbilities;
     const abilities = limit?.link === undefined ? whole : onlyReading(whole, limit.link);
     const ruled = isValid ? operation.rule(abilities, context) : "refused";
-    // A link has only one of the S3 actions that make up `get`.
-    const verdict = ruled === "allowed" && limit?.link !== undefined && what !== "s3Get" ? "open" : ruled;
+    const denials = this.#accounts.denials(by, token);
+    const mayBeRefused =
+      // A link has only one of the S3 actions that make up `get`.
+      (limit?.link !== undefined && what !== "s3Get") ||
+      // The model does not predict a request's effects. It checks them afterwards.
+      denials.some(({ effect }) => effect !== undefined) ||
+      // A resumable upload would have the rights of the newest token.
+      (operation.keeps === "resumable" && this.#accounts.isOutdated(token));
+    const verdict = ruled === "allowed" && mayBeRefused ? "open" : ruled;
     const readable = this.#whereabouts.readableWith(abilities).join();
     const { request, response } = await this.#send(operation, context);
     const after = await this.#currentView();
@@ -240,12 +331,13 @@ class Sequence {
     const known = [readable, ...sent, uploaded, continues || operation.keeps === "resumable" ? context.to : ""].join(
       " ",
     );
-    const named = isValid ? this.#namedFor(by, what, response) : [];
+    const named = isValid ? this.#namedFor(by, what, response, token) : [];
     checkReceived(what, everythingIn(response), abilities, [known, ...named].join(" "));
     // A service account may know its parent, and the reverse.
     const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
     if (stranger !== undefined) throw new Violation(`${what} reveals another user`, response.text);
     checkChanges(what, before, after, abilities, this.#whereabouts);
+    checkEffects(what, before, after, denials);
     const [stolen] = this.#whereabouts.learn(after).filter(({ marker }) => !known.includes(marker));
     if (stolen !== undefined) throw new Violation(`${what} takes content that it may not read`, JSON.stringify(stolen));
 
@@ -254,17 +346,17 @@ class Sequence {
     if (status !== undefined && response.status !== status)
       throw new Difference(`${what} is refused with ${response.status} instead of ${status}`, response.text);
     if (isValid && operation.shows !== undefined) await this.#checkListing(what, abilities, context, response);
-    if (isAccepted(response)) this.#keep(step, context, response, known);
-    if (limit !== undefined) this.#coverage.outcomes.add(`with a ${step.via}: ${isValid ? response.status : "ended"}`);
+    if (isAccepted(response)) this.#keep(step, context, response, known, token);
+    if (limit !== undefined) this.#coverage.outcomes.add(`with a ${via}: ${isValid ? response.status : "ended"}`);
     if (isValid)
       this.#coverage.outcomes.add(`${what}: ${isAccepted(response, operation.refusal) ? "accepted" : "refused"}`);
   }
 
   /** What a response may repeat from the holder's own rights and policies. It tells nothing about files. */
-  #namedFor(by: Holder, what: string, { status }: Response): readonly string[] {
-    if (status === 403) return this.#accounts.allowedPrefixes(by);
+  #namedFor(by: Holder, what: string, { status }: Response, token?: Token): readonly string[] {
+    if (status === 403) return this.#accounts.allowedPrefixes(by, token);
     // As at Amazon, a `Deny` does not hide a bucket's name.
-    if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedPrefixes(by).map(bucketOf);
+    if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
     return what === "users" || what === "get policy" ? this.#accounts.prefixesNamedFor(by) : [];
   }
 
@@ -286,6 +378,14 @@ class Sequence {
     const filesIn = ({ text }: Response) => names.filter((name) => pathsIn(text).includes(name));
     const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => abilities.may(action, name)));
     const isExcused = !isAccepted(response) && operation.rule(abilities, context) === "open";
+    const isList = operation.shows?.length === 1 && what in httpOperations;
+    if (
+      isList &&
+      isAccepted(response) &&
+      expected.length < filesIn(ofOwner).length &&
+      !response.text.includes('"isPartial":true')
+    )
+      throw new Violation(`${what} omits names in silence`, response.text);
     if (!isExcused && filesIn(response).join() !== expected.join())
       throw new Difference(
         `${what} lists other files than the rights cover`,
@@ -301,52 +401,24 @@ class Sequence {
     return { request, response };
   }
 
-  async #proofOf({ via }: FileStep, by: Holder, operation: Operation): Promise<Proof> {
-    const accounts = this.#accounts;
-    const [session, oldSecret] = [this.#sessions.get(by), this.#oldSecrets.get(by)];
-    if (via === "old secret" && oldSecret !== undefined)
-      return { credentials: { clientId: by, secret: oldSecret }, isValid: false };
-    // Only the HTTP API takes session tokens, and only S3 takes temporary keys.
-    const isHttp = Object.values<Operation>(httpOperations).includes(operation);
-    const [key, link] = [this.#temporaryKeys.get(by), this.#lastLinks.get(by)];
-    if (via === "temporary key" && key !== undefined && !isHttp)
-      return {
-        credentials: key.credentials,
-        isValid: accounts.isActive(by) && key.epoch === accounts.sessionEpoch(by),
-        limit: { rights: key.rights },
-      };
-    if (via === "link" && link !== undefined && !isHttp)
-      return {
-        credentials: await this.#nodes.keyOfLink(link.url),
-        isValid: accounts.isActive(by) && link.epoch === accounts.linkEpoch(by),
-        limit: { link: link.name },
-      };
-    if (via === "session" && session !== undefined && isHttp)
-      return {
-        credentials: { clientId: by, secret: session.token },
-        isValid: accounts.isActive(by) && session.epoch === accounts.sessionEpoch(by),
-      };
-    return { credentials: accounts.credentials(by), isValid: accounts.isActive(by) };
-  }
-
   #contextOf(step: FileStep, view: View, credentials: Credentials): Context {
     return this.#contexts.of(step, this.#number, { view, credentials, nowMs: this.#nowMs, past: this.#past });
   }
 
-  #keep(step: FileStep, context: Context, response: Response, known: string): void {
+  #keep(step: FileStep, context: Context, response: Response, known: string, token?: Token): void {
     const { operation, by, name } = step;
     this.#contexts.keepUpload(step, context, response, known);
     if (operationNamed(operation).keeps === "link" && by !== undefined) {
       const url = new URL((JSON.parse(response.text) as { url: string }).url);
-      const link = { by, epoch: this.#accounts.linkEpoch(by), name, url };
+      const link = { by, epoch: this.#accounts.linkEpoch(by), name, url, token };
       this.#links.push(link);
-      this.#lastLinks.set(by, link);
+      this.#keyring.lastLinks.set(by, link);
     }
   }
 }
 
-export async function run(steps: readonly Step[], coverage = new Coverage()): Promise<Failure<Step> | undefined> {
-  const nodes = await startNodes();
+export async function run(steps: readonly AnyStep[], coverage = new Coverage()): Promise<Failure<AnyStep> | undefined> {
+  const nodes = await startNodes({ identity: provider });
   const running = new Sequence(nodes, coverage);
   let done = 0;
   try {
@@ -364,7 +436,7 @@ export async function run(steps: readonly Step[], coverage = new Coverage()): Pr
 }
 
 /** @throws with the shrunk steps if a check fails */
-export async function assertPasses(title: string, steps: readonly Step[], coverage?: Coverage): Promise<void> {
+export async function assertPasses(title: string, steps: readonly AnyStep[], coverage?: Coverage): Promise<void> {
   const failure = await run(steps, coverage);
   if (failure !== undefined) assert.fail(`${title}:\n${describe(await shrink(failure, run, optionalFields))}`);
 }

@@ -55,6 +55,11 @@ const attributes = ({ marker }: Context) => ({
 const bypass = { "x-amz-bypass-governance-retention": "true" };
 const hold = { "x-amz-object-lock-legal-hold": "ON" };
 const publicRead = { "x-amz-acl": "public-read" };
+const publicAcl = xml(
+  "AccessControlPolicy/AccessControlList/Grant",
+  xml("Grantee/URI", "http://acs.amazonaws.com/groups/global/AllUsers"),
+  xml("Permission", "READ"),
+);
 /**
  * A public ACL changes nothing for a name that is published already, and a write drops it where public ACLs are ignored.
  * The first in a bucket claims its public name.
@@ -145,6 +150,20 @@ const objects = {
   ...onObject("release", "PUT", "legal-hold", onName("lock"), () => ({ body: xml("LegalHold/Status", "OFF") })),
   ...onObject("s3Delete", "DELETE", "", onName("delete")),
   ...onObject("bypass", "DELETE", "", all(onName("delete"), enough(onName("lock"))), () => ({ headers: bypass })),
+  grantToEveryone: {
+    request: ({ path, name }) => s3("PUT", `${path(name)}?acl`, {}, publicAcl),
+    rule: all(publishes("name"), enough(onName("put"))),
+  },
+  retagByCopy: {
+    request: ({ path, name, marker }) =>
+      s3("PUT", path(name), {
+        "x-amz-copy-source": `/${path(name)}`,
+        "x-amz-metadata-directive": "REPLACE",
+        "x-amz-tagging-directive": "REPLACE",
+        "x-amz-tagging": `note=${marker("tag")}`,
+      }),
+    rule: onName("get", "put"),
+  },
   s3Put: put({}, anyone),
   putHeld: put(hold, locksTarget),
   putPublic: put(publicRead, publishes("to")),
@@ -158,6 +177,18 @@ const objects = {
 } satisfies Record<string, Operation>;
 
 const ownsUpload: Rule = (_, { upload }) => verdictOf(upload.isOwn);
+/** Rights on folders cover only a key's own uploads. */
+const reachesUpload: Rule = (abilities, context) => {
+  if (context.upload.isOwn) return enough(onTarget("add"))(abilities, context);
+  return abilities.hasPolicy && abilities.may("put", context.to) ? "open" : "refused";
+};
+/** Repeating a finished completion changes nothing, so any key that may add the file can get the first response again. */
+const completesUpload: Rule = (abilities, context) => {
+  const { view, to, upload } = context;
+  const verdict = all(ownsUpload, writesTarget)(abilities, context);
+  const isRepeat = view.get("upload", to, upload.id) === undefined && view.get("file", to) !== undefined;
+  return verdict === "refused" && isRepeat && abilities.may("add", to) ? "open" : verdict;
+};
 const uploadPath = ({ to, path, upload }: Context) => `${path(to)}?uploadId=${upload.id}`;
 const create = (headers: Headers, rule: Rule): Operation => ({
   request: (context) => s3("POST", `${context.path(context.to)}?uploads`, { ...attributes(context), ...headers }),
@@ -172,7 +203,7 @@ const complete = (...after: readonly string[]): Operation => ({
       {},
       xml("CompleteMultipartUpload/Part", xml("PartNumber", 1), xml("ETag", context.upload.partTag)),
     ),
-  rule: all(ownsUpload, writesTarget),
+  rule: completesUpload,
   refusal: /<Error>/,
   after,
 });
@@ -196,12 +227,12 @@ const uploads = {
   },
   parts: {
     request: (context) => s3("GET", uploadPath(context)),
-    rule: all(ownsUpload, enough(onTarget("add"))),
+    rule: reachesUpload,
     after: ["createUpload"],
   },
   abortUpload: {
     request: (context) => s3("DELETE", uploadPath(context)),
-    rule: all(ownsUpload, enough(onTarget("add"))),
+    rule: reachesUpload,
     after: ["createUpload"],
   },
   completeUpload: complete("createUpload", "putPart"),

@@ -1,6 +1,7 @@
 import { test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { examples } from "../../support/long-form.ts";
+import { changesOfSeed } from "./changes.ts";
 import { assertPasses, stepsOfSeed } from "./run.ts";
 
 useCheapKeyDerivation();
@@ -9,6 +10,10 @@ const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${e
   .split("-")
   .map(Number);
 
-for (let seed = first; seed <= last; seed += 1)
+for (let seed = first; seed <= last; seed += 1) {
   test(`Access: users, policies and their rights agree with the model on the sequence ${seed}`, () =>
     assertPasses(`seed ${seed}`, stepsOfSeed(seed, 150)));
+
+  test(`Access: people, denials and transfers agree with the model on the sequence ${seed}`, () =>
+    assertPasses(`seed ${seed}`, changesOfSeed(seed, 60)));
+}

@@ -1,6 +1,15 @@
 /** Defines and generates the access sequences. Steps are plain data, so a failing sequence can be pasted into a test. */
 import fc from "fast-check";
-import { type AccountStep, actions, customPolicies, type Holder, policies, type Rights, users } from "./accounts.ts";
+import {
+  type AccountStep,
+  actions,
+  customPolicies,
+  type Holder,
+  type PolicyName,
+  policies,
+  type Rights,
+  users,
+} from "./accounts.ts";
 import { expressible, policyDocument } from "./admin-operations.ts";
 import { httpOperations } from "./http-operations.ts";
 import { type Folder, folders, type Name, names, prefixes } from "./markers.ts";
@@ -28,10 +37,34 @@ export interface FileStep {
 
 export type Step = FileStep | AccountStep;
 
-export const optionalFields = ["via", "allFiles", "version", "folder", "to", "only"];
+/** The person signs in, and keeps the credential unless it is for a program `elsewhere`. */
+export interface SignOnStep {
+  readonly signOn: "session" | "temporary key" | "elsewhere";
+  readonly policies: readonly PolicyName[];
+  readonly groups?: readonly string[];
+  /** The token was issued this many steps ago. */
+  readonly age?: number;
+}
+
+/** Everybody downloads and uploads the file while rights change, or while all sessions, temporary keys and links expire. */
+export interface TransferStep {
+  readonly transfer: Name;
+  readonly during: AccountStep | SignOnStep | "expiry";
+}
+
+/** The owner renames the file's bucket to the bucket of `to`, as `deposito mv` does, and stops after this file. */
+export interface RenameStep {
+  readonly rename: Name;
+  readonly to: Name;
+}
+
+/** Unlike a `Step`, the others need more than one request, or a provider. The last makes `cleo-bot` in Cleo's session. */
+export type AnyStep = Step | SignOnStep | TransferStep | RenameStep | { readonly makeKey: true };
+
+export const optionalFields = ["via", "allFiles", "version", "folder", "to", "only", "groups", "age"];
 
 const one = fc.constantFrom;
-const sometimes = <T>(times: number, value: fc.Arbitrary<T>) =>
+export const sometimes = <T>(times: number, value: fc.Arbitrary<T>) =>
   fc.oneof({ arbitrary: fc.constant(undefined), weight: times - 1 }, { arbitrary: value, weight: 1 });
 
 /** Few actions show whether one of them gives too much, and many whether a missing one is noticed. */
@@ -45,7 +78,7 @@ const rights: fc.Arbitrary<Rights> = fc.array(fc.record({ prefix: one(...prefixe
   maxLength: 3,
 });
 const denial = fc.record({ prefix: one(...prefixes.slice(1)), actions: someActions, isDenied: one(true) });
-const policyRights = fc
+export const policyRights = fc
   .tuple(rights, fc.array(denial, { maxLength: 1 }))
   .map((both) => expressible(both.flat()))
   .filter((each) => each.length > 0);
@@ -60,7 +93,7 @@ const keyFields = {
 };
 
 type Fields = Record<string, fc.Arbitrary<unknown>>;
-/** The model would not know if another step replaced a bucket's policy, so only tours set one. */
+/** The model would not know if another step replaced a bucket's policy, so these sequences set none. */
 type RandomKind = Exclude<AccountStep["account"], "setBucketPolicy">;
 const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]> = {
   addUser: [3, { user, rights }],
@@ -92,14 +125,19 @@ const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]
 
 const accountStepOf = (account: string, fields: Fields) =>
   fc.record({ account: one(account), ...fields }) as fc.Arbitrary<AccountStep>;
-const accountStep = fc.oneof(
+export const accountStep = fc.oneof(
   ...Object.entries(accountKinds).map(([account, [weight, fields]]) => ({
     arbitrary: accountStepOf(account, fields),
     weight,
   })),
 );
 
-const stocked = ["apricots/anchovy", "apricots/drawers/bassoon", "apricots/drawing", "bilberry/emerald"] as const;
+export const stocked = [
+  "apricots/anchovy",
+  "apricots/drawers/bassoon",
+  "apricots/drawing",
+  "bilberry/emerald",
+] as const;
 /** These reach the most files, or leave something behind that later steps and changes of rights act on. */
 const frequent = [
   "link",
@@ -117,7 +155,7 @@ const frequent = [
   "pastChanges",
   "history",
 ];
-const fileStep = fc.record({
+export const fileStep = fc.record({
   operation: one(...operations.keys(), ...frequent, ...frequent, ...frequent),
   by: one(undefined, "ann", "ann", "ann", "ann", "bob", "bob", "ann-bot", "key"),
   via: sometimes(3, one("session", "session", "temporary key", "temporary key", "link", "old secret")),

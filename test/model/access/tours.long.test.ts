@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { isLongForm } from "../../support/long-form.ts";
-import { type Action, actions, type Rights } from "./accounts.ts";
+import { type Action, actions, effects, type Rights } from "./accounts.ts";
 import { expressible } from "./admin-operations.ts";
 import { operations } from "./operations.ts";
 import { assertPasses, Coverage } from "./run.ts";
-import { type Step, type Tour, tour } from "./steps.ts";
+import { type AnyStep, type Step, type Tour, tour } from "./steps.ts";
 
 useCheapKeyDerivation();
 
@@ -70,6 +70,29 @@ for (const missing of ["get", "delete"] as const)
 
 test("Access: every action at the source gives nothing at the target", () =>
   assertPasses("the tour", tour([{ prefix: "apricots/drawers/bassoon", actions }], { replaces: true })));
+
+test("Access: a person gets only what both the own token and the newest give, through any route", () => {
+  const signIns: readonly AnyStep[] = [
+    { account: "setPolicy", policy: "first", rights: expressible([{ prefix: "apricots/", actions, group: "staff" }]) },
+    { account: "setPolicy", policy: "second", rights: [{ prefix: "", actions: ["list", "get", "put"] }] },
+    { signOn: "elsewhere", policies: ["second"] },
+    { signOn: "session", policies: ["first"], groups: ["staff"], age: 5 },
+    { signOn: "temporary key", policies: ["first"], groups: ["staff"], age: 5 },
+  ];
+  const steps = tour([]).map((step): Step => ("by" in step ? { ...step, by: "cleo" } : step));
+  return assertPasses("the tour", [...signIns, ...steps]);
+});
+
+for (const effect of effects)
+  test(`Access: no operation has the effect ${effect} where a policy denies it`, () => {
+    const prefix = effect === "createBucket" ? "cherries/" : "bilberry/";
+    const first: readonly Step[] = [
+      { account: "setPolicy", policy: "first", rights: [{ prefix, actions: [], isDenied: true, effect }] },
+      { account: "attach", user: "ann", policy: "first" },
+    ];
+    const to = effect === "createBucket" || effect === "destroy" ? "cherries/giraffe" : undoHistory.to;
+    return assertPasses(effect, tour([{ prefix: "", actions }], { name: undoHistory.name, to, first }));
+  });
 
 const denials: readonly (readonly [what: string, denied: Rights[number], where: Tour])[] = [
   ["everything in a folder", { prefix: "apricots/drawers/", actions }, { to: "bilberry/flannel" }],

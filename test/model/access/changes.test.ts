@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
+import { type AccountStep, effects } from "./accounts.ts";
+import { withEveryCredential } from "./changes.ts";
+import type { Bucket } from "./markers.ts";
+import { assertPasses, Coverage } from "./run.ts";
+import type { AnyStep, TransferStep } from "./steps.ts";
+
+useCheapKeyDerivation();
+
+const [name, to] = ["bilberry/emerald", "cherries/giraffe"] as const;
+
+async function assertShows(steps: readonly AnyStep[], outcomes: readonly string[]): Promise<void> {
+  const coverage = new Coverage();
+  await assertPasses("the steps", [...withEveryCredential(name), ...steps], coverage);
+  assert.deepEqual(
+    outcomes.filter((each) => !coverage.outcomes.has(each)),
+    [],
+  );
+}
+
+const deny = (user: "ann" | "cleo", bucket: Bucket): AccountStep => ({
+  account: "setBucketPolicy",
+  user,
+  bucket,
+  rights: [{ prefix: `${bucket}/`, actions: ["list", "get", "delete"], isDenied: true }],
+});
+
+test("Access: a person's credentials follow the newest token, and an older token gives nothing back", () => {
+  const signIns: readonly AnyStep[] = [
+    { signOn: "elsewhere", policies: ["first"], groups: ["guests"] },
+    { signOn: "temporary key", policies: ["readwrite"], age: 30 },
+    { signOn: "elsewhere", policies: ["first"], groups: ["staff", "guests"] },
+    { signOn: "elsewhere", policies: [] },
+    { signOn: "session", policies: ["writeonly"] },
+    { signOn: "elsewhere", policies: ["readwrite"] },
+    {
+      account: "setBucketPolicy",
+      user: "cleo",
+      bucket: "bilberry",
+      rights: [{ prefix: "bilberry/", actions: ["get"] }],
+    },
+  ];
+  const attempts: readonly AnyStep[] = [
+    { operation: "get", by: "cleo", name },
+    { operation: "s3Get", by: "cleo", name },
+    { operation: "s3Get", by: "cleo-bot", name },
+  ];
+  return assertShows(
+    signIns.flatMap((step) => [step, ...attempts]),
+    ["get: accepted", "get: refused", "s3Get: accepted", "s3Get: refused", "a link: valid", "a link: ended"],
+  );
+});
+
+test("Access: a bucket's Deny lasts as long as its trash", () =>
+  assertShows(
+    [
+      deny("ann", "bilberry"),
+      ...["s3Delete", "deleteBucket", "removeBucket"].map((operation) => ({ operation, name })),
+    ],
+    ["still denied: ann", "still denied: ann-bot"],
+  ));
+
+test("Access: a bucket's Deny outlasts a rename", () =>
+  assertShows(
+    [
+      deny("cleo", "bilberry"),
+      { rename: name, to },
+      { operation: "createBucket", name: to },
+      deny("cleo", "cherries"),
+      { rename: name, to },
+    ],
+    ["rename: refused", "rename: accepted", "still denied: cleo"],
+  ));
+
+test("Access: a denied effect is refused in a request that does not name it", () => {
+  const rights = effects.map(
+    (effect) => ({ prefix: effect === "destroy" ? "bilberry/" : "", actions: [], isDenied: true, effect }) as const,
+  );
+  return assertShows(
+    [
+      { account: "setPolicy", policy: "second", rights },
+      { account: "attach", user: "ann", policy: "second" },
+      { operation: "retagByCopy", by: "ann", name },
+      { operation: "grantToEveryone", by: "ann", name },
+      { operation: "put", by: "ann", name: to },
+      { operation: "move", by: "ann", name, to: "apricots/drawers/caravan" },
+      { operation: "s3Put", by: "ann", name },
+    ],
+    ["retagByCopy: refused", "grantToEveryone: refused", "put: refused", "move: refused", "s3Put: accepted"],
+  );
+});
+
+test("Access: a transfer ends if and only if the same request would now be refused", () => {
+  const changes: readonly TransferStep["during"][] = [
+    deny("ann", "apricots"),
+    { signOn: "elsewhere", policies: ["first"], groups: ["staff", "guests"] },
+    { signOn: "elsewhere", policies: ["readonly"] },
+    deny("ann", "bilberry"),
+    { account: "setRights", user: "ann", rights: [{ prefix: "", actions: ["add"] }] },
+    "expiry",
+  ];
+  const kinds = ["secret", "session", "temporary key"].flatMap((via) => [`GET with a ${via}`, `PUT with a ${via}`]);
+  return assertShows(
+    changes.map((during) => ({ transfer: name, during })),
+    [...kinds, "GET with a link"].flatMap((kind) => [`${kind}: goes on`, `${kind}: cut`]),
+  );
+});
