@@ -148,5 +148,5 @@ function LayoutSwitch() {
 
 function PartialNote({ folder }: { readonly folder: string }) {
   const isPartial = listing.value?.folder === folder && listing.value.isPartial;
-  return isPartial ? <p class="dim">{text.value.files.partial(folder)}</p> : null;
+  return isPartial ? <p class="key-note dim">{text.value.files.partial(folder)}</p> : null;
 }
