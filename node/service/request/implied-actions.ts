@@ -58,17 +58,22 @@ export function risksDeniedBucket({ replication }: Options, grant: Grant, name: 
 /**
  * For a move that leaves no version at the old name. A file that the key cannot destroy there must be as safe at the new
  * name: in a trash that lasts as long, and that the key cannot empty.
- * @throws {DepositoError} `forbidden`
  */
-export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): void {
-  if (grant.access.denial(destroy, file.name) === undefined) return;
-  const before = rulesOf(catalog, file);
+export function losesGuardedTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): boolean {
+  const name = originalName(file.name) ?? file.name;
+  if (grant.access.denial(destroy, name) === undefined) return false;
+  const before = rulesOf(catalog, { clientId: file.clientId, name });
   const after = rulesOf(catalog, { clientId: file.clientId, name: newName });
   const isAsSafe =
     trashMsOf(after) >= trashMsOf(before) &&
     (after.s3Versions !== "enabled" || matchingRules(after.filtered, "versions", file).length === 0) &&
     grant.access.denial(destroy, newName) !== undefined;
-  if (trashMsOf(before) > 0 && !isAsSafe)
+  return trashMsOf(before) > 0 && !isAsSafe;
+}
+
+/** @throws {DepositoError} `forbidden` if the move `losesGuardedTrash` */
+export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): void {
+  if (losesGuardedTrash(catalog, grant, file, newName))
     refuseIfDenied(grant, destroy, file.name, `move ${file.name} to where it can be deleted for good sooner`);
 }
 
@@ -78,7 +83,7 @@ export function checkTrashPeriod(grant: Grant, folder: string, before: FileRules
     refuseIfDenied(grant, destroy, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
 }
 
-/** For a move or a copy that keeps the tags, which the key could then read at the new name. @throws {DepositoError} `forbidden` */
+/** For a move, copy or revert that keeps the tags, which the key could then read at the new name. @throws {DepositoError} `forbidden` */
 export function checkCarriedTags(grant: Grant, source: FileRecord, newName: FileName): void {
   if (Object.keys(source.attributes?.tags ?? {}).length === 0) return;
   if (grant.access.peek(() => grant.access.denial("s3:GetObjectTagging", newName)) !== undefined) return;

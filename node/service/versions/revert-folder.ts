@@ -24,7 +24,7 @@ import { addToClient, noClientTotals, TotalsDelta } from "../../catalog/tables/t
 import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
-import { checkNewBucket } from "../request/implied-actions.ts";
+import { checkCarriedTags, checkNewBucket, losesGuardedTrash } from "../request/implied-actions.ts";
 import { redactQuotaError, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
@@ -130,8 +130,10 @@ function planStep(
     };
   }
   if (!hasReplica(source)) return nothing("lost");
+  checkCarriedTags(grant, source, name);
   const sourceName = originalName(source.name) ?? source.name;
-  const within = isExact === true ? undefined : grant.narrowPrefix(folder).find((each) => sourceName.startsWith(each));
+  const mustStay = isExact === true || losesGuardedTrash(catalog, grant, source, name);
+  const within = mustStay ? undefined : grant.narrowPrefix(folder).find((each) => sourceName.startsWith(each));
   const command = restoreCommand(options, source, { name, within, seen });
   const copy: CopyStep = { type: "copy", source, preconditions };
   if (command === undefined) return copy;

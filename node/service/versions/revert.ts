@@ -13,7 +13,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
-import { checkNewBucket } from "../request/implied-actions.ts";
+import { checkCarriedTags, checkNewBucket } from "../request/implied-actions.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
@@ -50,6 +50,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       const source = readVersion(replication.catalog, grant, { name: request.from ?? name, version: request.version });
       if (source.name === name) return source;
       requireStorable(grant, name, source.attributes);
+      checkCarriedTags(grant, source, name);
       const loss = checkRevertLoss(options, grant, name, source);
       if (loss?.type === "refused") throw refusalError(loss);
       const command = restoreCommand(options, source, { name });

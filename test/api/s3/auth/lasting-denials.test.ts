@@ -190,3 +190,56 @@ test("neither a move nor a copy takes tags out from under a Deny of reading them
   await expect(200, user, "PUT /outside/b", retag("labels/a", ""));
   await expect(200, user, "PATCH /v1/records/labels/a", { body: { name: "labels/b" } });
 });
+
+/** The present state of a file, as the requests that would bring it back. */
+async function remember(name: string, prefix: string) {
+  const { version, updatedAt } = JSON.parse(await expect(200, owner, `GET /v1/records/${name}`));
+  cluster.clock.advance(1000);
+  return { file: { body: { version, from: name } }, folder: { body: { prefix, to: updatedAt } } };
+}
+
+test("no revert brings back a version that the key must not read", async () => {
+  await attach(allow("s3:*"));
+  await create("redacted");
+  const { file, folder } = await remember("redacted/a", "redacted/");
+  await owner("PUT /redacted/a", { body: "b" });
+  await denyInBucket("redacted", "s3:GetObjectVersion");
+  await expect(403, user, "POST /v1/versions/redacted/a", file);
+  await expect(403, user, "POST /v1/reverts", folder);
+  assert.equal(await expect(200, user, "GET /redacted/a"), "b");
+});
+
+test("no revert follows a file to where the key must not read it, or its tags", async () => {
+  await attach(allow("s3:*"));
+  await create("lobby");
+  await create("vault");
+  const { file, folder } = await remember("lobby/a", "lobby/");
+  await expect(200, owner, "PATCH /v1/records/lobby/a", { body: { name: "vault/b" } });
+  await denyInBucket("vault", "s3:GetObject");
+  await expect(404, user, `GET /v1/files/lobby/a?version=${file.body.version}`);
+  await expect(404, user, "POST /v1/versions/lobby/a", file);
+  assert.equal(JSON.parse(await expect(200, user, "POST /v1/reverts", folder)).lost, 1);
+  await denyInBucket("vault", "s3:GetObjectTagging");
+  await expect(200, user, `GET /v1/files/lobby/a?version=${file.body.version}`);
+  await expect(403, user, "POST /v1/versions/lobby/a", file);
+  await expect(403, user, "POST /v1/reverts", folder);
+});
+
+test("a revert does not take the trash from a file that the key must not destroy", async () => {
+  await create("filed");
+  const { folder } = await remember("filed/a", "filed/");
+  await expect(200, owner, "PATCH /v1/records/filed/a", { body: { name: "filed/kept/a" } });
+  await attach(allow("s3:*"), deny("s3:DeleteObjectVersion", "filed/kept/*"));
+  await expect(200, user, "POST /v1/reverts", folder);
+  await expect(200, user, "GET /filed/a");
+  assert.equal(JSON.parse(await expect(200, owner, "GET /v1/versions?prefix=filed/kept/")).versions.length, 1);
+});
+
+test("a revert of a folder stores no tags that the key must not store", async () => {
+  await create("classed");
+  const { file, folder } = await remember("classed/a", "classed/");
+  await owner("DELETE /classed/a");
+  await attach(allow("s3:*"), deny("s3:PutObject", "*", { StringEquals: { "s3:RequestObjectTag/class": "secret" } }));
+  await expect(403, user, "POST /v1/versions/classed/a", file);
+  await expect(403, user, "POST /v1/reverts", folder);
+});
