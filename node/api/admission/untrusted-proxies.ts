@@ -27,11 +27,11 @@ for (const [address, bits] of Object.entries({
   localRanges.addSubnet(address, bits, familyOf(address));
 
 export class UntrustedProxies {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, "monotonicMs">;
   #latest: UntrustedProxy | undefined;
   #untilMs = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
   }
 
@@ -42,8 +42,10 @@ export class UntrustedProxies {
 
   /** Call it when a policy tests the request's address. */
   note(request: Request): void {
-    // `ips` has the forwarded addresses that Express believes.
-    if (!addressHeaders.some((name) => name in request.headers) || request.ips.length > 0) return;
+    if (!addressHeaders.some((name) => name in request.headers)) return;
+    // `ips` has the forwarded addresses that Express believes. In a chain of proxies, it ends at an untrusted one.
+    const forwardedCount = request.get("x-forwarded-for")?.match(/[^\s,]+/g)?.length ?? 1;
+    if (request.ips.length >= forwardedCount) return;
     const address = request.ip?.replace(/^::ffff:(?=\d+\.)/i, "");
     if (address === undefined) return;
     const isLocal = localRanges.check(address, familyOf(address));
