@@ -3,7 +3,7 @@
 import { s3Codecs } from "../../node/server/server.ts";
 import { bucketOf, type Target } from "./aliases.ts";
 import { type Call, ignoring, type McCommands, McError } from "./command.ts";
-import { readExposures, requireOnlyPolicy } from "./exposure.ts";
+import { type Exposure, isOnlyPolicy, readExposures, requireOnlyPolicy } from "./exposure.ts";
 import { callS3 } from "./requests.ts";
 
 /** The patterns of the keys that everybody may read and write, and the prefixes that everybody may list. */
@@ -62,7 +62,7 @@ async function setAccess(call: Call): Promise<void> {
     const request = after === undefined ? ({ method: "DELETE" } as const) : ({ method: "PUT", body: after } as const);
     await callS3(call, { ...target, key: "" }, { ...request, query });
   }
-  const exposures = closing.includes(wanted) ? await readExposures(call, target) : [];
+  const exposures = fields.includes("reads") ? [] : await readExposures(call, target);
   if (after !== undefined) {
     const { reads, lists, writes } = await withCodecs(target, (codecs) =>
       codecs.parseBucketPolicy(after, target.bucket),
@@ -72,7 +72,7 @@ async function setAccess(call: Call): Promise<void> {
     if (warning !== undefined && closing.includes(wanted)) call.warn(warning);
   }
   if (exposures === undefined) call.warn(`this key may not ask whether \`${bucket}\` is public in another way`);
-  else requireOnlyPolicy(bucket, target, exposures);
+  else if (closing.includes(wanted)) requireOnlyPolicy(bucket, target, exposures);
   const permission = await accessOf(after, target, exposures);
   call.print(`Access permission for \`${bucket}\` is set to \`${permission}\``, {
     operation: "set",
@@ -138,15 +138,16 @@ async function withCodecs<Result>(
   }
 }
 
-/** Only the server can say that a target is private. */
+/** Only the server can say that a target is private, or that strangers cannot read it in another way. */
 function accessOf(
   text: string | undefined,
   target: Target,
-  exposures: readonly unknown[] | undefined,
+  exposures: readonly Exposure[] | undefined,
 ): Promise<string> {
   const { bucket, key } = target;
   return withCodecs(target, ({ cannedNameOf }) => {
     if (text === undefined) return exposures?.length === 0 ? "private" : "custom";
-    return cannedNameOf(text, bucket, key);
+    const name = cannedNameOf(text, bucket, key);
+    return name === "upload" && !isOnlyPolicy(target, exposures ?? []) ? "custom" : name;
   });
 }

@@ -6,7 +6,7 @@ import type { Target } from "./aliases.ts";
 import { type Call, ignoring, McError } from "./command.ts";
 import { readXml } from "./requests.ts";
 
-interface Exposure {
+export interface Exposure {
   readonly cause: string;
   readonly name: string;
 }
@@ -21,6 +21,10 @@ export async function readExposures(call: Call, target: Target): Promise<readonl
     cause: textOf(each, "Cause") ?? "",
     name: decodeURIComponent(textOf(each, "Name") ?? ""),
   }));
+}
+
+export function isOnlyPolicy({ bucket }: Target, exposures: readonly Exposure[]): boolean {
+  return exposures.every((exposure) => reasonOf(exposure, bucket) === undefined);
 }
 
 /** @throws {McError} if the target is public for a reason that no change of the policy removes */

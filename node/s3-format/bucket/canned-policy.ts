@@ -65,11 +65,13 @@ export function cannedNameOf(
   const covers = (pattern: string) => pattern.endsWith("*") && prefix.startsWith(pattern.slice(0, -1));
   const isRead = reads.some(covers) && lists.some((listed) => listed === "" || listed === prefix);
   const isWritten = writes.some(covers);
-  const everyone = new Principal({ sets: [anonymousStatements(readBucketPolicy(JSON.parse(text), bucket))] });
+  const policy = readBucketPolicy(JSON.parse(text), bucket);
+  const everyone = new Principal({ sets: [anonymousStatements(policy)] });
   const may = (action: S3Action) =>
     everyone.decide({ action, right: "any", name: `${bucket}/${prefix}`, isPrefix: true, factOf: () => "unknown" })
       .allows !== "none";
-  if (isRead !== may("s3:GetObject")) return "custom";
+  const isListed = publicPartOf(policy).lists.some((listed) => listed.startsWith(prefix) || prefix.startsWith(listed));
+  if (isRead !== may("s3:GetObject") || isRead !== isListed) return "custom";
   if (isWritten && may("s3:PutObject")) return isRead ? "public" : "upload";
   return isRead && !objectWrites.some(may) ? "download" : "custom";
 }

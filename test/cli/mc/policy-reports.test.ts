@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { signRequest } from "../../api/s3/support/sign-request.ts";
 import { InProcessServer, root } from "../../server/in-process-server.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { runCommand } from "../../support/run-deposito.ts";
@@ -37,5 +38,26 @@ test("mc: what it says about policies", async (t) => {
       await mc(line);
     assert.match(await mc("anonymous get s/site"), /is `custom`/);
     assert.match(await mc("anonymous get s/site/pages/"), /is `download`/);
+  });
+
+  await t.test("a target that strangers can read or list is not called upload", async (t) => {
+    const put = async (url: string, body: string) => {
+      const request = { method: "PUT", url, body, port: server.ports.s3, nowMs: Date.now() };
+      const headers = signRequest({ ...request, clientId: root.id, secret: root.secret });
+      const response = await fetch(server.s3Url + url, { method: "PUT", body, headers });
+      assert.ok(response.ok, await response.text());
+    };
+    const everyone = '<Grantee xsi:type="Group"><URI>http://acs.amazonaws.com/groups/global/AllUsers</URI></Grantee>';
+    const acl = `<AccessControlPolicy><AccessControlList><Grant>${everyone}<Permission>READ</Permission></Grant></AccessControlList></AccessControlPolicy>`;
+    const Statement = { Effect: "Allow", Principal: "*", Action: "s3:ListBucket", Resource: "arn:aws:s3:::listed" };
+    for (const bucket of ["inbox", "listed", "read"]) await mc(`mb s/${bucket}`);
+    await put("/listed?policy", JSON.stringify({ Statement }));
+    await put("/read/a", "a");
+    await put("/read/a?acl", acl);
+    for (const [target, name] of Object.entries({ inbox: /`upload`/, "listed/in/": /`custom`/, read: /`custom`/ }))
+      await t.test(target, async () => {
+        assert.match(await mc(`anonymous set upload s/${target}`), name);
+        assert.match(await mc(`anonymous get s/${target}`), name);
+      });
   });
 });
