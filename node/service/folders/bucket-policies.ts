@@ -11,8 +11,7 @@ import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
-import { isSameDocument } from "../policy/same-document.ts";
-import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
+import { costOfStored, requireCheapWildcards } from "../policy/wildcard-cost.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };
@@ -35,8 +34,7 @@ export function policyChange(
   const policy = readBucketPolicy(JSON.parse(text), bucket);
   const row = readFolderRow(view, clientId, `${bucket}/`);
   const replaced = row?.policy ?? row?.publication?.policy;
-  // Set-up jobs send their policies at every deployment.
-  if (replaced === undefined || !isSameDocument(replaced, text)) requireCheapWildcards(policy.statements);
+  requireCheapWildcards(policy.statements, costOfStored(replaced, "bucket"));
   const change = { ...removal, ...changeOfPolicy(policy, text) };
   if (typeof change.bucketPolicy !== "string") return change;
   if (!isExact)

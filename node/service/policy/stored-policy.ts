@@ -10,8 +10,7 @@ import { type Condition, existingTagKey } from "./conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
 import { literalStart } from "./patterns.ts";
 import { Principal } from "./principal.ts";
-import { isSameDocument } from "./same-document.ts";
-import { requireCheapWildcards } from "./wildcard-cost.ts";
+import { costOfStored, requireCheapWildcards } from "./wildcard-cost.ts";
 
 export interface StoredFields {
   readonly document: string;
@@ -22,14 +21,14 @@ export interface StoredFields {
 
 /**
  * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those. `replaced` is
- * the stored document, which a set-up job may send again whatever its wildcards cost.
+ * the stored document of the same name.
  * @throws {DepositoError} `invalid-body`
  */
 export function storedPolicy(document: string, level: number, replaced?: string): StoredFields {
   if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
     throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
   const statements = parsePolicy(JSON.parse(document), "user");
-  if (replaced === undefined || !isSameDocument(replaced, document)) requireCheapWildcards(statements);
+  requireCheapWildcards(statements, costOfStored(replaced, "user"));
   const isExact = hasFeature(level, "exactPolicies");
   const anyName = (text: string) => text.replaceAll(anyVariable, "*");
   // The summary is for everybody, so a claim that is missing here must not close a statement.

@@ -150,7 +150,7 @@ test("Policies: costly wildcards are limited in every kind of policy, and a sing
   const stored = { clientId: cluster.client, policy: "tried", document: documentOf(costly), rights: [], at: 1 };
   await cluster.node(0).replication.propose({ type: "set-policy", ...stored, isExact: true });
   await attach(costly);
-  await assert.rejects(attach(costly, everything), { message });
+  await assert.rejects(attach(costly, denying(1, "?")), { message });
 });
 
 test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {
