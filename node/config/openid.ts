@@ -28,7 +28,10 @@ export const openidSchema = z
     /** Whether the provider's UserInfo endpoint adds to the claims of the token. */
     claimUserinfo: z.boolean().optional(),
     /** The policies of everybody who signs in, instead of a claim. */
-    rolePolicy: words.optional(),
+    rolePolicy: z
+      .array(z.string().regex(/^[^,]+$/, "must be one name, without commas"))
+      .min(1)
+      .optional(),
   })
   // MinIO's Helm chart always sets the default claim.
   .refine(({ claimName = "policy", rolePolicy }) => claimName === "policy" || rolePolicy === undefined, {

@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { validateConfig } from "../../../node/config/config.ts";
+import { openidSchema } from "../../../node/config/openid.ts";
 import { readOpenidSecret } from "../../../node/server/settings/openid-variables.ts";
 import { readServerSettings } from "../../../node/server/settings/server-settings.ts";
 import { temporaryFolder } from "../../support/serve.ts";
@@ -123,4 +124,9 @@ test("OpenID variables: those of the only provider may end in its name", () => {
   assert.throws(() => read(named({ CLIENT_ID: "" })), /CLIENT_ID_PRIMARY_IAM: missing/);
   assert.throws(() => read(named({ VENDOR: "keycloak" })), /VENDOR_PRIMARY_IAM: .*disable such people/);
   assert.throws(() => read({ ...guide, MINIO_IDENTITY_OPENID_CONFIG_URL_B: configUrl }), /has one provider/);
+});
+
+test("OpenID settings: the role can have a policy with a space in its name", () => {
+  const rolePolicy = ["readwrite", "no payroll"];
+  assert.deepEqual(openidSchema.parse({ configUrl, clientId, rolePolicy }).rolePolicy, rolePolicy);
 });
