@@ -24,17 +24,19 @@ const guardedActions = /^s3:(?:GetObject|(?:DeleteObject|ListBucket)(?:Versions?
 
 /** For the deletion of an empty bucket. @throws {DepositoError} `precondition-failed` */
 export async function refuseGuardedTrash(catalog: CatalogReader, grant: Grant, bucket: string): Promise<void> {
-  // The traces of moves have no bytes, but they reveal names.
-  const historyIn = (prefix: string) => [
-    fileRange(grant.clientId, noncurrentPrefixOf(prefix), undefined),
-    eventRange(grant.clientId, prefix),
-  ];
-  for (const denial of denialsOver(catalog, grant, bucket))
-    if (await hasRows(catalog, guardedPrefixes(denial, bucket).flatMap(historyIn)))
+  const versionsIn = (prefix: string) => fileRange(grant.clientId, noncurrentPrefixOf(prefix), undefined);
+  const eventsIn = (prefix: string) => eventRange(grant.clientId, prefix);
+  for (const denial of denialsOver(catalog, grant, bucket)) {
+    const prefixes = guardedPrefixes(denial, bucket);
+    // The traces of deletions and moves have no bytes, but they reveal names. `deposito purge` would leave them.
+    const traces = hidesNames(denial) ? prefixes.map(eventsIn) : [];
+    const command = traces.length > 0 ? "rm -rf --forever" : "purge";
+    if (await hasRows(catalog, [...prefixes.map(versionsIn), ...traces]))
       throw new DepositoError(
         "precondition-failed",
-        `the trash of ${bucket} would outlast its policy, whose ${denial.label} denies access to it. First remove the bucket's policy, or empty the trash: deposito purge ${bucket}`,
+        `the trash of ${bucket} would outlast its policy, whose ${denial.label} denies access to it. First remove the bucket's policy, or empty the trash: deposito ${command} ${bucket}`,
       );
+  }
 }
 
 /** Whether a rename takes all files from under a policy. False for a key that can move none, which must not learn that. */
@@ -92,9 +94,12 @@ function meaningIn(denial: PolicyStatement, folder: string): string {
   const lists = [principals, actions, keyPatterns(denial, folder), conditions.map((each) => JSON.stringify(each))];
   // A listing's prefix counts from the bucket, so the same condition means other names in a subfolder.
   const base = conditions.some(({ key }) => key === "s3:prefix") ? folder.slice(bucket.length) : "";
-  const hidesNames = actions.has("s3:ListBucketVersions") || actions.has("s3:ListBucket");
   const sorted = lists.map((list) => [...new Set<string>(list)].sort());
-  return JSON.stringify([sorted, isNotResource, base, hidesNames && namesBucket(denial, bucket)]);
+  return JSON.stringify([sorted, isNotResource, base, hidesNames(denial) && namesBucket(denial, bucket)]);
+}
+
+function hidesNames({ actions }: PolicyStatement): boolean {
+  return actions.has("s3:ListBucketVersions") || actions.has("s3:ListBucket");
 }
 
 function keyPatterns({ resources }: PolicyStatement, folder: string): readonly string[] {
