@@ -580,9 +580,9 @@ async function openApis(
     shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort !== false ? new ShareLinks() : undefined,
     certificate: context.carryOver.certificate,
   };
-  const start = (): void => {
+  const start = (prepared: Promise<void>): void => {
     replicated.start();
-    service.start();
+    service.start(prepared);
     erasure.start();
   };
   const pause = (ms: number) => Promise.race([startup.exited, sleep(clock, ms, context.stop)]);

@@ -28,6 +28,7 @@ import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
 import { listedPeers } from "./peer-list/peer-list.ts";
+import { withoutSettings } from "./settings/node-settings.ts";
 import { type RootKey, replacementRootUser } from "./settings/root-key.ts";
 
 export interface RunOptions
@@ -62,7 +63,12 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       ...checks,
       checkCatalog: async (catalog) => {
         await checks.checkCatalog?.(catalog);
-        await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, mayFound: false }));
+        await updateManifest(directory.layout.root, (manifest) => ({
+          ...manifest,
+          mayFound: false,
+          // Otherwise, removing a variable would bring back the value that the cluster had when this machine joined.
+          inherited: manifest.inherited && withoutSettings(manifest.inherited, settings.fromVariables),
+        }));
         start.readCatalog(catalog);
       },
       listedHosts: settings.peerList?.machines.map(({ host }) => host),
@@ -83,9 +89,14 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   }
 }
 
+function hasPreparation(server: OpenServer): boolean {
+  return usesRootKey(server) || server.settings.switchedOffWebhooks.length > 0;
+}
+
 /** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
-function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
-  const wanted = [settings.buckets, settings.webhooks, inspection.bucketFolders, movedBucketFolders(directory.layout)];
+function usesRootKey({ settings, inspection, directory }: OpenServer): boolean {
+  const webhooks = settings.areWebhooksApplied ? [] : settings.webhooks;
+  const wanted = [settings.buckets, webhooks, inspection.bucketFolders, movedBucketFolders(directory.layout)];
   return directory.manifest.joined === undefined || settings.rootKey !== undefined || wanted.flat().length > 0;
 }
 
@@ -108,14 +119,18 @@ class ServerStart {
   /** Idempotent, because it is called again after a failure. */
   async prepare(service: Service, onChange: ChangeListener): Promise<void> {
     if (this.#isPrepared) return;
+    if (usesRootKey(this.#server)) await this.#prepareRootClient(service, onChange);
+    await defineWebhooks({ service, onChange, logger: this.#options.logger }, this.#server.settings);
+    this.#isPrepared = true;
+    this.#options.logger.info("the root key and the buckets are ready");
+  }
+
+  async #prepareRootClient(service: Service, onChange: ChangeListener): Promise<void> {
     const { settings, inspection } = this.#server;
     const { grant } = await this.#ensureRootKey(service, onChange);
     if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
-    await defineWebhooks({ service, onChange, logger: this.#options.logger }, settings.webhooks);
-    this.#isPrepared = true;
-    this.#options.logger.info("the root key and the buckets are ready");
   }
 
   /** Reads this node's own copy, because a member of a cluster announces itself without a quorum. */

@@ -228,10 +228,10 @@ export function createService(node: ServiceOptions): RunningService {
     plainFiles: (after) => countPlainFiles(options, after),
     requestEncryption: (isRunning) => requestEncryption(options, isRunning),
     raiseLevel: () => raiseLevel(options),
-    start: () => {
+    start: (prepared) => {
       localReplicas.start();
       encryption.start();
-      deliveries.start();
+      deliveries.start(prepared);
       const look = () => {
         fetched.refreshWhileEventsWait();
         status();

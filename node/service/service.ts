@@ -205,8 +205,8 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
 
 /** The service, plus what only the node itself uses: start, shutdown, and the maintenance of its own replicas. */
 export interface RunningService extends Service {
-  /** Starts the maintenance of this node's replicas. Call it once the catalog is readable. */
-  start(): void;
+  /** Starts the background work. Call it once the catalog is readable. No event is sent before `prepared` resolves. */
+  start(prepared?: Promise<void>): void;
   /** Reports a local replica that another node failed to read. */
   reportLost(lost: LostReplica): void;
   /** This node's blob store as peers use it for their clients. These calls take priority over background work. */

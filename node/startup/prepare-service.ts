@@ -2,7 +2,7 @@
  * The startup step that runs `NodeOptions.prepare`. A sole voter can commit by itself, so it prepares before its ports
  * open, and no client sees the state from before. Any other node may have to wait for a quorum: it opens its ports
  * first, and prepares as soon as it can. Only a change to encryption keeps the ports of any node closed until it is
- * made, so that no file is refused or stays plain meanwhile.
+ * made, so that no file is refused or stays plain meanwhile. No node sends events before it has prepared.
  */
 
 import type { AuditLog } from "../api/observability/audit-log.ts";
@@ -22,8 +22,8 @@ interface Parts {
   readonly audit: AuditLog | undefined;
   readonly replicated: ReplicatedCatalog;
   readonly encryption: Pick<EncryptionSetup, "isDue" | "applyFirst" | "watch">;
-  /** Starts replication and maintenance. */
-  readonly start: () => void;
+  /** Starts replication and maintenance. `prepared` resolves if `prepare` succeeds, and never rejects. */
+  readonly start: (prepared: Promise<void>) => void;
   /** Settles when the node must restart or exit. */
   readonly exited: Promise<void>;
 }
@@ -40,7 +40,7 @@ export async function prepareService(context: NodeContext, parts: Parts): Promis
   const signal = AbortSignal.any([stop, closed.signal]);
   const onChange: ChangeListener = (change, isCertain) =>
     audit?.append({ ...change, outcome: isCertain ? "done" : "broken-off" });
-  const withRetries = async (step: () => Promise<void> | undefined): Promise<void> => {
+  const withRetries = async (step: () => Promise<void>): Promise<void> => {
     while (!signal.aborted) {
       try {
         return await step();
@@ -51,16 +51,21 @@ export async function prepareService(context: NodeContext, parts: Parts): Promis
       }
     }
   };
-  const prepareWithRetries = () => withRetries(() => prepare?.(service, onChange));
+  const prepared = Promise.withResolvers<void>();
+  const prepareWithRetries = () =>
+    withRetries(async () => {
+      await prepare?.(service, onChange);
+      prepared.resolve();
+    });
   const waitFor = (work: Promise<void>) => unlessAborted(stop, Promise.race([work, exited]));
   const preparesFirst = prepare !== undefined && isSoleVoter(replicated.raft().configuration, nodeId);
   const { isDue } = encryption;
   const startsFirst = preparesFirst || isDue;
-  if (startsFirst) start();
+  if (startsFirst) start(prepared.promise);
   if (isDue) await waitFor(withRetries(() => encryption.applyFirst()));
   if (preparesFirst) await waitFor(prepareWithRetries());
   return () => {
-    if (!startsFirst) start();
+    if (!startsFirst) start(prepared.promise);
     encryption.watch(signal);
     if (!preparesFirst) prepareWithRetries().catch(fatal);
   };

@@ -18,6 +18,7 @@ const en = {
   },
   steps: {
     "resume-webhook": () => "If no other store sends its events, resume it.",
+    "switch-webhook-on": () => "Its variables are off or were refused. Correct them and restart, or remove it.",
     "test-webhook": () => "Check that its receiver runs and answers quickly.",
     "raise-webhook-limit": () => "Let it catch up, or repeat “deposito webhook add” with a higher --limit.",
   },
@@ -37,6 +38,8 @@ const pt: typeof en = {
   },
   steps: {
     "resume-webhook": () => "Se nenhum outro armazenamento envia os eventos dele, retome-o.",
+    "switch-webhook-on": () =>
+      "As variáveis dele estão desligadas ou foram recusadas. Corrija-as e reinicie, ou remova-o.",
     "test-webhook": () => "Verifique se o destino está no ar e responde rápido.",
     "raise-webhook-limit": () => "Deixe a fila esvaziar, ou repita “deposito webhook add” com um --limit maior.",
   },

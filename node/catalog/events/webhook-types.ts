@@ -21,6 +21,8 @@ export interface WebhookOptions {
   readonly isByConfig?: true | undefined;
   /** A paused webhook collects events, but is sent none. */
   readonly pausedFor?: "operator" | "restored" | "copied" | undefined;
+  /** Its variables have paused it. Apart from `pausedFor`, so that switching it on ends no other pause. */
+  readonly isSwitchedOff?: true | undefined;
 }
 
 export type WebhookCommand =

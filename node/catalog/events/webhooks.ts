@@ -30,6 +30,7 @@ const options: Definitions<WebhookOptions> = {
   sealedToken: { number: 4, level, ...verbatim(sealedTokenOf) },
   isByConfig: { number: 5, level, ...verbatim(flagOf) },
   pausedFor: { number: 6, level, ...choice(["operator", "restored", "copied"]) },
+  isSwitchedOff: { number: 8, level: featureLevels.webhookSwitch, ...verbatim(flagOf) },
 };
 const identity = { id: { number: 20, level, ...logIndex }, name: { number: 21, level, ...name } };
 const row = repeated(nested(new OptionalFields<Webhook>({ ...required, ...options, ...identity })));
@@ -56,6 +57,11 @@ function sealedTokenOf(value: unknown): Uint8Array {
 
 export function webhookArn(webhook: string, region = ""): string {
   return `arn:minio:sqs:${region}:${webhook}:webhook`;
+}
+
+/** Why the webhook is sent nothing, if so. Switching it off is an operator's act. */
+export function pauseOf({ pausedFor, isSwitchedOff }: WebhookOptions): Webhook["pausedFor"] {
+  return pausedFor ?? (isSwitchedOff && "operator");
 }
 
 /** Oldest first. @throws {DepositoError} `catalog-damaged` */

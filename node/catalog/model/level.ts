@@ -184,6 +184,8 @@ export const featureLevels = {
   freePolicyNames: 7,
   /** A person's row says when its token was issued and under which settings, and an older token does not replace it. */
   datedSignIns: 7,
+  /** A webhook records that its variables have switched it off, apart from any other pause. */
+  webhookSwitch: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -65,9 +65,9 @@ export class Machine {
     return this.#hasBegun && this.#options.disks.every((disk) => isHopeless(disk) && !disk.process.isServing);
   }
 
-  /** A node that restarts later must not bring back a bucket or a webhook that was deleted meanwhile. */
+  /** A node that restarts later must not undo what was done to a bucket or a webhook meanwhile. */
   finishPreparation(): void {
-    this.#settings = { ...this.#settings, rootKey: undefined, buckets: [], webhooks: [] };
+    this.#settings = { ...this.#settings, rootKey: undefined, buckets: [], areWebhooksApplied: true };
   }
 
   /** Calls must not overlap. @throws {DepositoError} `config-invalid` if the directories are refused. */
@@ -173,7 +173,7 @@ export class Machine {
         join: undefined,
         rootKey: undefined,
         buckets: [],
-        webhooks: [],
+        areWebhooksApplied: true,
       },
       initial: newDiskDirectory({ path: disk.path, peerPort }, machine, this.#settings, this.#options.network),
       disks: this.#known,

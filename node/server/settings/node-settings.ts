@@ -44,6 +44,16 @@ export function mergeSettings(earlier: SettingValues, later: SettingValues): Set
   return { ...earlier, ...Object.fromEntries(merged) };
 }
 
+/** `values` without the settings that `others` has, also within sections. */
+export function withoutSettings(values: SettingValues, others: SettingValues): SettingValues {
+  const kept = Object.entries(values).flatMap(([key, value]) => {
+    const other = others[key];
+    if (other === undefined) return [[key, value] as const];
+    return isSection(value) && isSection(other) ? [[key, withoutSettings(value, other)] as const] : [];
+  });
+  return Object.fromEntries(kept);
+}
+
 function isSection(value: unknown): value is SettingValues {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

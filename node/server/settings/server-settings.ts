@@ -12,7 +12,7 @@ import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from
 import { readBucketList, type WantedBucket } from "./bucket-list.ts";
 import { readEncryptionSettings } from "./encryption-variables.ts";
 import { translateMinioVariables } from "./minio-variables.ts";
-import { mergeSettings, type NodeSettings, readNodeSettings } from "./node-settings.ts";
+import { mergeSettings, type NodeSettings, readNodeSettings, type SettingValues } from "./node-settings.ts";
 import { openidWarnings, readOpenidSettings } from "./openid-variables.ts";
 import { type RootKey, readRootKey } from "./root-key.ts";
 import { readTls } from "./tls.ts";
@@ -43,11 +43,17 @@ export interface ServerSettings {
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
   readonly webhooks: readonly WantedWebhook[];
+  /** The names of those whose variables are off or refused. */
+  readonly switchedOffWebhooks: readonly string[];
+  /** Set for a disk that starts after its machine has applied these two. */
+  readonly areWebhooksApplied?: true;
   /** Why targets of events that the variables switch on are not among `webhooks`. */
   readonly webhookProblems: readonly string[];
   /** Those of `DEPOSITO_SECRET` and its kin that the environment sets. */
   readonly secrets: Variables;
   readonly node: NodeSettings;
+  /** The part of `node` that `minio-variables.ts` gives. */
+  readonly fromVariables: SettingValues;
   readonly output: "text" | "json" | "quiet";
   readonly logLevel: string;
   readonly isAnonymous: boolean;
@@ -68,7 +74,7 @@ export function readServerSettings(
   const tls = readTls(flags, variables, environment["HOME"]);
   const s3 = readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000);
   const peer = flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address");
-  const { webhooks, problems: webhookProblems } = readWebhookVariables(variables);
+  const { webhooks, switchedOff: switchedOffWebhooks, problems: webhookProblems } = readWebhookVariables(variables);
   const rootKey = readRootKey(variables);
   const peerList = readPeerList(directories, { s3, peer, hasTls: tls.files !== undefined, rootKey }, variables);
   return {
@@ -94,6 +100,7 @@ export function readServerSettings(
     rootKey,
     buckets: readBucketList(variables),
     webhooks,
+    switchedOffWebhooks,
     webhookProblems,
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
     node: {
@@ -104,6 +111,7 @@ export function readServerSettings(
       }),
       file,
     },
+    fromVariables: minio.values,
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
     isAnonymous: flags.anonymous === true,

@@ -14,11 +14,14 @@ export interface WebhookSettings {
   readonly webhooks: readonly WantedWebhook[];
   /** Why each other target that is switched on gets no events. */
   readonly problems: readonly string[];
-  /** The variables that these two account for. */
+  /** The other webhooks that the variables name: they are off, lack `ENABLE`, or are refused. */
+  readonly switchedOff: readonly string[];
+  /** The variables that `webhooks` and `problems` account for. */
   readonly used: ReadonlySet<string>;
 }
 
 const switchName = /^(MINIO_NOTIFY_([A-Z]+)_)ENABLE(?:_(.+))?$/;
+const namingVariable = /^MINIO_NOTIFY_WEBHOOK_(?:ENABLE|ENDPOINT)(?:_(.+))?$/;
 const endings = { url: "ENDPOINT", token: "AUTH_TOKEN", limit: "QUEUE_LIMIT" } as const;
 
 /** As in MinIO, a target exists only if its `ENABLE` variable is on. */
@@ -45,7 +48,12 @@ export function readWebhookVariables(variables: Variables): WebhookSettings {
     if (typeof found === "string") problems.push(found);
     else webhooks.push(found);
   }
-  return { webhooks, problems, used };
+  const named = Object.keys(variables).flatMap((variable) => {
+    const match = namingVariable.exec(variable);
+    return match === null ? [] : (match[1] ?? "_");
+  });
+  const switchedOff = [...new Set(named)].filter((name) => !webhooks.some((webhook) => webhook.name === name));
+  return { webhooks, problems, switchedOff, used };
 }
 
 /** Returns the webhook, or what is wrong with it. */

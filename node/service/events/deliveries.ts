@@ -7,7 +7,7 @@ import type { Job } from "../../base/flow/job.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
-import { hasHadWebhooks, readWebhooks } from "../../catalog/events/webhooks.ts";
+import { hasHadWebhooks, pauseOf, readWebhooks } from "../../catalog/events/webhooks.ts";
 import { outboxRange, parseOutboxKey, wholeOutboxRange } from "../../catalog/tables/event-keys.ts";
 import type { CopiedDirectory } from "../../storage/copied-directory.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -24,6 +24,7 @@ export class Deliveries {
   /** What `#tend` has reported of each webhook's dropped events. */
   readonly #dropped = new Map<LogIndex, number>();
   #closed: Promise<unknown> = Promise.resolve();
+  #isPreparing = false;
   #tending: Job | undefined;
   #copyCheck: Job | undefined;
   #followed: { readonly term: number; readonly untilMs: number } | undefined;
@@ -32,10 +33,16 @@ export class Deliveries {
     this.#options = options;
   }
 
-  start(): void {
+  /** Sends nothing before `prepared` resolves, because a start may change a webhook or switch it off. */
+  start(prepared?: Promise<void>): void {
     const { replication, jobs, copiedDirectory } = this.#options;
     const until = this.#closing.signal;
     if (until.aborted) return;
+    this.#isPreparing = prepared !== undefined;
+    void prepared?.then(() => {
+      this.#isPreparing = false;
+      if (!until.aborted) this.#follow();
+    });
     if (copiedDirectory !== undefined) {
       const step = (signal: AbortSignal) => this.#checkCopy(copiedDirectory, signal);
       this.#copyCheck = jobs.add({ name: "copy-check", step, until });
@@ -59,10 +66,11 @@ export class Deliveries {
   #follow(): void {
     const { replication, onFatal } = this.#options;
     if (this.#copyCheck !== undefined) return this.#copyCheck.wake();
+    if (this.#isPreparing) return;
     try {
       const isLeader = replication.raft().role === "leader";
       const webhooks = isLeader ? readWebhooks(replication.catalog) : [];
-      this.#serve(webhooks.filter(({ pausedFor }) => pausedFor === undefined));
+      this.#serve(webhooks.filter((webhook) => pauseOf(webhook) === undefined));
       if (isLeader && hasHadWebhooks(replication.catalog)) (this.#tending ??= this.#addTending()).wake();
     } catch (error) {
       // The catalog closes before this does when the node stops.

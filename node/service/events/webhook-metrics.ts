@@ -4,7 +4,7 @@ import { asExpectedError } from "../../base/errors.ts";
 import { meterOf } from "../../base/telemetry/metrics.ts";
 import { type Backlog, readBacklog } from "../../catalog/events/backlog.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
-import { readWebhooks } from "../../catalog/events/webhooks.ts";
+import { pauseOf, readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Deliveries } from "./deliveries.ts";
 
@@ -12,7 +12,12 @@ export type WebhookFigures = Pick<Webhook, "id" | "name" | "limit" | "pausedFor"
 
 /** Empty once this node's catalog is closed. */
 export function webhookFigures({ replication: { catalog } }: Pick<ServiceOptions, "replication">): WebhookFigures[] {
-  const read = () => readWebhooks(catalog).map((webhook) => ({ ...webhook, ...readBacklog(catalog, webhook.id) }));
+  const read = () =>
+    readWebhooks(catalog).map((webhook) => ({
+      ...webhook,
+      pausedFor: pauseOf(webhook),
+      ...readBacklog(catalog, webhook.id),
+    }));
   return unlessClosed(read) ?? [];
 }
 

@@ -5,8 +5,8 @@ import type { ClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
-import type { Webhook, WebhookCommand } from "../../catalog/events/webhook-types.ts";
-import { defaultBacklogLimit, readWebhooks, webhookArn } from "../../catalog/events/webhooks.ts";
+import type { Webhook, WebhookCommand, WebhookOptions } from "../../catalog/events/webhook-types.ts";
+import { defaultBacklogLimit, pauseOf, readWebhooks, webhookArn } from "../../catalog/events/webhooks.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { outboxRange } from "../../catalog/tables/event-keys.ts";
@@ -29,7 +29,7 @@ export interface WebhookDefinition {
   readonly isByConfig?: boolean | undefined;
 }
 
-export interface WebhookStatus extends Pick<Webhook, "name" | "clientId" | "limit" | "pausedFor"> {
+export interface WebhookStatus extends Pick<Webhook, "name" | "clientId" | "limit" | "pausedFor" | "isSwitchedOff"> {
   readonly arn: string;
   /** Without the user, the password and the query. */
   readonly url: string;
@@ -49,14 +49,21 @@ export interface WebhookOperations {
   /** Without a majority, or with `mayBeStale`, it shows this node's own catalog. */
   list(how?: { readonly mayBeStale?: boolean }): Promise<readonly WebhookStatus[]>;
   /**
-   * Adds a webhook, or replaces its definition. Its backlog and a pause stay. Returns whether anything changed.
+   * Adds a webhook, or replaces its definition and switches it on. Its backlog and any other pause stay. Returns whether
+   * anything changed.
    * @throws {DepositoError} `client-not-found`, `precondition-failed`
    */
   set(definition: WebhookDefinition): Promise<boolean>;
   /** @throws {DepositoError} `precondition-failed` if events wait, unless `discardsBacklog` */
   remove(name: string, how?: { readonly discardsBacklog?: boolean | undefined }): Promise<void>;
   pause(name: string): Promise<void>;
+  /** Ends every kind of pause. */
   resume(name: string): Promise<void>;
+  /**
+   * Pauses a webhook that variables have defined until the next `set`, unless its URL is `unlessUrl`. Below level 7 the
+   * pause lasts until `resume`. Ignores any other name. Returns whether anything changed.
+   */
+  switchOff(name: string, how?: { readonly unlessUrl?: string }): Promise<boolean>;
   /**
    * Sends an event without records from this node, even to a paused webhook. Returns any status that it responds with.
    * @throws {DepositoError} `webhook-unusable` if it does not respond
@@ -74,7 +81,11 @@ export function webhookOperations(options: ServiceOptions): WebhookOperations {
     set: (definition) => setWebhook(options, definition),
     remove: (name, how) => change({ type: "remove-webhook", name, discardsBacklog: how?.discardsBacklog || undefined }),
     pause: (name) => change({ type: "set-webhook", name, pausedFor: "operator" }),
-    resume: (name) => change({ type: "set-webhook", name, pausedFor: null }),
+    async resume(name) {
+      const { isSwitchedOff } = await requireWebhook(options, name);
+      await propose(options, { type: "set-webhook", name, pausedFor: null, isSwitchedOff: isSwitchedOff && null });
+    },
+    switchOff: (name, how) => switchOff(options, name, how?.unlessUrl),
     async test(name) {
       const target = await targetOf(options, await requireWebhook(options, name));
       const body = JSON.stringify({ EventName: "s3:TestEvent", Key: "", Records: [] });
@@ -114,7 +125,7 @@ export async function describeWebhooks(
 ): Promise<readonly WebhookStatus[]> {
   return await Promise.all(
     readWebhooks(catalog).map(async (webhook): Promise<WebhookStatus> => {
-      const { id, name, clientId, limit, pausedFor } = webhook;
+      const { id, name, clientId, limit, isSwitchedOff } = webhook;
       const { count: backlog, dropped, givenUp } = readBacklog(catalog, id);
       const [oldest] = backlog === 0 ? [] : await catalog.range({ ...outboxRange(id), limit: 1 });
       const { lastError, lastDoneAt } = jobs?.find((job) => job.name === jobNameOf(webhook)) ?? {};
@@ -127,7 +138,8 @@ export async function describeWebhooks(
         clientId,
         limit,
         isByConfig: webhook.isByConfig === true,
-        pausedFor,
+        pausedFor: pauseOf(webhook),
+        isSwitchedOff,
         backlog,
         oldestAgeMs: oldest && Math.max(0, Math.round(clock.wallMs() - outboxEntryOf(oldest).event.at)),
         dropped,
@@ -162,7 +174,7 @@ async function setWebhook(options: ServiceOptions, definition: WebhookDefinition
   const hasSameToken =
     before?.sealedToken === undefined ? token === undefined : secrets?.isToken(before.sealedToken, token) === true;
   const isSame = before?.url === url && before.clientId === clientId && before.limit === limit && hasSameToken;
-  if (isSame && isByConfig === (before.isByConfig === true)) return false;
+  if (isSame && !before.isSwitchedOff && isByConfig === (before.isByConfig === true)) return false;
   await propose(options, {
     type: "set-webhook",
     name,
@@ -170,9 +182,22 @@ async function setWebhook(options: ServiceOptions, definition: WebhookDefinition
     clientId,
     limit,
     isByConfig: isByConfig || null,
+    isSwitchedOff: before?.isSwitchedOff && null,
     sealedToken: token === undefined ? null : secrets?.sealToken(token),
   });
   return true;
+}
+
+async function switchOff(options: ServiceOptions, name: string, unlessUrl: string | undefined): Promise<boolean> {
+  const { replication } = options;
+  await replication.barrier();
+  const webhook = readWebhooks(replication.catalog).find((each) => each.name === name);
+  if (!webhook?.isByConfig || webhook.isSwitchedOff || webhook.url === unlessUrl) return false;
+  const hasSwitch = hasFeature(readLevel(replication.catalog), "webhookSwitch");
+  if (!hasSwitch && webhook.pausedFor !== undefined) return false;
+  const pause: WebhookOptions = hasSwitch ? { isSwitchedOff: true } : { pausedFor: "operator" };
+  // It is refused only if the webhook was removed meanwhile.
+  return (await replication.propose({ type: "set-webhook", name, ...pause })).type !== "refused";
 }
 
 async function requireWebhook({ replication }: ServiceOptions, name: string): Promise<Webhook> {

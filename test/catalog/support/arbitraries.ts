@@ -474,6 +474,7 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       replacesToken: fc.uint8Array().map((bytes) => Buffer.from(bytes)),
       sealedToken: orNull(fc.uint8Array().map((bytes) => Buffer.from(bytes))),
       isByConfig: orNull(anyTrue),
+      isSwitchedOff: orNull(anyTrue),
       pausedFor: orNull(fc.constantFrom("operator" as const, "restored" as const, "copied" as const)),
     },
   ),

@@ -31,6 +31,20 @@ test("Webhook variables: each target that is switched on is read, under its name
   assert.deepEqual(warnings, ["these variables have no effect in deposito: MINIO_NOTIFY_WEBHOOK_ENDPOINT_IDLE"]);
 });
 
+test("Webhook variables: a webhook is switched off if its ENABLE is off or missing, or a variable is refused", () => {
+  const { switchedOffWebhooks } = read({
+    WEBHOOK_ENABLE: "off",
+    WEBHOOK_ENDPOINT: url,
+    WEBHOOK_ENDPOINT_missing: url,
+    WEBHOOK_ENABLE_unclear: "maybe",
+    WEBHOOK_ENABLE_refused: "on",
+    WEBHOOK_ENABLE_on: "on",
+    WEBHOOK_ENDPOINT_on: url,
+    KAFKA_ENABLE_other: "off",
+  });
+  assert.deepEqual(switchedOffWebhooks, ["_", "missing", "unclear", "refused"]);
+});
+
 test("Webhook variables: what cannot be honoured is named without its value, and defines nothing", () => {
   const on = { WEBHOOK_ENABLE_A: "on", WEBHOOK_ENDPOINT_A: url };
   for (const [values, expected] of [

@@ -30,6 +30,7 @@ function* problemsOf(status: WebhookStatus): Generator<Finding<(typeof codes)[nu
     command: `deposito webhook resume ${webhook}`,
     reversible: false,
   };
+  const switchOn = { code: "switch-webhook-on", values: {}, reversible: false };
   const test = { code: "test-webhook", values: {}, command: `deposito webhook test ${webhook}`, reversible: true };
   const raiseLimit = { code: "raise-webhook-limit", values: {}, reversible: true };
   if (conditions.includes("stopped")) yield { ...warning, code: "webhook-stopped", steps: [resume] };
@@ -43,5 +44,6 @@ function* problemsOf(status: WebhookStatus): Generator<Finding<(typeof codes)[nu
       steps: [test],
     };
   if (conditions.includes("behind")) yield { ...warning, code: "webhook-behind", steps: [test] };
-  if (conditions.includes("paused") && backlog > 0) yield { ...info, code: "webhook-paused", steps: [resume] };
+  if (conditions.includes("paused") && backlog > 0)
+    yield { ...info, code: "webhook-paused", steps: [status.isSwitchedOff ? switchOn : resume] };
 }

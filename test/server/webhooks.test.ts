@@ -1,4 +1,4 @@
-/** The webhooks of a `deposito server` that is moved, copied, restored or given an encryption key. */
+/** The webhooks of a `deposito server` that is moved, copied, restored or given other variables. */
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -26,19 +26,23 @@ const variables = {
   MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: "http://hook.invalid/",
   MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_hook: "sesame",
 };
+const switchedOff = { ...variables, MINIO_NOTIFY_WEBHOOK_ENABLE_hook: "off" };
+const moved = { ...variables, MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: "http://moved.invalid/" };
 const subscription =
   "<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::hook:webhook</Queue>" +
   "<Event>s3:ObjectCreated:*</Event></QueueConfiguration></NotificationConfiguration>";
 
-/** A server whose bucket subscribes to a webhook. `sent` has the name and the token of each request. */
+/** A server whose bucket subscribes to a webhook. `sent` has the name and the token of each accepted request. */
 async function start(t: TestContext) {
   const server = await InProcessServer.create(t);
   const sent: string[] = [];
+  const target = { status: 200, urls: new Set<string>() };
   server.environment = {
     ...server.environment,
-    async postEvent({ body, token }) {
-      sent.push(`${JSON.parse(body).Key} ${token}`);
-      return { status: 200 };
+    async postEvent({ url, body, token }) {
+      target.urls.add(url);
+      if (target.status === 200) sent.push(`${JSON.parse(body).Key} ${token}`);
+      return { status: target.status };
     },
   };
   await server.start(variables);
@@ -55,7 +59,7 @@ async function start(t: TestContext) {
     await webhooks().resume("hook");
     await untilSent(cause);
   };
-  return { server, secrets, put, untilSent, assertPausedUntilResumed };
+  return { server, target, webhooks, secrets, put, untilSent, assertPausedUntilResumed };
 }
 
 test("Webhooks: a copied directory sends nothing until it is resumed, but a renamed one goes on", async (t) => {
@@ -97,4 +101,40 @@ test("Webhooks: once there is an encryption key, the directory no longer opens a
     const sealed = readWebhooks(view)[0]?.sealedToken ?? assert.fail();
     assert.throws(() => new RemoteSecrets(keys, systemRandom).openToken(sealed), { code: "webhook-unusable" });
   });
+});
+
+test("Webhooks: after a start with another address, no waiting event goes to the former one", async (t) => {
+  const { server, target, put, untilSent } = await start(t);
+  target.status = 503;
+  await put("waiting");
+  await server.stop();
+  target.status = 200;
+  target.urls.clear();
+  // The buckets are created before the webhooks are defined.
+  await server.start({ ...moved, DEPOSITO_BUCKETS: "one,two,three,four" });
+  await untilSent("waiting");
+  assert.deepEqual([...target.urls], ["http://moved.invalid/"]);
+});
+
+test("Webhooks: one that is switched off keeps its events until it is on again, also without variables", async (t) => {
+  const { server, target, webhooks, put, untilSent } = await start(t);
+  await server.start(switchedOff);
+  await put("waiting");
+  await server.start(rootVariables());
+  assert.partialDeepStrictEqual(await webhooks().list(), [{ state: "paused", isSwitchedOff: true, backlog: 1 }]);
+  assert.match(JSON.stringify((await server.client().cluster()).problems), /webhook-paused.*switch-webhook-on/);
+  await server.start(moved);
+  await untilSent("waiting");
+  assert.deepEqual([...target.urls], ["http://moved.invalid/"]);
+});
+
+test("Webhooks: switching one on in a copy of its store sends nothing", async (t) => {
+  const { server, assertPausedUntilResumed } = await start(t);
+  await server.start(switchedOff);
+  await server.stop();
+  const copy = join(server.folder, "copy");
+  cpSync(server.directory, copy, { recursive: true, preserveTimestamps: true });
+  server.directory = copy;
+  await server.start(variables);
+  await assertPausedUntilResumed("copied");
 });
