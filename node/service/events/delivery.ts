@@ -10,13 +10,15 @@ import type { Job } from "../../base/flow/job.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
+import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import type { ServiceOptions } from "../options.ts";
 import { webhookBody } from "./minio-record.ts";
 import { type EventPost, postInTime } from "./post-event.ts";
-import { type Attempt, restMs, SendQueue } from "./send-queue.ts";
+import { restMs } from "./send-pace.ts";
+import { type Attempt, SendQueue } from "./send-queue.ts";
 
 /** Small, because a page is decoded in one turn of the event loop. */
 export const pageRows = 500;
@@ -93,6 +95,8 @@ export class Delivery {
     if (this.#target === undefined) {
       // A new leader may not have applied a pause, or the notes of its predecessor.
       await unlessAborted(signal, replication.barrier());
+      // The events have an age even if they cannot be sent.
+      if (this.#queue.isEmpty) await this.#read();
       // Without the key, records would have wrong ETags. This throws until a node that has it leads.
       if (readClusterKeys(replication.catalog).keys.length > 0) clusterKeys.current();
       const target = await targetOf(this.#options, this.webhook);
@@ -101,10 +105,11 @@ export class Delivery {
     }
     if (clock.monotonicMs() >= this.#noteDueMs) await unlessAborted(signal, this.#note());
     const hasMore = await this.#read();
+    this.#makeRoom();
     this.#sendAll();
     if (hasMore) return 0;
     if (Number.isFinite(this.#noteDueMs)) return Math.max(0, this.#noteDueMs - clock.monotonicMs());
-    return this.#queue.isEmpty ? undefined : restMs / 2;
+    return this.#queue.isEmpty ? undefined : restMs;
   }
 
   /** Returns whether another page may be ready. */
@@ -120,6 +125,22 @@ export class Delivery {
     if (rows.length === pageRows) return true;
     this.#lastRead = Math.max(this.#lastRead, lastSequence);
     return false;
+  }
+
+  #makeRoom(): void {
+    const { replication, clock, logger } = this.#options;
+    // The limit may have changed since this job began.
+    const webhook = readWebhooks(replication.catalog).find(({ id }) => id === this.webhook.id);
+    if (webhook === undefined) return;
+    const count = readBacklog(replication.catalog, webhook.id).count - this.#unnoted;
+    for (const { name, sequence } of this.#queue.makeRoom(count, webhook.limit)) {
+      logger.error(
+        { webhook: webhook.name, name },
+        "an event is given up, because its webhook refuses the name and the backlog is nearly full",
+      );
+      this.#done.givenUp.push(sequence);
+      this.#noteDueMs = clock.monotonicMs();
+    }
   }
 
   async #note(): Promise<void> {

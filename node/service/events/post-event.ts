@@ -19,7 +19,8 @@ export interface Answer {
   readonly tookMs: number;
 }
 
-export const postDeadlineMs = 30_000;
+/** A target may need 30 s for an event. Finding out whether it has a second worker then takes twice that. */
+export const postDeadlineMs = 60_000;
 
 /** Never rejects. The caller may abort `controller` before the deadline does. */
 export async function postInTime(

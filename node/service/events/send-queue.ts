@@ -1,45 +1,26 @@
 /**
- * Decides which of a webhook's events is sent next, how many at once, and when one is given up. It does no I/O, and
- * holds only sequence numbers. Each name is a lane, of which only the first event is ever sent:
+ * Decides which of a webhook's events is sent next, and which is given up. It does no I/O. The rule:
  *
- *   fresh ──► in flight ── accepted or given up ──► the lane's next event is fresh
- *               ▲   └───── fails ──► waiting
- *               └── due ◄── back-off ──┘
+ * 1. Each name is a lane, of which only the first event is sent.
+ * 2. As many requests are in flight as the target answers in good time (`send-pace.ts`).
+ * 3. A failure holds back only its lane. While retries fail, untried events get 19 of 20 requests.
+ * 4. A retry without a reason to succeed is a probe. Probes go one at a time, and do not change the pace.
+ * 5. A refused event (`refusals.ts`) is given up when its patience is over, or when the backlog needs its room.
  */
 
 import { backoffMs } from "../../base/flow/backoff.ts";
-import { type Answer, postDeadlineMs } from "./post-event.ts";
+import type { Answer } from "./post-event.ts";
+import { type Failing, isRefused, Refusals, seemsRefused } from "./refusals.ts";
+import { restMs, SendPace } from "./send-pace.ts";
 
-/** The window: how much of the backlog is known here. Failing names do not count, or they could block all others. */
-const maxNames = 10_000;
-const maxEvents = 100_000;
-const minInFlight = 4;
-const maxInFlight = 64;
-/** A failing target gets `minInFlight` requests in this time, however long its backlog is. */
-export const restMs = 1000;
-/** With the deadline of a request, this stays below a minute. */
+/** The window: how much of the backlog is known here. */
+const maxUntriedNames = 10_000;
+const maxNames = 100_000;
+const maxEvents = 1_000_000;
 const retries = { firstMs: 1000, maxMs: 20_000 };
-const dayMs = 24 * 3_600_000;
-/**
- * The time between two proofs uses up at most this share of an event's patience. It may have been an outage: a target
- * that is going down or coming up also accepts some events and fails others.
- */
-const maxGapShare = 0.1;
-/** These tell of the address, the token or the target's state, as redirects do. Other statuses blame the record. */
-const targetStatuses: ReadonlySet<number> = new Set([401, 403, 404, 405, 408, 429, 502, 503, 504]);
-
-function blamesRecord(status: number | undefined): boolean {
-  return status !== undefined && status >= 400 && !targetStatuses.has(status);
-}
-
-/**
- * How long an event may keep failing while the target accepts others. An overloaded target also does that, but it says
- * so with 429, with a 5xx status or with silence, and not with a status that calls the request wrong.
- */
-function patienceFor(status: number | undefined): number {
-  if (status === 429) return Number.POSITIVE_INFINITY;
-  return blamesRecord(status) && Number(status) < 500 ? 10 * 60_000 : dayMs;
-}
+const untriedPerFailedRetry = 19;
+/** Refused events leave this much of the backlog free, for the events that come while room is being made. */
+const reserve = { share: 0.2, maxEvents: 1000 };
 
 interface Lane {
   readonly name: string;
@@ -48,41 +29,42 @@ interface Lane {
   failing?: Failing | undefined;
 }
 
-interface Failing {
-  count: number;
-  lastMs: number;
-  patienceMs: number;
-  /** Set by a proof: the target has accepted another event between two failures of this one. A new patience clears it. */
-  proven?: { readonly lastMs: number; readonly forMs: number } | undefined;
-}
-
 export interface Attempt {
   readonly lane: Lane;
+  readonly sequence: number;
+  /** The requests in flight, with this one. */
+  readonly load: number;
+}
+
+interface GivenUp {
+  readonly name: string;
   readonly sequence: number;
 }
 
 export class SendQueue {
+  readonly #pace = new SendPace();
+  readonly #refusals = new Refusals();
+  /** Each lane is also in exactly one of the next five collections. */
   readonly #lanes = new Map<string, Lane>();
-  readonly #fresh: Lane[] = [];
-  readonly #due: Lane[] = [];
-  #waiting: { readonly lane: Lane; readonly dueMs: number }[] = [];
-  readonly #failingLanes = new Set<Lane>();
+  readonly #untried: Lane[] = [];
+  readonly #inFlight = new Set<Lane>();
+  readonly #waiting = new Map<Lane, { readonly dueMs: number; readonly next: Set<Lane> }>();
+  readonly #due = new Set<Lane>();
+  /** Due, but their events have failed again although the target accepted others. */
+  readonly #doubtful = new Set<Lane>();
+  /** The lanes that have had an event refused and none accepted since, earliest first. */
+  readonly #refused = new Set<Lane>();
+  /** The same, with or without a proof that the target worked. */
+  readonly #suspects = new Set<Lane>();
   #events = 0;
-  #inFlight = 0;
-  #limit = minInFlight;
-  #isRetryNext = false;
-  #restUntilMs = Number.NEGATIVE_INFINITY;
-  #restsOnlyRetries = false;
-  #nextScanMs = Number.NEGATIVE_INFINITY;
-  /** When the latest of the accepted requests began. */
-  #acceptedMs = Number.NEGATIVE_INFINITY;
-  /** For each patience, when an event that had failed with it was last accepted. */
-  readonly #recoveredMs = new Map<number, number>();
-  /** Since when every answer has blamed a record. */
-  #blamedSinceMs: number | undefined;
+  #untriedOwed = 0;
+  #hasRetryFailed = false;
+  #probe: Lane | undefined;
+  #nextProbeMs = -Infinity;
+  #nextScanMs = -Infinity;
 
   get isFull(): boolean {
-    return this.#lanes.size - this.#failingLanes.size >= maxNames || this.#events >= maxEvents;
+    return this.#untried.length >= maxUntriedNames || this.#lanes.size >= maxNames || this.#events >= maxEvents;
   }
 
   get isEmpty(): boolean {
@@ -101,84 +83,119 @@ export class SendQueue {
     if (known !== undefined) return void known.sequences.push(sequence);
     const lane = { name, sequences: [sequence] };
     this.#lanes.set(name, lane);
-    this.#fresh.push(lane);
+    this.#untried.push(lane);
   }
 
   /** The event to send now, if any. Each must be passed to `settle` or `drop`. */
   take(nowMs: number): Attempt | undefined {
-    const isResting = nowMs < this.#restUntilMs;
-    if (this.#inFlight >= this.#limit || (isResting && !this.#restsOnlyRetries)) return undefined;
-    if (nowMs >= this.#nextScanMs) {
-      this.#nextScanMs = nowMs + restMs / 2;
-      for (const { lane, dueMs } of this.#waiting) if (dueMs <= nowMs) this.#due.push(lane);
-      this.#waiting = this.#waiting.filter(({ dueMs }) => dueMs > nowMs);
-    }
-    // They take turns, so that neither starves the other.
-    this.#isRetryNext = !this.#isRetryNext;
-    const due = isResting ? [] : this.#due;
-    const lane = (this.#isRetryNext ? due.shift() : undefined) ?? this.#fresh.shift() ?? due.shift();
+    if (this.#inFlight.size >= this.#pace.limit(nowMs)) return undefined;
+    const mayRetry = this.#untriedOwed <= 0 || this.#untried.length === 0;
+    const lane = (mayRetry ? this.#takeRetry(nowMs) : undefined) ?? this.#untried.shift();
     const sequence = lane?.sequences[0];
     if (lane === undefined || sequence === undefined) return undefined;
-    this.#inFlight += 1;
-    return { lane, sequence };
+    this.#untriedOwed = lane.failing === undefined ? this.#untriedOwed - 1 : untriedPerFailedRetry;
+    return { lane, sequence, load: this.#inFlight.add(lane).size };
   }
 
-  settle(attempt: Attempt, { status, failure, tookMs }: Answer, nowMs: number): "delivered" | "givenUp" | "failed" {
-    if (failure === undefined) {
-      // A target that serves one request at a time must not be given more than it can answer within the deadline.
-      this.#setLimit(this.#limit + (tookMs < postDeadlineMs / 6 ? 1 : -1));
-      this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
-      if (attempt.lane.failing !== undefined) this.#recoveredMs.set(attempt.lane.failing.patienceMs, nowMs);
-      // A retry that always followed an accepted request would always meet a rate limit, and seem refused.
-      if (attempt.lane.failing !== undefined || !this.#restsOnlyRetries) this.#restUntilMs = nowMs;
+  settle(attempt: Attempt, answer: Answer, nowMs: number): "delivered" | "givenUp" | "failed" {
+    const { lane, sequence, load } = attempt;
+    const before = lane.failing;
+    if (before !== undefined) this.#hasRetryFailed = answer.failure !== undefined;
+    if (answer.failure === undefined) {
+      if (before !== undefined) this.#untriedOwed = 0;
+      this.#pace.noteAccepted(answer.tookMs, load);
+      this.#refusals.noteAccepted(before, answer.tookMs, nowMs);
+      this.#refused.delete(lane);
+      this.#suspects.delete(lane);
       this.drop(attempt);
       return "delivered";
     }
-    const { lane, sequence } = attempt;
-    const isBlamed = blamesRecord(status);
-    // A run of bad records says nothing about the target, and must not slow the good ones behind it.
-    if (!isBlamed || lane.failing !== undefined) {
-      if (this.#limit === minInFlight) this.#restUntilMs = nowMs + restMs;
-      this.#restsOnlyRetries = isBlamed;
-      this.#setLimit(this.#limit >> 1);
-    }
-    this.#blamedSinceMs = isBlamed ? (this.#blamedSinceMs ?? nowMs) : undefined;
-    this.#failingLanes.add(lane);
-    const patienceMs = patienceFor(status);
-    const failing = (lane.failing ??= { count: 0, lastMs: Infinity, patienceMs });
-    if (patienceMs !== failing.patienceMs) failing.proven = undefined;
-    failing.patienceMs = patienceMs;
-    // While retries after such failures succeed, this event may only be waiting for its turn.
-    if (this.#acceptedMs >= failing.lastMs && (this.#recoveredMs.get(patienceMs) ?? -Infinity) < failing.lastMs) {
-      const { lastMs = nowMs, forMs = 0 } = failing.proven ?? {};
-      failing.proven = { lastMs: nowMs, forMs: forMs + Math.min(nowMs - lastMs, patienceMs * maxGapShare) };
-    }
-    const isRefused = (failing.proven?.forMs ?? 0) >= patienceMs;
-    if (isRefused || (nowMs - (this.#blamedSinceMs ?? nowMs) >= dayMs && sequence === this.oldestSequence())) {
+    if (lane !== this.#probe) this.#pace.noteFailed(answer, nowMs);
+    const failing = this.#refusals.noteFailed(before, answer.status, nowMs);
+    if (isRefused(failing, answer.status)) this.#refused.add(lane);
+    if (seemsRefused(answer.status)) this.#suspects.add(lane);
+    if (this.#refusals.isPatienceOver(failing, () => sequence === this.oldestSequence(), nowMs)) {
       this.drop(attempt);
       return "givenUp";
     }
-    failing.count += 1;
-    failing.lastMs = nowMs;
-    this.#inFlight -= 1;
-    this.#waiting.push({ lane, dueMs: nowMs + backoffMs(retries, failing.count) });
+    lane.failing = failing;
+    this.#endRequest(lane);
+    const next = failing.proven || this.#refusals.hasAcceptedSince(before) ? this.#doubtful : this.#due;
+    this.#waiting.set(lane, { dueMs: nowMs + backoffMs(retries, failing.count), next });
     return "failed";
   }
 
   /** Goes on to the name's next event. */
   drop({ lane }: Attempt): void {
-    this.#inFlight -= 1;
-    this.#events -= 1;
-    lane.failing = undefined;
-    this.#failingLanes.delete(lane);
-    // So a target that refuses everything loses one event a day.
-    this.#blamedSinceMs = undefined;
-    lane.sequences.shift();
-    if (lane.sequences.length === 0) this.#lanes.delete(lane.name);
-    else this.#fresh.push(lane);
+    this.#endRequest(lane);
+    this.#advance(lane);
   }
 
-  #setLimit(limit: number): void {
-    this.#limit = Math.max(minInFlight, Math.min(limit, maxInFlight));
+  /** Gives up refused events until a backlog of `count` leaves the reserve below `limit` free, and returns them. */
+  makeRoom(count: number, limit: number): readonly GivenUp[] {
+    const wanted = Math.min(Math.floor(limit * reserve.share), reserve.maxEvents);
+    const free = Math.max(0, limit - count);
+    const refused = this.#giveUp(this.#refused, wanted - free);
+    // A suspect may be the victim of an outage. It yields only half of the reserve, and nothing to a lowered limit.
+    if (count > limit) return refused;
+    return [...refused, ...this.#giveUp(this.#suspects, Math.ceil(wanted / 2) - free - refused.length)];
+  }
+
+  /** Failed events go first. Then go those behind them, because a name may be written faster than it is refused. */
+  #giveUp(lanes: ReadonlySet<Lane>, excess: number): readonly GivenUp[] {
+    const givenUp: GivenUp[] = [];
+    for (const lane of lanes) {
+      if (givenUp.length >= excess) break;
+      const [sequence] = lane.sequences;
+      const wasHeldBack = this.#waiting.delete(lane) || this.#due.delete(lane) || this.#doubtful.delete(lane);
+      if (!wasHeldBack || sequence === undefined) continue;
+      givenUp.push({ name: lane.name, sequence });
+      this.#advance(lane);
+    }
+    for (const { name, sequences } of lanes) {
+      if (givenUp.length >= excess) break;
+      // The first event is about to be tried, and the last one tells what has become of the file.
+      const removed = sequences.splice(1, Math.min(excess - givenUp.length, sequences.length - 2));
+      this.#events -= removed.length;
+      for (const sequence of removed) givenUp.push({ name, sequence });
+    }
+    return givenUp;
+  }
+
+  #takeRetry(nowMs: number): Lane | undefined {
+    if (nowMs >= this.#nextScanMs) {
+      this.#nextScanMs = nowMs + restMs;
+      for (const [lane, { dueMs, next }] of this.#waiting)
+        if (dueMs <= nowMs && this.#waiting.delete(lane)) next.add(lane);
+    }
+    const [[due], [doubtful]] = [this.#due, this.#doubtful];
+    const isTargetBack = this.#refusals.hasAcceptedSince(due?.failing);
+    const isDueOlder = (due?.failing?.lastMs ?? Infinity) <= (doubtful?.failing?.lastMs ?? Infinity);
+    const lanes = isTargetBack || isDueOlder ? this.#due : this.#doubtful;
+    const [lane] = lanes;
+    if (lane === undefined) return undefined;
+    if (this.#hasRetryFailed && !isTargetBack) {
+      if (this.#probe !== undefined || nowMs < this.#nextProbeMs) return undefined;
+      this.#probe = lane;
+      this.#nextProbeMs = nowMs + restMs;
+    }
+    lanes.delete(lane);
+    return lane;
+  }
+
+  #endRequest(lane: Lane): void {
+    this.#inFlight.delete(lane);
+    if (lane === this.#probe) this.#probe = undefined;
+  }
+
+  #advance(lane: Lane): void {
+    this.#events -= 1;
+    this.#refusals.noteRemoved();
+    lane.failing = undefined;
+    lane.sequences.shift();
+    if (lane.sequences.length > 0) return void this.#untried.push(lane);
+    this.#lanes.delete(lane.name);
+    this.#refused.delete(lane);
+    this.#suspects.delete(lane);
   }
 }

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
+import { DepositoError } from "../../../node/base/errors.ts";
 import { unlessAborted } from "../../../node/base/flow/abort.ts";
 import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import { wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
 import { bucketPoliciesRange } from "../../../node/catalog/tables/keys.ts";
+import { RemoteSecrets } from "../../../node/remote/secrets.ts";
 import { minioRecord } from "../../../node/service/events/minio-record.ts";
 import type { PostEvent } from "../../../node/service/events/post-event.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -154,7 +156,7 @@ test("a request that hangs ends at its deadline, and the event is sent again", a
   await put("a");
   await untilBacklog(0);
   assert.deepEqual(target.accepted, ["bin/a 1"]);
-  assert.equal((await status()).lastError?.message, "the request failed: no response within 30 s");
+  assert.equal((await status()).lastError?.message, "the request failed: no response within 60 s");
 });
 
 test("an event that is given up is counted, and its name goes on", async (t) => {
@@ -174,6 +176,31 @@ test("an event that is given up is counted, and its name goes on", async (t) => 
   await untilBacklog(0);
   assert.equal((await status()).givenUp, 1);
   assert.equal(target.accepted.at(-1), "bin/a 2");
+});
+
+test("a refused name that fills the backlog makes room for others", async (t) => {
+  const { cluster, target, webhooks, definition, put, status } = await start(t);
+  await webhooks.set({ ...definition, limit: 5 });
+  target.statusOf = (name) => (name === "bin/a" ? 400 : 200);
+  for (const [at, name] of [..."aaaaaab"].entries()) {
+    await put(name, at + 1);
+    await cluster.pass(500);
+  }
+  const { dropped, givenUp, backlog } = await status();
+  assert.deepEqual([target.accepted, dropped, givenUp + backlog], [["bin/b 7"], 0, 6]);
+});
+
+test("events that wait for a missing key have an age", async (t) => {
+  const { cluster, target, webhooks, put } = await start(t);
+  await webhooks.pause("hook");
+  await put("a");
+  t.mock.method(RemoteSecrets.prototype, "openToken", () => {
+    throw new DepositoError("encryption-key-missing", "this node lacks the key");
+  });
+  await webhooks.resume("hook");
+  await cluster.pass(2000);
+  assert.deepEqual(target.accepted, []);
+  assert.match(await cluster.node(0).metrics.metrics(), /^deposito_webhook_oldest_age_seconds\{webhook="hook"\} 2/m);
 });
 
 test("a paused webhook collects up to its limit, and only resume sends that", async (t) => {

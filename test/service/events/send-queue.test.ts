@@ -81,15 +81,34 @@ test("a run of refused records does not delay those behind it, and is given up a
   assert.deepEqual([seen.delivered.length, seen.givenUp.length], [16, 50]);
 });
 
-test("a quick target gets up to 64 requests at once, and a slow one fewer", () => {
+test("a quick target gets up to 64 requests at once, and one at which they queue fewer", () => {
   const queue = new SendQueue();
   for (const [sequence, name] of names(1000).entries()) queue.add(name, sequence);
-  const round = (tookMs: number) => {
+  const round = (eachMs: number) => {
     const attempts = names(100).flatMap(() => queue.take(0) ?? []);
-    for (const attempt of attempts) queue.settle(attempt, { status: 200, failure: undefined, tookMs }, 0);
+    for (const attempt of attempts)
+      queue.settle(attempt, { status: 200, failure: undefined, tookMs: attempt.load * eachMs }, 0);
     return attempts.length;
   };
-  assert.deepEqual([1, 1, 1, 1, 1, 9000, 1].map(round), [4, 8, 16, 32, 64, 64, 4]);
+  assert.deepEqual([1, 1, 1, 1, 1, 900, 1].map(round), [4, 8, 16, 32, 64, 64, 7]);
+});
+
+test("a run of 404 for some names does not delay the others", () => {
+  const { add, run, seen } = target();
+  add(...names(400), "good");
+  run(1, (name) => (name === "good" ? 200 : 404));
+  assert.deepEqual(seen.delivered, [401]);
+});
+
+test("an outage makes room in a full backlog only if it looks like a refusal, and none for a lowered limit", () => {
+  const givenUp = (status: number | undefined, limit = 100) => {
+    const { queue, add, run } = target();
+    add(...names(100));
+    run(5 * minute, () => status);
+    return queue.makeRoom(100, limit).length;
+  };
+  for (const status of [undefined, 302, 401, 403, 429, 502, 503]) assert.equal(givenUp(status), 0);
+  assert.deepEqual([givenUp(404), givenUp(500), givenUp(500, 50)], [10, 10, 0]);
 });
 
 for (const status of [429, 500, 503])

@@ -24,8 +24,8 @@ export const eventMutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/events/send-queue.ts",
-        from: "failing.count += 1;",
-        to: "failing.count += 1;\nlane.sequences.push(lane.sequences.shift());",
+        from: "lane.failing = failing;",
+        to: "lane.failing = failing;\nlane.sequences.push(lane.sequences.shift());",
       },
     ],
   },
