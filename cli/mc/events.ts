@@ -30,7 +30,8 @@ export const eventCommands: McCommands = {
       const { arn, prefix, suffix } = wanted;
       if (!present.some((each) => isSame(each, wanted))) await write(call, [...present, wanted]);
       else if (!call.isSet("ignore-existing")) throw new McError("the bucket has this subscription: -p accepts that");
-      if (!call.isSet("event")) call.warn("reads have no events, so this subscribes to put and delete");
+      if (askedWords(call).includes("get"))
+        call.warn(`reads have no events, so this subscribes to ${eventWords(call).join(" and ")}`);
       call.print(`Successfully added ${arn}`, { arn, event: eventWords(call), prefix, suffix });
     },
   },
@@ -64,8 +65,14 @@ export const eventCommands: McCommands = {
   },
 };
 
+function askedWords(call: Call): readonly string[] {
+  return (call.valueOf("event") ?? "put,delete,get").split(",");
+}
+
+/** Like the server, leaves out reads beside other events. */
 function eventWords(call: Call): readonly string[] {
-  return call.valueOf("event")?.split(",") ?? [...events.keys()];
+  const changes = askedWords(call).filter((word) => word !== "get");
+  return changes.length > 0 ? changes : askedWords(call);
 }
 
 function wantedBy(call: Call): Subscription {

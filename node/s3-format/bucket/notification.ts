@@ -40,12 +40,21 @@ export function isSentEvent(given: string): boolean {
   return eventNames.some((name) => given === `s3:${name}` || given === `s3:${name.replace(/:.*/, ":*")}`);
 }
 
-/** `webhooks` has the names that the ARN may have. @throws {S3Error} */
+export function isReadEvent(given: string): boolean {
+  return given.startsWith("s3:ObjectAccessed:");
+}
+
+/**
+ * Leaves out read events beside others, because `mc event add` includes them by default. `webhooks` has the names that
+ * the ARN may have.
+ * @throws {S3Error}
+ */
 export function parseSubscription(
-  { Id: id = "", Queue = "", Event: events = [], Filter }: Parsed<typeof queueShape>,
+  { Id: id = "", Queue = "", Event: asked = [], Filter }: Parsed<typeof queueShape>,
   webhooks: readonly string[],
 ): Subscription {
   const webhook = parseArn(Queue, webhooks);
+  const events = asked.every(isReadEvent) ? asked : asked.filter((event) => !isReadEvent(event));
   if (events.length === 0) throw new S3Error("MalformedXML", "a QueueConfiguration needs at least one Event");
   const refused = events.find((event) => !isSentEvent(event));
   if (refused !== undefined)

@@ -57,6 +57,7 @@ const lines = `
   event add s/%-one arn:minio:sqs::hook:webhook --event put,delete
   event add s/%-one arn:minio:sqs::hook:webhook --event put,delete
   event add s/%-one arn:minio:sqs::hook:webhook --event put,delete -p
+  event add s/%-one arn:minio:sqs::hook:webhook --event put,get,delete -p
   event add s/%-one arn:minio:sqs::hook:webhook --event put --prefix a&b/ --suffix .jpg --json
   event add s/%-one arn:minio:sqs::hook:webhook --event put --prefix a&b/ --suffix .jpg -p
   event add s/%-one arn:minio:sqs::hook:webhook --event get

@@ -79,7 +79,11 @@ test("Events: the real mc subscribes, watches and mirrors", { skip: lacks("mc") 
   const { server, s3, received, options } = await startServer(t);
   const mc = (line: string) => promisify(execFile)("mc", line.split(" "), options);
   await mc("mb s/photos");
-  await assert.rejects(mc(`event add s/photos ${arn}`), /ObjectAccessed.*--event put,delete/);
+  for (const flags of ["", " --ignore-existing"]) await mc(`event add s/photos ${arn}${flags}`);
+  assert.match((await mc("event ls s/photos")).stdout, / s3:ObjectCreated:\*,s3:ObjectRemoved:\* /);
+  assert.match(server.logged.join("\n"), /reads are not sent/);
+  // mc compares the events itself, and its default includes reads.
+  await mc(`event rm s/photos ${arn} --event put,delete`);
   await assert.rejects(mc("admin config set s notify_webhook:new queue_limit=5"), /deposito webhook add/);
   await mc(`event add s/photos ${arn} --event put --suffix .jpg`);
 

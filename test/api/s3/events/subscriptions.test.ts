@@ -10,6 +10,7 @@ await define("hook");
 await define("foreign", (await service.registerClient(undefined)).client.clientId);
 
 const created = "<Event>s3:ObjectCreated:*</Event>";
+const reads = "<Event>s3:ObjectAccessed:*</Event>";
 const rule = (name: string, value: string) => `<FilterRule><Name>${name}</Name><Value>${value}</Value></FilterRule>`;
 const filter = (...rules: readonly string[]) => `<Filter><S3Key>${rules.join("")}</S3Key></Filter>`;
 const queue = (content = created, target = ":hook:webhook") =>
@@ -30,11 +31,17 @@ test("Subscriptions: a bucket returns what was set, and an empty document remove
   assert.equal(await queuesOf("kept"), undefined);
 });
 
+test("Subscriptions: read events beside others are left out", async () => {
+  await owner("PUT /reads");
+  await owner("PUT /reads?notification", documentOf(queue(reads + created)));
+  assert.equal(await queuesOf("reads"), queue(`<Id></Id>${created}`));
+});
+
 test("Subscriptions: what cannot be honoured is refused by name, and changes nothing", async () => {
   await owner("PUT /strict");
   const long = Array.from({ length: 20 }, (_, at) => queue(filter(rule("prefix", "x".repeat(1000) + at)) + created));
   for (const [content, expected] of [
-    [queue(`${created}<Event>s3:ObjectAccessed:*</Event>`), /^400 .*ObjectAccessed:\* is not.*--event put,delete/s],
+    [queue(reads), /^400 .*ObjectAccessed:\* is not.*--event put,delete/s],
     [queue("<Event>s3:ObjectCreated:P*</Event>"), /^400 .*ObjectCreated:P\* is not/s],
     [queue(""), /^400 .*at least one Event/s],
     [queue(created, ":HOOK:webhook"), /^400 .*no webhook HOOK.*deposito webhook add/s],

@@ -3,6 +3,7 @@
 import { webhookArn } from "../../../../catalog/events/webhooks.ts";
 import {
   checkSubscriptions,
+  isReadEvent,
   notificationDocument,
   parseSubscription,
 } from "../../../../s3-format/bucket/notification.ts";
@@ -39,5 +40,8 @@ export async function putNotification(options: S3Options, exchange: S3Exchange):
   checkSubscriptions(subscriptions);
   if (subscriptions.length > 0) await changeSettings(options, exchange, { subscriptions });
   else if (present.length > 0) await changeSettings(options, exchange, { subscriptions: null });
+  // S3's response has no place for a warning.
+  if (QueueConfiguration.some(({ Event = [] }) => Event.some(isReadEvent)))
+    options.logger.warn({ bucket: exchange.bucket }, "reads are not sent, so a subscription was stored without them");
   sendEmpty(exchange, 200);
 }
