@@ -29,7 +29,7 @@ export const problemKinds = {
   "bucket-policy": "these buckets are private",
   principal: "these statements do not apply to the users that they name",
   quota: "these buckets have no quota",
-  notification: "these subscriptions, or the events named, are left out",
+  notification: "these subscriptions and webhooks, or the events and values named, are left out",
   replication: "these buckets are no longer copied to their targets",
   replica: "these buckets get no new objects from their sources",
   versioning: "these buckets keep the versions of all keys",
@@ -68,7 +68,7 @@ export const problemKinds = {
   "batch-job": "these jobs stay unfinished",
 } as const;
 
-/** A `warning` needs no consent, because nothing is left out. */
+/** A `warning` needs no consent, because no data and no protection is left out. */
 export type ProblemKind = keyof typeof problemKinds | "warning";
 
 /** The wider kinds of release 0.5.0. They accept what they did then, so never add to these lists. */

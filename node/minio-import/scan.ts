@@ -35,7 +35,7 @@ export async function scanMinio(job: Job, report: ReportProblem, verify = false)
   const digest = await Digest.ofSettings(volume);
   const settings = await readSettings(volume, report, {
     rootUser: job.settings.rootKey?.id ?? replacementRootUser,
-    webhooks: job.settings.webhooks.map(({ name }) => name),
+    webhookVariables: job.settings.webhookVariables,
   });
   await reportUploads(volume, report);
   const [withHistory, withCompression, replicas] = [new Set<string>(), new Set<string>(), new Set<string>()];

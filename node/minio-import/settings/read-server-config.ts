@@ -1,6 +1,7 @@
 /**
- * Reports what was set for the whole server and asks for protection, or changes what clients see. None is taken over.
- * Tiers and the targets of notifications do nothing by themselves, so the buckets that use them are reported instead.
+ * Reports what was set for the whole server and asks for protection, or changes what clients see.
+ * Only webhooks are taken over. Tiers and other targets of events do nothing by themselves, so the buckets that use
+ * them are reported instead.
  */
 
 import { z } from "zod";
@@ -9,11 +10,10 @@ import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { attempt, parseJson, readSystemFile } from "./system-files.ts";
 
-/** By subsystem, and then by target. `_` is the default target. */
-const configSchema = z.record(
-  z.string(),
-  z.record(z.string(), z.array(z.object({ key: z.string(), value: z.string() })).nullable()).nullable(),
-);
+const targetsSchema = z.record(z.string(), z.array(z.object({ key: z.string(), value: z.string() })).nullable());
+/** The settings of one subsystem, by target. `_` is the default target. */
+export type Targets = z.infer<typeof targetsSchema>;
+const configSchema = z.record(z.string(), targetsSchema.nullable());
 const sitesSchema = z.object({ srState: z.object({ peers: z.record(z.string(), z.unknown()).nullish() }) });
 
 /** `names` matches a subsystem and a key. An empty value is always harmless. */
@@ -42,8 +42,13 @@ const otherUserStores: Readonly<Record<string, string>> = {
   "etcd endpoints": "etcd",
 };
 
-/** Returns the name of the service that MinIO has taken its users from instead of its disks, if the settings have one. */
-export async function checkServerConfig(volume: Volume, report: ReportProblem): Promise<string | undefined> {
+interface StoredConfig {
+  /** The service that MinIO has taken its users from instead of its disks. */
+  readonly userStore: string | undefined;
+  readonly webhookTargets: Targets;
+}
+
+export async function readServerConfig(volume: Volume, report: ReportProblem): Promise<StoredConfig> {
   const config = await attempt(report, "config-file", "the server's configuration", () =>
     readJson(volume, "config/config.json", configSchema),
   );
@@ -60,7 +65,7 @@ export async function checkServerConfig(volume: Volume, report: ReportProblem): 
     }
   await checkSites(volume, report);
   await checkBatchJobs(volume, report);
-  return userStore;
+  return { userStore, webhookTargets: config?.["notify_webhook"] ?? {} };
 }
 
 async function checkSites(volume: Volume, report: ReportProblem): Promise<void> {

@@ -1,8 +1,9 @@
-/** Keeps a bucket's subscriptions to the webhooks that the server's variables define, and reports the others. */
+/** Keeps a bucket's subscriptions to known webhooks, and reports the others. */
 
 import type { Subscription } from "../../catalog/events/subscriptions.ts";
 import {
   checkSubscriptions,
+  isReadEvent,
   isSentEvent,
   notificationDocument,
   parseSubscription,
@@ -22,7 +23,6 @@ export async function readSubscriptions(
   for (const queue of parseXml(xml, notificationDocument).QueueConfiguration ?? []) {
     const { Queue, Event = [] } = queue;
     const subject = `subscription of bucket ${bucket} to ${Queue}`;
-    // `mc event add` includes reads by default, which must not cost a subscription its other events.
     const [sent, unsent] = [Event.filter(isSentEvent), Event.filter((event) => !isSentEvent(event))];
     await attempt(report, "notification", subject, () => {
       const subscription = parseSubscription({ ...queue, Event: sent.length > 0 ? sent : Event }, webhooks);
@@ -30,9 +30,9 @@ export async function readSubscriptions(
       kept.push(subscription);
       if (unsent.length > 0)
         report({
-          kind: "notification",
+          kind: unsent.every(isReadEvent) ? "warning" : "notification",
           subject,
-          reason: `it is kept without ${unsent.join(", ")}: only changes have events`,
+          reason: `it is kept without ${unsent.join(", ")}: reads are not sent, only changes of objects`,
         });
     });
   }

@@ -6,6 +6,8 @@
 import { hasCode } from "../../base/errors.ts";
 import type { BucketSettings } from "../../catalog/folders/folder.ts";
 import type { PublicName } from "../../catalog/model/names.ts";
+import type { Variables } from "../../server/settings/variables.ts";
+import type { WantedWebhook } from "../../server/settings/webhook-variables.ts";
 import { documentAllowing } from "../../service/access/policies.ts";
 import { expiryInPast } from "../../service/access/service-accounts.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
@@ -16,13 +18,15 @@ import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
 import { warnOfAddressConditions } from "./address-conditions.ts";
 import { type Bucket, readBuckets } from "./read-buckets.ts";
-import { checkServerConfig } from "./read-server-config.ts";
+import { readServerConfig } from "./read-server-config.ts";
 import { type Identities, readIdentities } from "./read-users.ts";
+import { readWebhooks, reportWebhooks } from "./read-webhooks.ts";
 import { warnOfLostVersions } from "./version-rights.ts";
 
 /** Plain data that depends only on MinIO's settings and on the server's variables. It holds secrets, so never log it. */
 export interface Settings extends Identities {
   readonly buckets: readonly Bucket[];
+  readonly webhooks: readonly WantedWebhook[];
 }
 
 interface Context {
@@ -48,18 +52,20 @@ const minioPolicies = {
   writeonly: ["s3:PutObject"],
 };
 
-/** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. `webhooks` has the names of those that the start after the import defines. */
+/** Reports all that it leaves out. `rootUser` is the name that the root key will have, unless that is generated. */
 export async function readSettings(
   volume: Volume,
   report: ReportProblem,
-  { rootUser, webhooks }: { readonly rootUser: string | undefined; readonly webhooks: readonly string[] },
+  { rootUser, webhookVariables }: { readonly rootUser: string | undefined; readonly webhookVariables: Variables },
 ): Promise<Settings> {
-  const userStore = await checkServerConfig(volume, report);
-  const buckets = await readBuckets(volume, report, webhooks);
+  const { userStore, webhookTargets } = await readServerConfig(volume, report);
+  const webhooks = readWebhooks(webhookTargets, webhookVariables);
+  const buckets = await readBuckets(volume, report, webhooks.names);
+  reportWebhooks(webhooks, buckets, report);
   const identities = await readIdentities(volume, report, rootUser, userStore);
   warnOfAddressConditions(buckets, identities, report);
   warnOfLostVersions(buckets, identities, report);
-  return { buckets, ...identities };
+  return { buckets, webhooks: webhooks.imported, ...identities };
 }
 
 /** Creates the buckets with what their versions need, and with nothing that would lock or expire them. Idempotent. */
@@ -79,6 +85,7 @@ export async function createBuckets({ service, grant }: Context, { buckets }: Se
 export async function applySettings(context: Context, settings: Settings): Promise<void> {
   const { service, grant } = context;
   await addIdentities(context, settings);
+  for (const webhook of settings.webhooks) await service.webhooks.set(webhook);
   for (const { name, publication, retention, encryption, quotaBytes, subscriptions } of settings.buckets) {
     if (publication)
       await service.publications.set(grant, prefixOf(name), { name: name as PublicName, ...publication });

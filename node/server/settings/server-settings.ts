@@ -51,6 +51,8 @@ export interface ServerSettings {
   readonly webhookProblems: readonly string[];
   /** Those of `DEPOSITO_SECRET` and its kin that the environment sets. */
   readonly secrets: Variables;
+  /** For the import, in which they override MinIO's stored webhooks. They hold tokens. */
+  readonly webhookVariables: Variables;
   readonly node: NodeSettings;
   /** The part of `node` that `minio-variables.ts` gives. */
   readonly fromVariables: SettingValues;
@@ -103,6 +105,9 @@ export function readServerSettings(
     switchedOffWebhooks,
     webhookProblems,
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
+    webhookVariables: Object.fromEntries(
+      Object.entries(variables).filter(([name]) => name.startsWith("MINIO_NOTIFY_WEBHOOK_")),
+    ),
     node: {
       values: mergeSettings(values, {
         ...minio.values,

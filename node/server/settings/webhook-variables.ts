@@ -57,7 +57,7 @@ export function readWebhookVariables(variables: Variables): WebhookSettings {
 }
 
 /** Returns the webhook, or what is wrong with it. */
-function readWebhook(
+export function readWebhook(
   name: string,
   read: (ending: string) => string | undefined,
   nameOf: (ending: string) => string,

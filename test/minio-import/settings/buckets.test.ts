@@ -175,7 +175,7 @@ test("Import: a bucket keeps its subscriptions to defined webhooks, and the othe
   );
   assert.match(
     problems.map(({ kind, reason }) => `${kind}: ${reason}`).join("\n"),
-    /^notification: it is kept without s3:ObjectAccessed:\*.*\n.*ObjectAccessed:Get is not.*\n.*no webhook other.*\n.*kafka.*bridge.*$/,
+    /^warning: it is kept without s3:ObjectAccessed:\*: reads are not sent.*\nnotification: s3:ObjectAccessed:Get is not.*\n.*no webhook other.*\n.*kafka.*bridge.*$/,
   );
 });
 

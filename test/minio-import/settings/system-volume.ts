@@ -5,6 +5,7 @@ import { pack } from "msgpackr";
 import type { StoredObject, Volume } from "../../../node/minio-import/format/types.ts";
 import type { Problem } from "../../../node/minio-import/problems.ts";
 import { applySettings, createBuckets, readSettings } from "../../../node/minio-import/settings/settings.ts";
+import type { Variables } from "../../../node/server/settings/variables.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { root } from "../support/s3-port.ts";
 
@@ -85,10 +86,15 @@ export function volumeOf(...parts: readonly Files[]): Volume {
   };
 }
 
+const hookVariables: Variables = {
+  MINIO_NOTIFY_WEBHOOK_ENABLE_hook: "on",
+  MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: "http://127.0.0.1/",
+};
+
 /** `reported` has the kind and the subject of each problem. */
-export async function read(volume: Volume, rootUser = root.clientId) {
+export async function read(volume: Volume, rootUser = root.clientId, webhookVariables = hookVariables) {
   const problems: Problem[] = [];
-  const settings = await readSettings(volume, (problem) => problems.push(problem), { rootUser, webhooks: ["hook"] });
+  const settings = await readSettings(volume, (problem) => problems.push(problem), { rootUser, webhookVariables });
   return { settings, problems, reported: problems.map(({ kind, subject }) => `${kind}: ${subject}`) };
 }
 
