@@ -172,6 +172,11 @@ export class Access {
     return this.relyOn(() => find() === undefined) ? undefined : find();
   }
 
+  /** See `PrincipalParts.isOutdated`. The request relies on a no. */
+  isOutdated(): boolean {
+    return !this.relyOn(() => this.#principal.parts.isOutdated?.() !== true);
+  }
+
   /** The prefixes outside which the right is never allowed, in UTF-8 order. */
   prefixes(right: RightName, details: Details = {}): readonly string[] {
     return this.#principal.prefixes(this.actionsFor(right, details)[0], right);

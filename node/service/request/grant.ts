@@ -332,11 +332,6 @@ export class Grant {
     return this.#identity.principal.parts.canChange === true;
   }
 
-  /** See `PrincipalParts.isOutdated`. */
-  get isOutdated(): boolean {
-    return this.#identity.principal.parts.isOutdated?.() === true;
-  }
-
   /** See `PrincipalParts.limit`. */
   get limit(): string | undefined {
     return this.#identity.principal.parts.limit;

@@ -292,7 +292,7 @@ export function requireFullAccess(grant: Grant, action: string): void {
  * @throws {DepositoError} `forbidden`
  */
 export function requireLatestPolicies(grant: Grant): void {
-  if (!grant.isOutdated) return;
+  if (!grant.access.isOutdated()) return;
   throw new DepositoError(
     "forbidden",
     "a later sign-in has given you other rights than this session has: sign in again, and then retry",

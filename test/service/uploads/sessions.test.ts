@@ -38,3 +38,17 @@ test("Sessions: one makes no key once a later sign-in lacks its policy with a De
   const key = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   await assert.rejects(service.addKey(await weak(), key), /sign in again/);
 });
+
+test("Uploads: a running append ends when a later sign-in gives more than its session has", async () => {
+  const unset = { sha256: undefined, contentType: undefined, replicas: undefined };
+  const info = { ...unset, name: parseFileName("a/running"), preconditions: noPreconditions, metadata: "" };
+  const weak = await signIn(["writeonly"]);
+  const { uploadId } = await service.uploads.create(await weak(), { ...info, sizeBytes: 2 });
+  const grant = await weak();
+  const part = { offset: 0, checksum: undefined, bytes: ReadableStream.from([Buffer.from("a")]) };
+  await service.uploads.append(grant, uploadId as UploadId, part);
+  await signIn(["writeonly"]);
+  assert.equal(service.isValid(grant), true);
+  await signIn(["readwrite"]);
+  assert.equal(service.isValid(grant), false);
+});
