@@ -72,7 +72,8 @@ function covers(pattern: string, action: string): boolean {
 }
 
 function compile(json: unknown): string {
-  return storedPolicy(readEmbeddedPolicy(json), currentLevel).document;
+  const document = readEmbeddedPolicy(json);
+  return storedPolicy(document, currentLevel, document).document;
 }
 
 function tryCompile(json: unknown): Promise<string | undefined> {

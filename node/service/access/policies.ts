@@ -71,7 +71,11 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       return findPolicy(catalog, grant.clientId, name);
     },
     /** Creates or replaces a policy, also a built-in one. @throws {DepositoError} `invalid-body`, `limit-reached` */
-    async set(grant: Grant, { name, document }: Pick<Policy, "name" | "document">): Promise<void> {
+    async set(
+      grant: Grant,
+      { name, document }: Pick<Policy, "name" | "document">,
+      { isImported = false } = {},
+    ): Promise<void> {
       requireFullAccess(grant, "manage policies");
       requireUserLevel(catalog);
       const { clientId } = grant;
@@ -81,7 +85,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       const fields = {
         clientId,
         policy: checkPolicyName(name, readLevel(catalog)),
-        ...storedPolicy(document, readLevel(catalog), existing?.document),
+        ...storedPolicy(document, readLevel(catalog), isImported ? document : existing?.document),
         at: clock.wallMs(),
       };
       if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)

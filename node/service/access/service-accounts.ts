@@ -52,6 +52,7 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
     async addServiceAccount(
       grant: Grant,
       { parent, policy, id, secret, label, description, endsAt, isDisabled }: NewServiceAccount,
+      { isImported = false } = {},
     ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
       requireManagesKeys(grant);
       const parentId = parentIdOf(catalog, grant, parent);
@@ -63,7 +64,7 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
         document: policyDocument,
         rights,
         isExact: isPolicyExact,
-      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog));
+      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog), isImported ? policy : undefined);
       if (policy !== undefined && !grant.hasFullAccess) requireHarmless(policy);
       const fields = {
         id,

@@ -20,15 +20,15 @@ export interface StoredFields {
 }
 
 /**
- * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those. `replaced` is
- * the stored document of the same name.
+ * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those. `inForce` is
+ * the document that applies so far: the stored one of the same name or, in an import, this one.
  * @throws {DepositoError} `invalid-body`
  */
-export function storedPolicy(document: string, level: number, replaced?: string): StoredFields {
+export function storedPolicy(document: string, level: number, inForce?: string): StoredFields {
   if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
     throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
   const statements = parsePolicy(JSON.parse(document), "user");
-  requireCheapWildcards(statements, costOfStored(replaced, "user"));
+  requireCheapWildcards(statements, costOfStored(inForce, "user"));
   const isExact = hasFeature(level, "exactPolicies");
   const anyName = (text: string) => text.replaceAll(anyVariable, "*");
   // The summary is for everybody, so a claim that is missing here must not close a statement.

@@ -316,3 +316,17 @@ test("Import: a warning names each policy that tests the caller's address", asyn
     "warning: policy of service account app",
   ]);
 });
+
+test("Import: a policy over the limit on wildcards is taken whole", async (t) => {
+  const Resource = Array.from({ length: 70 }, (_, at) => `arn:aws:s3:::docs/${at}/*/public/*`);
+  const own = documentOf("", { Resource });
+  const { service, reported } = await importSettings(
+    t,
+    volumeOf(policy("costly", "", { Resource }), user("anna", "costly"), account("job", root.clientId, { own })),
+  );
+  assert.deepEqual(reported, []);
+  for (const clientId of ["anna", "job"]) {
+    const grant = await service.authenticate({ clientId, secret });
+    assert.deepEqual([grant.may("get", "docs/69/a/public/b"), grant.may("get", "docs/69/a/b")], [true, false]);
+  }
+});
