@@ -13,7 +13,7 @@ import type { AllRules, FolderRulesJson, RulesEdit, RulesMovedJson, RulesPlanJso
 /** Why a renamed folder's old name still has rules. `old-node`: the node cannot move rules. */
 export type RulesStayReason = NonNullable<RulesMovedJson["reason"]> | "old-node";
 
-export interface RulesMoved extends Pick<RulesMovedJson, "outcome"> {
+export interface RulesMoved extends Pick<RulesMovedJson, "outcome" | "leavesDenial"> {
   readonly reason?: RulesStayReason | undefined;
 }
 

@@ -72,6 +72,8 @@ async function withRules(
       output.warning({ warning: "rulesStay", folder: from, to, reason }, output.texts.rulesStay[reason](from, to));
   };
   const before = await moveRules();
+  if (before.leavesDenial === true)
+    output.warning({ warning: "denialStays", folder: from, to }, output.texts.denialStays(from, to));
   const isUnfinished = before.reason === "source-has-files";
   if (!isUnfinished) report(before);
   const hasFiles = await moveFiles();

@@ -23,9 +23,10 @@ export function usePlannedMove(names: ReadonlyMap<string, string>): PlannedMove 
 
 export function MoveWarnings({ names, plan, error: planError }: PlannedMove) {
   const { error } = useQuery("settings", readSettings);
-  const { moveWarnings, rulesStay } = text.value.actions;
+  const { moveWarnings, rulesStay, denialStays } = text.value.actions;
   const warnings = [
     ...warningsOf(names).map((warning) => moveWarnings[warning]),
+    ...(plan?.leavesDenial ? [denialStays] : []),
     ...(plan?.reasons ?? []).map((reason) => rulesStay[reason]),
   ];
   return (

@@ -55,17 +55,21 @@ export interface RulesMovePlan {
   readonly arriving: readonly Rename[];
   /** Why rules would stay behind. */
   readonly reasons: readonly RulesStayReason[];
+  /** Whether files would leave a `Deny` in the policy of a user or a key. */
+  readonly leavesDenial: boolean;
 }
 
 export async function planRulesMove(names: ReadonlyMap<string, string>, signal?: AbortSignal): Promise<RulesMovePlan> {
   const arriving: Rename[] = [];
   const reasons = new Set<RulesStayReason>();
+  let leavesDenial = false;
   for (const [from, to] of foldersOf(names)) {
     const plan = await client.peek()?.rules.move(from, to, { dryRun: true, signal });
     if (plan?.outcome === "moved" || plan?.outcome === "copied") arriving.push([from, to]);
     if (plan?.reason !== undefined && plan.reason !== "source-has-files") reasons.add(plan.reason);
+    leavesDenial ||= plan?.leavesDenial === true;
   }
-  return { arriving, reasons: [...reasons] };
+  return { arriving, reasons: [...reasons], leavesDenial };
 }
 
 /** Adds the rules that the moved folders bring along. */

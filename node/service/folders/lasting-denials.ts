@@ -11,13 +11,21 @@ import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogReader, CatalogView } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { fileRange } from "../../catalog/tables/keys.ts";
+import { fileRange, policyRange } from "../../catalog/tables/keys.ts";
+import { decodePolicy } from "../../catalog/tables/policies.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
+import { type ListingOptions, readKeys } from "../access/access-keys.ts";
+import { maxPolicies } from "../access/policies.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
 import type { Condition } from "../policy/conditions.ts";
-import { anyVariable, type PolicyStatement } from "../policy/parse-policy.ts";
+import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { literalStart } from "../policy/patterns.ts";
 import type { Grant } from "../request/grant.ts";
+
+interface Rename {
+  readonly from: string;
+  readonly to: string;
+}
 
 /** The actions that reveal or destroy what is stored. A `Deny` of uploads or of settings guards no bytes. */
 const guardedActions = /^s3:(?:GetObject|(?:DeleteObject|ListBucket)(?:Versions?)?$)/;
@@ -42,34 +50,83 @@ export async function refuseGuardedTrash(catalog: CatalogReader, grant: Grant, b
 /** Whether a rename takes all files from under a policy. False for a key that can move none, which must not learn that. */
 export function leavesPolicy(catalog: CatalogView, grant: Grant, from: string): boolean {
   const hasPolicy = readFolderRow(catalog, grant.clientId, from)?.policy !== undefined;
-  return hasPolicy && grant.access.reach("delete", from, { isPrefix: true }) !== "none";
+  return hasPolicy && movesAny(grant, from);
 }
 
 /** For the rename of a bucket. @throws {DepositoError} `precondition-failed` unless the new name has the same denials */
-export async function refuseUnguardedRename(
-  catalog: CatalogReader,
-  grant: Grant,
-  { from, to }: { readonly from: string; readonly to: string },
-): Promise<void> {
-  const filesIn = (prefix: string) => fileRange(grant.clientId, prefix, undefined);
-  const kept = new Set(denialsOver(catalog, grant, to).map((denial) => meaningIn(denial, to)));
-  for (const denial of denialsOver(catalog, grant, from))
-    if (!kept.has(meaningIn(denial, from)) && (await hasRows(catalog, guardedPrefixes(denial, from).map(filesIn))))
+export async function refuseUnguardedRename(catalog: CatalogReader, grant: Grant, { from, to }: Rename): Promise<void> {
+  const lost = lostDenials(denialsOver(catalog, grant, from), denialsOver(catalog, grant, to), { from, to });
+  for (const denial of lost)
+    if (await guardsFiles(catalog, grant, denial, from))
       throw new DepositoError(
         "precondition-failed",
         `the policy of ${from} would stay behind, and its ${denial.label} denies access to the files. First give the bucket ${bucketOf(to)} a policy with the same Deny for ${to}, or remove the policy of ${from}`,
       );
 }
 
+/**
+ * Whether the rename of a bucket takes files from under a `Deny` in the policy of a user or a key. That is only reported:
+ * the policy's holders may have no right at the new name, and those from a provider are not all known.
+ */
+export async function leavesUserDenial(options: ListingOptions, grant: Grant, rename: Rename): Promise<boolean> {
+  const { catalog } = options.replication;
+  const { from } = rename;
+  if (from !== bucketOf(from) || !movesAny(grant, from)) return false;
+  for await (const document of userDocuments(options, grant)) {
+    await options.ticks.acquire();
+    const denials = parsePolicy(JSON.parse(document), "user").filter(isGuard);
+    for (const denial of lostDenials(denials, denials, rename))
+      if (await guardsFiles(catalog, grant, denial, from)) return true;
+  }
+  return false;
+}
+
+/** Leaves out the documents from before level 6, which are never evaluated. */
+async function* userDocuments(options: ListingOptions, { clientId }: Grant): AsyncGenerator<string> {
+  const rows = await options.replication.catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies });
+  for (const { value } of rows) {
+    const { document, isExact } = decodePolicy(value);
+    if (isExact) yield document;
+  }
+  for (const { policyDocument, isPolicyExact } of await readKeys(options, clientId, { withExternal: true }))
+    if (isPolicyExact && policyDocument !== undefined) yield policyDocument;
+}
+
+function movesAny(grant: Grant, folder: string): boolean {
+  return grant.access.reach("delete", folder, { isPrefix: true }) !== "none";
+}
+
+function lostDenials(
+  before: readonly PolicyStatement[],
+  after: readonly PolicyStatement[],
+  { from, to }: Rename,
+): readonly PolicyStatement[] {
+  const kept = new Set(after.map((denial) => meaningIn(denial, to)));
+  return before.filter((denial) => !kept.has(meaningIn(denial, from)));
+}
+
+function guardsFiles(
+  catalog: CatalogReader,
+  { clientId }: Grant,
+  denial: PolicyStatement,
+  bucket: string,
+): Promise<boolean> {
+  const ranges = guardedPrefixes(denial, bucket).map((prefix) => fileRange(clientId, prefix, undefined));
+  return hasRows(catalog, ranges);
+}
+
 function denialsOver(catalog: CatalogView, { clientId }: Grant, folder: string): readonly PolicyStatement[] {
   const bucket = bucketOf(folder);
   const document = readFolderRow(catalog, clientId, bucket)?.policy;
   if (document === undefined) return [];
-  return readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)).statements.filter(
-    ({ effect, actions, conditions }) =>
-      effect === "Deny" &&
-      !conditions.some(isWithoutTls) &&
-      actions.values().some((action) => guardedActions.test(action)),
+  return readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)).statements.filter(isGuard);
+}
+
+function isGuard({ effect, actions, conditions }: PolicyStatement): boolean {
+  return (
+    effect === "Deny" &&
+    !conditions.some(isWithoutTls) &&
+    actions.values().some((action) => guardedActions.test(action))
   );
 }
 

@@ -31,7 +31,7 @@ import {
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
 import { encryptionAction } from "./encryption.ts";
-import { leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
+import { leavesPolicy, leavesUserDenial, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
 
@@ -43,8 +43,10 @@ export interface RulesMoveRequest {
   readonly isAborted: () => boolean;
 }
 
+export type RulesMoveResult = RowsMoved & { readonly leavesDenial?: true };
+
 /** `reason` says why the source still has rules. */
-export type RulesMoveResult =
+type RowsMoved =
   | { readonly outcome: "none" | "moved" }
   | {
       readonly outcome: "copied";
@@ -80,9 +82,10 @@ export async function moveRules(
   const { catalog } = options.replication;
   const hasPolicy = leavesPolicy(catalog, grant, request.from);
   if (hasPolicy) await refuseUnguardedRename(catalog, grant, request);
+  const warning = (await leavesUserDenial(options, grant, request)) && ({ leavesDenial: true } as const);
   const result = await moveRows(options, grant, access, request);
-  if (!hasPolicy || "reason" in result) return result;
-  return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings" };
+  if (!hasPolicy || "reason" in result) return { ...result, ...warning };
+  return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings", ...warning };
 }
 
 async function moveRows(
@@ -90,7 +93,7 @@ async function moveRows(
   grant: Grant,
   access: RulesAccess,
   request: RulesMoveRequest,
-): Promise<RulesMoveResult> {
+): Promise<RowsMoved> {
   const { from, to, isDryRun } = request;
   const { catalog } = options.replication;
   const all = await access.read();
