@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -23,8 +24,10 @@ after(async () => (await started)?.close());
 
 /** The StatefulSet's pods exist only if they meet the namespace's security level. */
 async function admittedPods(namespace: Namespace, count: number): Promise<readonly Pod[]> {
-  await waitUntil(`${count} pods are admitted`, async () => (await namespace.list("pods")).length === count);
-  return await namespace.list("pods");
+  const servers = async () =>
+    (await namespace.list<Pod>("pods")).filter((pod) => matches({ "app.kubernetes.io/component": "server" }, pod));
+  await waitUntil(`${count} pods are admitted`, async () => (await servers()).length === count);
+  return await servers();
 }
 
 test("Chart: helm lint finds nothing", { skip }, async () => {
@@ -125,13 +128,13 @@ test("Chart: the API server accepts every option, and values arrive as the text 
   );
 
   const [pod = assert.fail()] = await admittedPods(namespace, 4);
-  const { args, env } = pod.spec.containers[0];
+  const { args, env = [] } = pod.spec.containers[0];
   assert.equal(args?.[1], "https://no-{0...3}.no-pods.everything.svc.example.internal:9000/data{1...2}");
   assert.equal(env.at(-1)?.value, texts.note.split("$").join("$$"));
   assert.equal((await namespace.list("persistentvolumeclaims")).length, 8);
   assert.equal((await namespace.list("ingresses")).length, 2);
   assert.equal(await namespace.readSecret({ name: "no-secrets", key: "rootPassword" }), text);
-  assert.equal(await namespace.readSecret({ name: "no-users", key: "user-0.password" }), text);
+  assert.equal(await namespace.readSecret({ name: "no-users", key: hash("sha256", "0x10") }), text);
   const { data } = await namespace.get<Data>("configmaps", "no-set-up");
   assert.deepEqual([data["bucket-0.name"], data["user-0.name"], data["user-0.policies"]], ["123", "0x10", "*yes"]);
   assert.deepEqual(JSON.parse(data["policy-0.json"] ?? ""), { Version: "2012-10-17", Statement: statements });
@@ -154,6 +157,17 @@ test("Chart: the API server accepts every option, and values arrive as the text 
   assert.match(rules, /Node {{ \$labels\.subject }} is unreachable/);
 });
 
+test("Chart: only a Secret depends on a user's password, and only the names of Jobs on chance", { skip }, async () => {
+  const render = async (password: string) => {
+    const secrets = { rootKey: { existingSecret: "root" }, clusterSecrets: { existingSecret: "cluster" } };
+    const values = JSON.stringify({ ...secrets, users: [{ name: "app", policies: ["readonly"], password }] });
+    const { code, output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
+    assert.equal(code, 0, output);
+    return output.replace(btoa(password), "").replaceAll(/(?<=kind: Job\nmetadata:\n.*)-\w{8}$/gm, "");
+  };
+  assert.equal(await render("first-password"), await render("second-password"));
+});
+
 test("Chart: values that it cannot honour are refused, and no password is printed", { skip }, async () => {
   const plane = await thePlane();
   const user = { name: "app", policies: ["readonly"] };
@@ -161,6 +175,7 @@ test("Chart: values that it cannot honour are refused, and no password is printe
     [{ replica: 3 }, /'?replica'? (?:is )?not allowed/],
     [{ ingress: { s3: { hosts: [] } } }, /'?hosts'? (?:is )?not allowed/],
     [{ buckets: [{ name: "site", policy: "download" }] }, /'?policy'? (?:is )?not allowed/],
+    [{ enabled: false }, /add `condition: deposito.enabled`/],
     [{ replicas: 0 }, /replicas/],
     [{ rootKey: { password: 12_345_678 } }, /password.*string/],
     [{ rootKey: { password: "hunter2" } }, /rootKey.password must have 8 or more bytes/],

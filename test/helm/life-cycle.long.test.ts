@@ -110,7 +110,7 @@ test("Chart: a release loses no acknowledged write in its whole life", { skip },
 
   await step("five pods shrink to three", async () => {
     for (const index of [4, 3]) await deposito("node", "remove", pod(index).host, "--wait");
-    await upgrade({}, "--no-hooks");
+    await upgrade({});
     await healed(3);
   });
 

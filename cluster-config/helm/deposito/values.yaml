@@ -1,4 +1,5 @@
 # The chart's settings, with their defaults. docs/kubernetes.md explains how to use them. Unknown keys are refused.
+# A chart that depends on this one may also set `enabled`, for its `condition: deposito.enabled`.
 
 # The number of pods. One pod has no redundancy, and three survive the loss of one. Avoid two: a write then needs both.
 # Before you lower this number, run `deposito node remove` for each pod that will go.
@@ -28,7 +29,7 @@ encryption:
   # previous one. The chart never generates it, because the files are lost with it.
   existingSecret: ""
 
-# A job applies buckets, policies and users after each install and upgrade. It deletes nothing that you take out.
+# A job applies buckets, policies and users at each install, upgrade and rollback. What you take out stays as it is.
 #
 # buckets:
 #   - name: site

@@ -32,13 +32,14 @@ const groups = {
   secrets: "api/v1",
   services: "api/v1",
   statefulsets: "apis/apps/v1",
+  jobs: "apis/batch/v1",
   ingresses: "apis/networking.k8s.io/v1",
   poddisruptionbudgets: "apis/policy/v1",
   prometheusrules: "apis/monitoring.coreos.com/v1",
   servicemonitors: "apis/monitoring.coreos.com/v1",
 } as const;
 
-type Resource = keyof typeof groups;
+export type Resource = keyof typeof groups;
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
 export class ControlPlane {

@@ -12,7 +12,7 @@ import { type PodOptions, RunningPod } from "./running-pod.ts";
 type KubeletOptions = Pick<PodOptions, "namespace" | "image" | "network">;
 
 export class Kubelet {
-  /** The pods of these names stay pending, as if no machine had room. */
+  /** The pods of these names, or of the Jobs of these names, stay pending, as if no machine had room. */
   readonly unschedulable = new Set<string>();
   readonly #options: KubeletOptions;
   /** Every pod that has run, by its uid, with the oldest first. */
@@ -72,12 +72,14 @@ export class Kubelet {
 
   async #reconcile(pod: Pod): Promise<void> {
     const { namespace } = this.#options;
-    const { name, uid, deletionTimestamp } = pod.metadata;
+    const { name, uid, labels, deletionTimestamp } = pod.metadata;
     const known = this.#pods.get(uid);
-    if (known === undefined && deletionTimestamp === undefined && !this.unschedulable.has(name)) {
+    const hasRoom = !this.unschedulable.has(labels?.["job-name"] ?? name);
+    if (known === undefined && deletionTimestamp === undefined && hasRoom) {
       // Only a pod that is bound to a node is deleted gracefully.
       await namespace.send("POST", "pods", `${name}/binding`, { metadata: { name }, target: { name: "machine" } });
       const started = new RunningPod({ ...this.#options, pod, address: `10.244.0.${this.#pods.size + 2}` });
+      started.setNames(this.#names());
       this.#pods.set(uid, started);
       void this.#watch(name, started.run());
     } else if (known?.isStopping === false && deletionTimestamp !== undefined) {
@@ -100,8 +102,11 @@ export class Kubelet {
       for (const { pod, host, address, isSettled } of spec.publishNotReadyAddresses === true ? selected : ready)
         if (isSettled && pod.spec.subdomain === metadata.name) this.#records.set(host, address);
     }
-    const lines = [...this.#records].map(([name, address]) => `${address} ${name}`);
-    for (const each of running) each.setNames(lines);
+    for (const each of running) each.setNames(this.#names());
+  }
+
+  #names(): readonly string[] {
+    return [...this.#records].map(([name, address]) => `${address} ${name}`);
   }
 
   async #watch(name: string, work: Promise<unknown>): Promise<void> {

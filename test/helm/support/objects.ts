@@ -21,25 +21,28 @@ export interface KeyReference {
   readonly key: string;
 }
 
-export interface Probe {
-  readonly httpGet: { readonly path: string; readonly port: string; readonly scheme: string };
+type ProbeAction =
+  | { readonly httpGet: { readonly path: string; readonly port: string; readonly scheme: string } }
+  | { readonly exec: { readonly command: readonly string[] } };
+
+export type Probe = ProbeAction & {
   readonly periodSeconds: number;
   readonly timeoutSeconds: number;
   readonly failureThreshold: number;
-}
+};
 
 export interface Container {
   readonly name: string;
   readonly image: string;
   readonly command?: readonly string[];
   readonly args?: readonly string[];
-  readonly env: readonly {
+  readonly env?: readonly {
     readonly name: string;
     readonly value?: string;
     readonly valueFrom?: { readonly secretKeyRef: KeyReference };
   }[];
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
-  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
+  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
   readonly startupProbe?: Probe;
   readonly livenessProbe?: Probe;
   readonly readinessProbe?: Probe;

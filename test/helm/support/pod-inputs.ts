@@ -9,7 +9,7 @@ import type { Namespace } from "./control-plane.ts";
 import type { Data, KubernetesObject, Pod, Projection, Volume } from "./objects.ts";
 
 export async function programOf(namespace: Namespace, image: Image, { metadata, spec }: Pod): Promise<Program> {
-  const [{ command, args, env }] = spec.containers;
+  const [{ command, args, env = [] }] = spec.containers;
   const variables: Record<string, string> = {};
   const expand = (text: string) =>
     text.replaceAll(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name ? (variables[name] ?? whole) : "$"));
@@ -27,7 +27,7 @@ export async function programOf(namespace: Namespace, image: Image, { metadata, 
 }
 
 export function mountsOf(namespace: Namespace, image: Image, { spec }: Pod): Promise<readonly Mount[]> {
-  return Array.fromAsync(spec.containers[0].volumeMounts, async ({ name, mountPath, readOnly }) => {
+  return Array.fromAsync(spec.containers[0].volumeMounts ?? [], async ({ name, mountPath, readOnly }) => {
     const volume = spec.volumes.find((each) => each.name === name) ?? assert.fail(`there is no volume ${name}`);
     const claim = volume.persistentVolumeClaim?.claimName;
     const source = await (claim === undefined

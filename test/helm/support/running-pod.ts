@@ -94,7 +94,8 @@ export class RunningPod {
       const hook = command && (await this.exec(...command));
       sandbox.signal("SIGTERM");
       const { code } = await sandbox.exited();
-      if (this.#isKilled) return;
+      // A Job that is interrupted must not report success.
+      if (this.#isKilled || this.pod.spec.restartPolicy === "Never") return;
       if (hook !== undefined && hook.code !== 0) throw new Error(`its preStop hook failed: ${hook.output}`);
       if (code !== 0) throw new Error(`it exited with ${code} after SIGTERM`);
     }
@@ -130,16 +131,22 @@ export class RunningPod {
   /** Yields true for each success, and false for each failure from the threshold on, while the container runs. */
   async *#results(probe: Probe | undefined): AsyncGenerator<boolean> {
     if (probe === undefined) return;
-    const { httpGet, periodSeconds, timeoutSeconds, failureThreshold } = probe;
-    const port = this.pod.spec.containers[0].ports?.find(({ name }) => name === httpGet.port)?.containerPort;
-    const url = `${httpGet.scheme.toLowerCase()}://${this.address}:${port}${httpGet.path}`;
+    const { periodSeconds, failureThreshold } = probe;
     for (let failures = 0; this.isRunning; ) {
-      const { code } = await this.exec("curl", "--fail", "--insecure", "--max-time", String(timeoutSeconds), url);
+      const { code } = await this.exec(...this.#commandOf(probe));
       failures = code === 0 ? 0 : failures + 1;
       if (this.isRunning && (failures === 0 || failures >= failureThreshold)) yield failures === 0;
       for (let tenth = 0; tenth < periodSeconds * 10 && this.isRunning; tenth++) await setTimeout(100);
       this.isSettled ||= probe === this.pod.spec.containers[0].readinessProbe;
     }
+  }
+
+  #commandOf(probe: Probe): readonly string[] {
+    if ("exec" in probe) return probe.exec.command;
+    const { httpGet, timeoutSeconds } = probe;
+    const port = this.pod.spec.containers[0].ports?.find(({ name }) => name === httpGet.port)?.containerPort;
+    const url = `${httpGet.scheme.toLowerCase()}://${this.address}:${port}${httpGet.path}`;
+    return ["curl", "--fail", "--insecure", "--max-time", String(timeoutSeconds), url];
   }
 
   async #report(phase: "Running" | "Succeeded" | "Failed"): Promise<void> {

@@ -48,7 +48,7 @@ const project = join(import.meta.dirname, "..", "..", "..");
 const buildStage = process.env["DEPOSITO_TEST_BUILD_STAGE"];
 /** Those programs of Debian's slim image that the Dockerfile and the tests use. */
 const basePrograms =
-  "bash cat chmod chown dash dirname env find grep id install ln mkdir mountpoint readlink setpriv sleep timeout useradd".split(
+  "base64 bash cat chmod chown dash dirname env find grep id install ln mkdir mountpoint readlink setpriv sleep timeout useradd".split(
     " ",
   );
 /** What the bundle reads beside itself. */

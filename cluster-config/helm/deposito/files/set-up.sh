@@ -4,6 +4,20 @@
 set -euo pipefail
 shopt -s nullglob
 cd "$(dirname "$0")"
+checksum=${1:?the checksum of the values}
+
+# Process 1 ignores a signal that it does not handle, so the pod of a deleted Job would go on.
+trap 'exit 143' TERM
+
+# Newer values replace the files, also under a running pod. An older Job must not undo what the newer Job does.
+mc() {
+  if [ "$(<checksum)" != "$checksum" ]; then
+    echo "stopped: the values have changed since this Job was created. See the newest set-up Job" >&2
+    exit 1
+  fi
+  command mc "$@"
+}
+
 # shellcheck source-path=SCRIPTDIR
 source ./connect.sh
 

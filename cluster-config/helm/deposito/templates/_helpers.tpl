@@ -110,7 +110,46 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* The spec of a pod that runs a script of files/ with the root key. Takes root, script, args and passwords. */}}
+{{/* The annotations of a Job that is a hook. Takes its events. A Job that has failed stays, with its log. */}}
+{{- define "deposito.hook" -}}
+helm.sh/hook: {{ . }}
+helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+helm.sh/hook-output-log-policy: hook-failed
+{{- end }}
+
+{{/*
+A Job that runs a script. Takes name, annotations, retries and keepSeconds, and all that `deposito.scriptPod` takes.
+Kubernetes runs a Job once, so each rendering has a new name. A hash of the values would repeat when earlier values
+return, would miss a change in an existing Secret, and would let its readers guess passwords.
+*/}}
+{{- define "deposito.job" -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ include "deposito.name" .root | trunc 39 }}-{{ .name }}-{{ randAlphaNum 8 | lower }}
+  namespace: {{ quote .root.Release.Namespace }}
+  labels:
+    {{- include "deposito.labels" .root | nindent 4 }}
+    app.kubernetes.io/component: {{ .name }}
+  annotations: {{ toJson .annotations }}
+spec:
+  backoffLimit: {{ .retries }}
+  # Ends a Job that waits for a Secret or a root key that is gone.
+  activeDeadlineSeconds: 86400
+  ttlSecondsAfterFinished: {{ .keepSeconds }}
+  template:
+    metadata:
+      labels:
+        {{- include "deposito.labels" .root | nindent 8 }}
+        app.kubernetes.io/component: {{ .script }}
+    spec:
+      {{- include "deposito.scriptPod" . | nindent 6 }}
+{{- end }}
+
+{{/*
+The spec of a pod that runs a script of files/ with the root key. Takes root, script, args and passwords.
+With isInline, the spec holds the script's text, for a pod that runs while the ConfigMap is still another revision's.
+*/}}
 {{- define "deposito.scriptPod" -}}
 {{- $tls := .root.Values.tls -}}
 {{- $verifies := and $tls.existingSecret (not $tls.insecureSkipVerify) -}}
@@ -123,7 +162,11 @@ affinity:
 containers:
   - name: {{ .script }}
     {{- include "deposito.container" .root | nindent 4 }}
+    {{- if .isInline }}
+    command: [bash, -c, {{ .root.Files.Get (printf "files/%s.sh" .script) | toJson }}, {{ .script }}]
+    {{- else }}
     command: [bash, /etc/deposito/{{ .script }}.sh]
+    {{- end }}
     args: {{ toJson .args }}
     env:
       {{- include "deposito.rootKeyVariables" .root | nindent 6 }}

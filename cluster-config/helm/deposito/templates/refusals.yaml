@@ -1,6 +1,10 @@
 {{- /* Refuses the values that values.schema.json cannot, or could only without saying what to do. */ -}}
 {{- $values := .Values }}
 
+{{- if and (hasKey $values "enabled") (not $values.enabled) }}
+{{- fail (printf "enabled is false, but only a parent chart can leave this one out: add `condition: %s.enabled` to its dependency" .Chart.Name) }}
+{{- end }}
+
 {{- /* Kubernetes appends 11 characters to a StatefulSet's name, in a label of at most 63. */}}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" (include "deposito.name" .)) }}
 {{- fail (printf "the name %s must start with a letter, and have at most 52 letters, digits and hyphens: set fullnameOverride" (include "deposito.name" .)) }}

@@ -1,13 +1,18 @@
-{{- /* The files of the job and the test, and the job. files/set-up.sh reads the entries by their names. */ -}}
+{{- /* The files of the set-up and the test, and the Jobs of the set-up. files/set-up.sh reads the entries by their names. */ -}}
 {{- $name := include "deposito.name" . }}
 {{- $own := dict }}
 {{- $passwords := list }}
+{{- /* By this checksum a Job tells whether the files are still its own. It is no secret, so it covers no password. */}}
+{{- $inputs := list .Values.buckets .Values.policies }}
+{{- range .Values.users }}{{ $inputs = append $inputs (omit . "password") }}{{ end }}
+{{- $checksum := toJson $inputs | sha256sum }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "deposito.metadata" (list . "-set-up") | nindent 2 }}
 data:
-  {{- (.Files.Glob "files/*.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "files/{connect,set-up,test}.sh").AsConfig | nindent 2 }}
+  checksum: {{ quote $checksum }}
   {{- range $index, $bucket := .Values.buckets }}
   bucket-{{ $index }}.name: {{ toJson .name }}
   {{- with .versioning }}
@@ -25,9 +30,12 @@ data:
   user-{{ $index }}.name: {{ toJson .name }}
   user-{{ $index }}.policies: {{ join "," .policies | toJson }}
   {{- $path := printf "user-%d.password" $index }}
-  {{- $source := .existingSecret | default (dict "name" (printf "%s-users" $name) "key" $path) }}
-  {{- $passwords = append $passwords (dict "name" $source.name "items" (list (dict "key" $source.key "path" $path))) }}
-  {{- with .password }}{{ $_ := set $own $path (b64enc .) }}{{ end }}
+  {{- /* The Secret changes before the ConfigMap. With the index as key, a running Job could read another user's password. */}}
+  {{- $key := sha256sum .name }}
+  {{- $source := .existingSecret | default (dict "name" (printf "%s-users" $name) "key" $key) }}
+  {{- /* Kubernetes stops refreshing a pod's files, and so the checksum, once a required key is gone. */}}
+  {{- $passwords = append $passwords (dict "name" $source.name "optional" (not .existingSecret) "items" (list (dict "key" $source.key "path" $path))) }}
+  {{- with .password }}{{ $_ := set $own $key (b64enc .) }}{{ end }}
   {{- end }}
 {{- with $own }}
 ---
@@ -39,23 +47,20 @@ data:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- if or .Values.buckets .Values.policies .Values.users }}
+{{- /* It retries, because the pod that answers may be stopped by the same upgrade. */}}
+{{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "retries" 3 }}
 ---
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "deposito.metadata" (list . "-set-up") | nindent 2 }}
-  annotations:
-    helm.sh/hook: post-install,post-upgrade
-    # A job that has failed stays, with its log.
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  # The pod that answers may be stopped by the same upgrade.
-  backoffLimit: 3
-  template:
-    metadata:
-      labels:
-        {{- include "deposito.labels" . | nindent 8 }}
-        app.kubernetes.io/component: set-up
-    spec:
-      {{- include "deposito.scriptPod" (dict "root" . "script" "set-up" "args" list "passwords" $passwords) | nindent 6 }}
+{{- /*
+An ordinary Job runs while Helm waits for an application that needs its bucket. It stays for a day, because Helm cannot
+wait for an object that is gone. Argo CD would take each new name for a change, unless the Job is its hook.
+*/}}
+{{- $argo := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/hook-delete-policy" "HookSucceeded" }}
+{{ include "deposito.job" (merge (dict "name" "set-up" "annotations" $argo "keepSeconds" 86400) $job) }}
+---
+{{- /*
+Helm does not wait for an ordinary Job. This hook repeats the set-up, so that Helm succeeds only once the values hold.
+It stays only briefly, so that `kubectl apply` of a saved manifest creates it again.
+*/}}
+{{- $hook := include "deposito.hook" "post-install,post-upgrade,post-rollback" | fromYaml }}
+{{ include "deposito.job" (merge (dict "name" "confirm" "annotations" $hook "keepSeconds" 60) $job) }}
 {{- end }}
