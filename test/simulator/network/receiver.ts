@@ -11,7 +11,7 @@ import type { Trace } from "../runtime/trace.ts";
 type ReceiverFault = (typeof receiverFaultNames)[number];
 
 /** The longest time that a request or a response travels. Together they exceed the sender's deadline. */
-const maxTravelMs = 20_000;
+const maxTravelMs = 40_000;
 const refusals = [302, 400, 401, 429, 500, 503];
 
 interface Surroundings {
