@@ -25,6 +25,7 @@ import { CertificateWatcher, registerCertificateMetrics } from "./config/certifi
 import { startupWarnings } from "./config/config.ts";
 import { encryptionKeysOf } from "./config/encryption-key.ts";
 import { advertisedAddress, listenAddress } from "./config/port-settings.ts";
+import { repeatWarning } from "./config/repeated-settings.ts";
 import { MemberDirectory } from "./consensus/membership/member-directory.ts";
 import { isAboutAnotherStore, OutdatedDirectoryError } from "./consensus/membership/outdated-directory.ts";
 import { BackupSource } from "./consensus/snapshot/backup-source.ts";
@@ -165,6 +166,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     isCatalogDamaged: false,
     isDirectoryForeign: false,
   };
+  for (const repeat of options.repeatedSettings ?? []) options.logger.warn(repeatWarning(repeat));
   for (const warning of startupWarnings(options.config, nodeConfig)) options.logger.warn(warning);
   const metrics = options.environment.newMetrics();
   registerCertificateMetrics(metrics, carryOver.certificate);
@@ -546,6 +548,7 @@ async function openApis(
     clock,
     jobs: context.jobs,
     erasureFile: disk.erasureFile,
+    repeatedSettings: context.repeatedSettings,
   };
   late.featureReport = () => featureReport(reporters);
   const apiOptions = {

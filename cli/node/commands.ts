@@ -52,8 +52,9 @@ export async function healthcheck(directory: string | undefined, options: Health
 
 export async function check(options: node.CheckOptions): Promise<void> {
   const { plan, warnings, problems } = await node.checkConfig(options, process.env);
-  if (problems.length === 0) return print([...plan, ...warnings.map((warning) => `note: ${warning}`)]);
-  const lines = [`deposito: ${options.config} is not valid:`, ...problems.map((problem) => `  ${problem}`)];
+  const notes = warnings.map((warning) => `note: ${warning}`);
+  if (problems.length === 0) return print([...plan, ...notes]);
+  const lines = [`deposito: ${options.config} is not valid:`, ...problems.map((problem) => `  ${problem}`), ...notes];
   process.stderr.write(`${sanitize(lines, process.stderr)}\n`);
   process.exit(exitCodes.failed.code);
 }

@@ -21,6 +21,7 @@ import {
   portSettings,
   wildcardAddressWarnings,
 } from "./port-settings.ts";
+import type { RepeatListener } from "./repeated-settings.ts";
 import { fileExists, readJsonFile, readTextFile } from "./settings-file.ts";
 
 /** The validated configuration file, with every default filled in; each `dataDir` is absolute. */
@@ -228,8 +229,13 @@ function isOrigin(text: string): boolean {
  * Reads and validates a configuration file. `overrides` replace its settings.
  * @throws {DepositoError} `config-invalid`: the message lists every problem with the path of its setting.
  */
-export function loadConfig(path: string, environment: NodeJS.ProcessEnv, overrides?: object): Config {
-  const read = readConfig(path, environment, overrides);
+export function loadConfig(
+  path: string,
+  environment: NodeJS.ProcessEnv,
+  overrides?: object,
+  onRepeat?: RepeatListener,
+): Config {
+  const read = readConfig(path, environment, overrides, onRepeat);
   if ("config" in read) return read.config;
   throw new DepositoError("config-invalid", `${path}: ${read.problems.join("; ")}`);
 }
@@ -242,8 +248,9 @@ export function readConfig(
   path: string,
   environment: NodeJS.ProcessEnv,
   overrides?: object,
+  onRepeat?: RepeatListener,
 ): { readonly config: Config } | { readonly problems: readonly string[] } {
-  return validateConfig(readJsonFile(path), dirname(resolve(path)), environment, overrides);
+  return validateConfig(readJsonFile(path, onRepeat), dirname(resolve(path)), environment, overrides);
 }
 
 /** Like `readConfig`, for settings that are not in a file. Relative paths are resolved from `folder`. */

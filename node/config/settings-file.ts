@@ -6,15 +6,19 @@
 import { existsSync, readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 import { DepositoError } from "../base/errors.ts";
+import { lineAt, type RepeatListener, repeatedFields, repeatedVariables } from "./repeated-settings.ts";
 
 /**
  * Reads a JSON file. Allows comments, trailing commas and Unicode whitespace.
  * @throws {DepositoError} `config-invalid`
  */
-export function readJsonFile(path: string): unknown {
+export function readJsonFile(path: string, onRepeat?: RepeatListener): unknown {
   const text = readTextFile(path);
   try {
-    return JSON.parse(toStrictJson(text));
+    const json = toStrictJson(text);
+    const value: unknown = JSON.parse(json);
+    if (onRepeat !== undefined) for (const repeat of repeatedFields(path, json)) onRepeat(repeat);
+    return value;
   } catch (error) {
     const reason = text.trim() === "" ? "it is empty" : (error as Error).message;
     throw new DepositoError("config-invalid", `${path} is not JSON: ${reason}`, { cause: error });
@@ -22,7 +26,7 @@ export function readJsonFile(path: string): unknown {
 }
 
 /** Reads `NAME=value` lines, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
-export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
+export function readEnvironmentFile(path: string, onRepeat?: RepeatListener): NodeJS.Dict<string> {
   const lines = readTextFile(path).split(/\r\n?|\n/);
   const badLine = lines.findIndex((line) => unquotedHash.test(line));
   if (badLine >= 0)
@@ -30,8 +34,14 @@ export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
       "config-invalid",
       `${path}, line ${badLine + 1}: a value that contains # must be in quotes`,
     );
-  return parseEnv(lines.join("\n"));
+  const text = lines.join("\n");
+  const assignments = text.matchAll(assignment).map(({ 1: name = "", index }) => ({ name, line: lineAt(text, index) }));
+  for (const repeat of repeatedVariables(path, assignments)) onRepeat?.(repeat);
+  return parseEnv(text);
 }
+
+/** Captures the name of a variable. Consumes a quoted value, which may span lines. */
+const assignment = /^[ \t]*(?:export +)?(\w+)[ \t]*=[ \t]*(?:"[^"]*"|'[^']*'|`[^`]*`)?/gm;
 
 /**
  * Matches an unquoted `#` inside a word. Node starts a comment there, but shells and systemd keep it in the value, so
@@ -85,7 +95,7 @@ function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "ut
 /** Returns the number of the first line that is not valid UTF-8. */
 function firstInvalidLine(bytes: Buffer): number {
   const text = bytes.toString("utf8");
-  return text.slice(0, text.indexOf("\ufffd")).split(/\r\n?|\n/).length;
+  return lineAt(text, text.indexOf("\ufffd"));
 }
 
 /** Replaces comments, Unicode whitespace and trailing commas with spaces, so that parse errors keep their positions. */
@@ -103,11 +113,11 @@ function blankOut(text: string, pattern: RegExp): string {
   );
 }
 
-export function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
-  return path === undefined ? {} : readEnvironmentFile(path);
+export function fileSecrets(path: string | undefined, onRepeat?: RepeatListener): NodeJS.Dict<string> {
+  return path === undefined ? {} : readEnvironmentFile(path, onRepeat);
 }
 
 /** The environment, over the variables of a file for `--secrets`. */
-export function environmentWith(secretsFile: string | undefined): NodeJS.ProcessEnv {
-  return { ...fileSecrets(secretsFile), ...process.env };
+export function environmentWith(secretsFile: string | undefined, onRepeat?: RepeatListener): NodeJS.ProcessEnv {
+  return { ...fileSecrets(secretsFile, onRepeat), ...process.env };
 }

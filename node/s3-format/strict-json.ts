@@ -1,9 +1,7 @@
 /** A strict JSON parser for bucket policies and POST policies, in which no field may be silently dropped. */
 
+import { writtenFields } from "../base/json.ts";
 import { partitionPoint } from "../base/partition-point.ts";
-
-/** In valid JSON, matches a brace or a string. If the string is a field name, also captures its colon. */
-const token = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/g;
 
 /**
  * Like `JSON.parse`, but rejects duplicate field names, of which `JSON.parse` keeps only the last, and `__proto__`,
@@ -21,16 +19,9 @@ export function parseStrictJson(given: string, makeError: (reason: string) => Er
     const lines = text.slice(0, offset).split("\n");
     throw makeError(`it is not valid JSON at line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`);
   }
-  const objects: Set<string>[] = [];
-  for (const [match, quoted = "", colon] of text.matchAll(token)) {
-    if (match === "{") objects.push(new Set());
-    else if (match === "}") objects.pop();
-    else if (colon !== undefined) {
-      const name = JSON.parse(quoted) as string;
-      if (name === "__proto__") throw makeError(`it has an unknown field: ${name}`);
-      if (objects.at(-1)?.has(name) === true) throw makeError(`it has the field ${name} twice`);
-      objects.at(-1)?.add(name);
-    }
+  for (const { name, earlierOffset } of writtenFields(text)) {
+    if (name === "__proto__") throw makeError(`it has an unknown field: ${name}`);
+    if (earlierOffset !== undefined) throw makeError(`it has the field ${name} twice`);
   }
   return value;
 }

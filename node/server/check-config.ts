@@ -15,6 +15,7 @@ import { type CertificateFiles, readCertificate } from "../config/certificate.ts
 import { type Config, type NodeConfig, readConfig, secretVariables, startupWarnings } from "../config/config.ts";
 import { encryptionKeysOf } from "../config/encryption-key.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../config/port-settings.ts";
+import { type RepeatListener, repeatWarning } from "../config/repeated-settings.ts";
 import { fileSecrets } from "../config/settings-file.ts";
 import { labelText, OperatorKey } from "../encryption/operator-key.ts";
 import { readEncryptionSettings } from "./settings/encryption-variables.ts";
@@ -41,6 +42,8 @@ export interface ConfigReport {
 /** Reads a configuration as `deposito serve` does, without starting anything. */
 export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEnv): ConfigReport {
   const problems: string[] = [];
+  const repeats: string[] = [];
+  const onRepeat: RepeatListener = (repeat) => repeats.push(repeatWarning(repeat));
   const attempt = <T>(read: () => T): T | undefined => {
     try {
       return read();
@@ -52,16 +55,17 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   };
   const { config: path, node, secrets } = options;
   attempt(() => createLogger({}, environment["DEPOSITO_LOG_LEVEL"]));
-  const fromFile = attempt(() => fileSecrets(secrets)) ?? {};
+  const fromFile = attempt(() => fileSecrets(secrets, onRepeat)) ?? {};
   const variables = { ...fromFile, ...environment };
-  const read = attempt(() => readConfig(path, variables, readEncryptionSettings(variables)));
+  const read = attempt(() => readConfig(path, variables, readEncryptionSettings(variables), onRepeat));
+  const rootKey = describeRootKey(variables, onRepeat);
   if (read !== undefined && "problems" in read) problems.push(...read.problems);
-  if (read === undefined || "problems" in read) return { plan: [], warnings: [], problems };
+  if (read === undefined || "problems" in read) return { plan: [], warnings: repeats, problems };
   const { config } = read;
   const nodes = config.nodes.filter(({ id }) => node === undefined || id === node);
   if (nodes.length === 0) problems.push(`node ${node} does not exist; the configured nodes are ${idsOf(config.nodes)}`);
   const certificate = attempt(() => describeCertificate(config.tls)) ?? [];
-  if (problems.length > 0) return { plan: [], warnings: [], problems };
+  if (problems.length > 0) return { plan: [], warnings: repeats, problems };
   const files = new Set<string>();
   const sources = Object.entries(secretVariables).map(([variable, setting]) => {
     if (config[setting] === undefined) return `${setting}: none`;
@@ -72,18 +76,22 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   });
   const keys = encryptionKeysOf(config).map((key) => labelText(new OperatorKey(key)));
   if (keys.length > 0) sources.push(`encryption key: ${keys.join(", and also ")}`);
-  const rootKey = describeRootKey(variables);
   return {
     plan: [...describeCluster(config), ...certificate, ...sources, ...rootKey.plan, ...nodes.flatMap(describeNode)],
-    warnings: [...findWarnings(config), ...rootKey.warnings, ...Array.from(files).flatMap(warnIfReadableByOthers)],
+    warnings: [
+      ...repeats,
+      ...findWarnings(config),
+      ...rootKey.warnings,
+      ...Array.from(files).flatMap(warnIfReadableByOthers),
+    ],
     problems,
   };
 }
 
 /** Faulty variables are no problem, because the node starts without them. */
-function describeRootKey(environment: NodeJS.ProcessEnv): Omit<ConfigReport, "problems"> {
+function describeRootKey(environment: NodeJS.ProcessEnv, onRepeat: RepeatListener): Omit<ConfigReport, "problems"> {
   try {
-    const key = readRootKey(readVariables(environment));
+    const key = readRootKey(readVariables(environment, onRepeat));
     return { plan: key === undefined ? [] : [`root key: ${key.id}`], warnings: [] };
   } catch (error) {
     if (!(error instanceof DepositoError)) throw error;

@@ -23,7 +23,7 @@ import { createBuckets } from "./create-buckets.ts";
 import { defineWebhooks } from "./define-webhooks.ts";
 import { movedBucketFolders } from "./directory/bucket-folders.ts";
 import { MinioWatch } from "./directory/minio-watch.ts";
-import { findServerDirectory } from "./directory/server-directory.ts";
+import { findServerDirectory, readSecrets } from "./directory/server-directory.ts";
 import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
@@ -55,10 +55,13 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   const watched = { root: directory.layout.root, clock: options.environment.clock, logger: options.logger };
   await using watch = minioImport?.isFinished ? new MinioWatch({ ...watched, stamp: minioImport.stamp }) : undefined;
   try {
+    const repeatedSettings = [...settings.repeatedSettings];
+    readSecrets(directory.layout, (repeat) => repeatedSettings.push(repeat));
     await runUntilStopped({
       ...options,
       machineAlerts: () => [watch?.alert ?? [], options.machineAlerts?.() ?? []].flat(),
       config,
+      repeatedSettings,
       nodeId: self.id,
       ...checks,
       checkCatalog: async (catalog) => {

@@ -3,6 +3,7 @@
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
 import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
+import type { RepeatedSetting, RepeatListener } from "../config/repeated-settings.ts";
 import { environmentWith } from "../config/settings-file.ts";
 import { runUntilStopped } from "../node.ts";
 import { systemEnvironment } from "../startup/environment.ts";
@@ -33,13 +34,16 @@ export interface ServeOptions extends NodeSelection {
  * Loads the selected node's configuration, and sets the umask so that files written afterwards are private.
  * @throws {DepositoError} `config-invalid`
  */
-export function loadNodeConfig({ config: path, node, secrets }: NodeSelection): {
+export function loadNodeConfig(
+  { config: path, node, secrets }: NodeSelection,
+  onRepeat?: RepeatListener,
+): {
   readonly config: Config;
   readonly self: NodeConfig;
 } {
   process.umask(privateUmask);
-  const environment = environmentWith(secrets);
-  const config = loadConfig(path, environment, readEncryptionSettings(environment));
+  const environment = environmentWith(secrets, onRepeat);
+  const config = loadConfig(path, environment, readEncryptionSettings(environment), onRepeat);
   const self = config.nodes.find(({ id }) => id === node);
   if (self !== undefined) return { config, self };
   const names = config.nodes.map(({ id }) => id).join(", ");
@@ -51,7 +55,9 @@ export function loadNodeConfig({ config: path, node, secrets }: NodeSelection): 
  * peers.
  */
 export async function serve(options: ServeOptions, terminal: Terminal): Promise<void> {
-  const { config, self } = loadNodeConfig(options);
+  const repeatedSettings: RepeatedSetting[] = [];
+  const onRepeat = (repeat: RepeatedSetting) => repeatedSettings.push(repeat);
+  const { config, self } = loadNodeConfig(options, onRepeat);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
   const files = [
@@ -65,6 +71,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
   await runNodeProcess(logger, terminal, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
+    const prepare = rootKeyPreparation(environmentWith(options.secrets), logger, onRepeat);
     await runUntilStopped({
       stop,
       die,
@@ -72,7 +79,8 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
       nodeId,
       logger,
       environment: systemEnvironment,
-      prepare: rootKeyPreparation(environmentWith(options.secrets), logger),
+      prepare,
+      repeatedSettings,
       succession: { isSeparate: options.separate },
     });
   });
@@ -82,13 +90,17 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
  * Returns the step that applies the root key's variables, if they are set. Earlier releases ignored them, so a node may
  * have been starting with any text in them: a refusal is logged, and the node runs.
  */
-function rootKeyPreparation(environment: NodeJS.ProcessEnv, logger: Logger): NodeOptions["prepare"] {
+function rootKeyPreparation(
+  environment: NodeJS.ProcessEnv,
+  logger: Logger,
+  onRepeat: RepeatListener,
+): NodeOptions["prepare"] {
   const logRefusal = (error: unknown): undefined => {
     if (!hasCode(error, "config-invalid")) throw error;
     logger.error(`the root key in the environment is not applied: ${error.message}`);
   };
   try {
-    const wanted = readRootKey(readVariables(environment));
+    const wanted = readRootKey(readVariables(environment, onRepeat));
     if (wanted === undefined) return undefined;
     return async (service, onChange) => {
       const key = await applyRootKey({ service, onChange, logger }, { ...wanted, isPerNode: true }).catch(logRefusal);

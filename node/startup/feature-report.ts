@@ -1,4 +1,4 @@
-/** What only this node knows about its certificate, audit log, identity provider, proxies and jobs, for its gossiped status. */
+/** What only this node knows of its settings, certificate, audit log, identity provider, proxies and jobs, for its status. */
 
 import type { Clock } from "../base/clock.ts";
 import { hasCode } from "../base/errors.ts";
@@ -17,6 +17,7 @@ export type FeatureReport = Pick<
   | "providerFailure"
   | "untrustedProxy"
   | "failingJobs"
+  | "repeatedSettings"
   | "erased"
   | "waitingForSpace"
   | "evictionCausedAt"
@@ -31,12 +32,16 @@ interface Sources {
   readonly clock: Clock;
   readonly proxies: { readonly latest: NodeStatus["untrustedProxy"] };
   readonly jobs: Jobs;
+  readonly repeatedSettings?: NodeStatus["repeatedSettings"];
   readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
+/** Keeps the status small. The log has all of them. */
+const maxRepeatedSettings = 10;
+
 /** Omits what is undefined, because the status is sent every second. */
 export function featureReport(sources: Sources): FeatureReport {
-  const { certificate, audit, identity, proxies, jobs, erasureFile } = sources;
+  const { certificate, audit, identity, proxies, jobs, erasureFile, repeatedSettings = [] } = sources;
   const providerFailure = failureOfRole(sources) ?? identity?.failure;
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
@@ -49,6 +54,7 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(proxies.latest && { untrustedProxy: proxies.latest }),
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
+    ...(repeatedSettings.length > 0 && { repeatedSettings: repeatedSettings.slice(0, maxRepeatedSettings) }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),
     ...(evictionCausedAt > 0 && { evictionCausedAt }),
   };

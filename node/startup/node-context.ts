@@ -7,6 +7,7 @@ import type { Metrics } from "../base/telemetry/metrics.ts";
 import type { Address, CatalogView, MemberInfo } from "../catalog/model/types.ts";
 import type { CertificateWatcher } from "../config/certificate-watcher.ts";
 import type { Config, NodeConfig } from "../config/config.ts";
+import type { RepeatedSetting } from "../config/repeated-settings.ts";
 import type { RequestedSettings } from "../consensus/membership/member-list.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import type { CatalogReplacement } from "../consensus/snapshot/catalog-fetch.ts";
@@ -38,6 +39,8 @@ import type { CloseServer } from "./network.ts";
 
 export interface NodeOptions {
   readonly config: Config;
+  /** What the files of settings had more than once when the process started. */
+  readonly repeatedSettings?: readonly RepeatedSetting[] | undefined;
   readonly nodeId: NodeId;
   readonly logger: Logger;
   readonly environment: Environment;

@@ -53,3 +53,26 @@ test("Settings: a secret is never truncated at a #", (t) => {
   const quoted = saved(t, "A='of-two#parts'\nB=b #2#\nC=#3\n#D=d#4\nE=\"e#5\"");
   assert.deepEqual({ ...readEnvironmentFile(quoted) }, { A: "of-two#parts", B: "b", C: "", E: "e#5" });
 });
+
+function repeatsIn(path: string, read: typeof readJsonFile): readonly string[] {
+  const found: string[] = [];
+  read(path, ({ name, earlierLine, line }) => found.push(`${name} ${earlierLine} ${line}`));
+  return found;
+}
+
+test("Settings: a field is repeated only within one object, and not in a comment or a string", (t) => {
+  const lines = [
+    '{ "s3": { "url": "}" }, /* "s3": 1,',
+    '*/ "nodes": [{ "id": 1 }, { "id": 2,',
+    '"id": 3 }], "url": "\\"s3\\":",',
+    '"s\\u0033": {},',
+    '"s3": {} }',
+  ];
+  for (const end of ["\n", "\r\n", "\r"])
+    assert.deepEqual(repeatsIn(saved(t, lines.join(end)), readJsonFile), ["id 2 3", "s3 1 4", "s3 4 5"]);
+});
+
+test("Settings: a variable is not repeated by a comment or a quoted value, and those of other programs may be", (t) => {
+  const text = 'MINIO_A=1\n#MINIO_A=2\nB="x\nMINIO_A=3\n"\nB=\n\n export MINIO_A = 4\n';
+  assert.deepEqual(repeatsIn(saved(t, text), readEnvironmentFile), ["MINIO_A 1 8"]);
+});

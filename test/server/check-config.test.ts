@@ -112,3 +112,25 @@ test("check-config: warns if other machines can register clients", (t) => {
   assert.match(warningsAt("10.0.0.1").join(), /registration/);
   assert.deepEqual(warningsAt("127.0.0.1"), []);
 });
+
+test("check-config: names both lines of a repeated setting in each file, also beside errors, and no value", (t) => {
+  const folder = temporaryFolder(t);
+  const write = (name: string, text: string) => {
+    writeFileSync(join(folder, name), text, { mode: 0o600 });
+    return join(folder, name);
+  };
+  const rest = JSON.stringify({ cluster: "shop", registration: "admin", ...secrets, nodes: three }).slice(1);
+  const options = {
+    config: write("cluster.json", `{ "adminToken": "hidden",\n${rest}`),
+    secrets: write("secrets.env", `DEPOSITO_SECRET=hidden\nDEPOSITO_SECRET=${secrets.secret}`),
+  };
+  const environment = { MINIO_CONFIG_ENV_FILE: write("minio", "MINIO_REGION=a\nexport MINIO_REGION=b") };
+  const expected = [
+    `${options.secrets}: DEPOSITO_SECRET`,
+    `${options.config}: adminToken`,
+    `${environment.MINIO_CONFIG_ENV_FILE}: MINIO_REGION`,
+  ].map((start) => `${start} is set on line 1 and again on line 2, so the earlier one has no effect; set it once`);
+  const { warnings, problems } = checkConfig(options, environment);
+  assert.deepEqual([warnings, problems], [expected, []]);
+  assert.deepEqual(checkConfig({ ...options, node: "absent" }, environment).warnings, expected);
+});

@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { ClusterStatusJson } from "../../client/wire.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
@@ -189,4 +190,31 @@ test("Server: --config gives ordinary settings, and one that is invalid is refus
   await until("the audit log has the request", () =>
     readFileSync(join(server.directory, "../audit.log"), "utf8").includes("files"),
   );
+});
+
+test("Server: starts with repeated settings, and logs and reports those of each file", async (t) => {
+  const server = await InProcessServer.create(t);
+  const { layout, secrets } = (await server.prepare({}, rootVariables())).directory;
+  const [config, variables] = [join(server.folder, "settings.json"), join(server.folder, "minio")];
+  writeFileSync(config, '{ "metrics": "admin",\n"metrics": "open" }');
+  writeFileSync(variables, "MINIO_REGION=a\n\nMINIO_REGION=b");
+  const stored = Object.entries(secrets).map(([name, value]) => `${name}=${value}`);
+  writeFileSync(layout.secrets, ["DEPOSITO_SECRET=hidden", ...stored.sort().reverse()].join("\n"));
+
+  await server.start({ ...rootVariables(), MINIO_CONFIG_ENV_FILE: variables }, { config });
+
+  assert.equal(await server.statusOf(`${server.apiUrl}/metrics`), 200);
+  assert.equal(server.logged.filter((line) => line.includes("and again on line")).length, 3);
+  const headers = { authorization: `Bearer ${secrets["DEPOSITO_ADMIN_TOKEN"]}` };
+  let settings: unknown;
+  await server.until("the problem is listed", async () => {
+    const { problems } = (await (await fetch(`${server.apiUrl}/v1/cluster`, { headers })).json()) as ClusterStatusJson;
+    settings = problems?.find(({ code }) => code === "setting-repeated")?.values["settings"];
+    return settings !== undefined;
+  });
+  assert.deepEqual(settings, [
+    `MINIO_REGION (${variables}:1,3)`,
+    `metrics (${config}:1,2)`,
+    `DEPOSITO_SECRET (${layout.secrets}:1,2)`,
+  ]);
 });

@@ -1,9 +1,10 @@
-/** The texts of the problems of a node's certificate, identity provider, audit log and jobs. */
+/** The texts of the problems of a node's settings, certificate, identity provider, audit log and jobs. */
 
 type Node = { readonly node: string };
 type Expiry = Node & { readonly ends: string };
 type Failure = Node & { readonly error: string };
 type Jobs = Node & { readonly jobs: readonly string[] };
+type Settings = Node & { readonly settings: readonly string[] };
 
 const en = {
   problems: {
@@ -16,6 +17,8 @@ const en = {
     "proxy-untrusted": ({ node, address }: { readonly node: string; readonly address: string }) =>
       `Node ${node} gets forwarded requests from ${address}, and policies with aws:SourceIp take that address for the caller's.`,
     "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
+    "setting-repeated": ({ node, settings }: Settings) =>
+      `Node ${node} has settings that are written twice, and ignores the earlier of each: ${settings.join(", ")}.`,
     "job-failing": ({ node, jobs }: Jobs) => `Background jobs keep failing on ${node}: ${jobs.join(", ")}.`,
   },
   steps: {
@@ -26,6 +29,7 @@ const en = {
       "If that is your proxy, let it set X-Forwarded-For, add it to the setting trustedProxies, and restart the node.",
     "check-audit-log": () =>
       "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
+    "set-once": () => "Merge the two or remove one, and restart the node.",
     "list-jobs": () => "Read their last errors.",
   },
 };
@@ -41,6 +45,8 @@ const pt: typeof en = {
     "proxy-untrusted": ({ node, address }) =>
       `O nó ${node} recebe requisições encaminhadas por ${address}, e as políticas com aws:SourceIp tomam esse endereço pelo de quem chama.`,
     "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
+    "setting-repeated": ({ node, settings }) =>
+      `O nó ${node} tem configurações escritas duas vezes, e ignora a primeira de cada uma: ${settings.join(", ")}.`,
     "job-failing": ({ node, jobs }) =>
       `Há tarefas em segundo plano falhando repetidamente em ${node}: ${jobs.join(", ")}.`,
   },
@@ -52,6 +58,7 @@ const pt: typeof en = {
       "Se esse proxy é seu, faça-o definir X-Forwarded-For, inclua-o na configuração trustedProxies e reinicie o nó.",
     "check-audit-log": () =>
       "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
+    "set-once": () => "Junte as duas ou remova uma, e reinicie o nó.",
     "list-jobs": () => "Leia os últimos erros delas.",
   },
 };

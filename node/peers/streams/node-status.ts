@@ -101,6 +101,13 @@ const failingJob = z.object({
   sinceMs: nonNegativeInt,
 });
 
+const repeatedSetting = z.object({
+  file: z.string(),
+  name: z.string(),
+  earlierLine: nonNegativeInt,
+  line: nonNegativeInt,
+});
+
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
 
 /** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
@@ -126,6 +133,8 @@ const status = z.object({
   providerDigest: lenient(z.string()).optional(),
   /** See `UntrustedProxies.latest`. Older nodes omit it. */
   untrustedProxy: lenient(z.object({ address: z.string(), isLocal: z.boolean() })).optional(),
+  /** See `NodeOptions.repeatedSettings`. Omitted if there are none, and by older nodes. */
+  repeatedSettings: lenient(z.array(repeatedSetting).readonly()).optional(),
   /** The sender's wall clock. Older nodes omit it. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),

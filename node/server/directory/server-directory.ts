@@ -20,6 +20,7 @@ import { join, resolve } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { baseUrlOf } from "../../base/addresses.ts";
+import type { RepeatListener } from "../../config/repeated-settings.ts";
 import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
@@ -136,8 +137,8 @@ export function findServerDirectory(directory: string): ServerDirectory | undefi
 }
 
 /** A blank directory may have secrets too, after a restore or an interrupted first start. */
-export function readSecrets(layout: ServerLayout): Variables {
-  return exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets) : {};
+export function readSecrets(layout: ServerLayout, onRepeat?: RepeatListener): Variables {
+  return exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets, onRepeat) : {};
 }
 
 /** A server as a command on the same machine sees it. */

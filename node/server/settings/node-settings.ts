@@ -1,6 +1,7 @@
 /** Reads the file of `deposito server --config`: a configuration file without the settings that the command derives. */
 
 import { resolve } from "node:path";
+import type { RepeatListener } from "../../config/repeated-settings.ts";
 import { readJsonFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 
@@ -26,9 +27,9 @@ const derived: Readonly<Record<string, string>> = {
 };
 
 /** @throws {DepositoError} `config-invalid` */
-export function readNodeSettings(path: string | undefined): NodeSettings {
+export function readNodeSettings(path: string | undefined, onRepeat?: RepeatListener): NodeSettings {
   if (path === undefined) return { values: {}, file: undefined };
-  const values = readJsonFile(path);
+  const values = readJsonFile(path, onRepeat);
   if (!isSection(values)) throw refusal(`${path} must contain an object, such as { "defaultReplicas": 3 }`);
   for (const [key, advice] of Object.entries(derived))
     if (key in values) throw refusal(`${path}: deposito server does not read ${key} from a file; ${advice}`);

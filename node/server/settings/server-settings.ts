@@ -5,6 +5,7 @@
 
 import type { CertificateFiles } from "../../config/certificate.ts";
 import { secretVariables } from "../../config/config.ts";
+import type { RepeatedSetting } from "../../config/repeated-settings.ts";
 import type { ServerFlags } from "../flags.ts";
 import { type PeerList, readPeerList } from "../peer-list/peer-list.ts";
 import { refusal } from "../refusal.ts";
@@ -59,6 +60,7 @@ export interface ServerSettings {
   readonly output: "text" | "json" | "quiet";
   readonly logLevel: string;
   readonly isAnonymous: boolean;
+  readonly repeatedSettings: readonly RepeatedSetting[];
   /** What was given but has no effect. */
   readonly warnings: readonly string[];
 }
@@ -69,9 +71,11 @@ export function readServerSettings(
   flags: ServerFlags,
   environment: NodeJS.ProcessEnv,
 ): ServerSettings {
-  const variables = readVariables(environment);
+  const repeatedSettings: RepeatedSetting[] = [];
+  const onRepeat = (repeat: RepeatedSetting) => repeatedSettings.push(repeat);
+  const variables = readVariables(environment, onRepeat);
   const minio = translateMinioVariables(variables);
-  const { values, file } = readNodeSettings(flags.config);
+  const { values, file } = readNodeSettings(flags.config, onRepeat);
   const { directories, warnings } = readDirectories(operands, variables);
   const tls = readTls(flags, variables, environment["HOME"]);
   const s3 = readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000);
@@ -120,6 +124,7 @@ export function readServerSettings(
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
     isAnonymous: flags.anonymous === true,
+    repeatedSettings,
     warnings: [...warnings, ...tls.warnings, ...minio.warnings, ...openidWarnings(variables, values)],
   };
 }

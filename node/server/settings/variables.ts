@@ -1,6 +1,7 @@
 /** Collects the environment variables of `deposito server`, including those from `MINIO_CONFIG_ENV_FILE`. */
 
 import { existsSync } from "node:fs";
+import { isSettingVariable, type RepeatListener, repeatedVariables } from "../../config/repeated-settings.ts";
 import { readTextFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import { unquote } from "./addresses.ts";
@@ -18,25 +19,26 @@ const defaultFile = "config.env";
  * Returns the `DEPOSITO_` and `MINIO_` variables. As in MinIO, those in the file override the environment.
  * @throws {DepositoError} `config-invalid`
  */
-export function readVariables(environment: NodeJS.ProcessEnv): Variables {
+export function readVariables(environment: NodeJS.ProcessEnv, onRepeat?: RepeatListener): Variables {
   const path = environment["MINIO_CONFIG_ENV_FILE"];
-  const fromFile = !path || (path === defaultFile && !existsSync(path)) ? {} : readMinioFile(path);
+  const fromFile = !path || (path === defaultFile && !existsSync(path)) ? {} : readMinioFile(path, onRepeat);
   return Object.fromEntries(
     Object.entries({ ...environment, ...fromFile }).filter(
       // An empty DEPOSITO_OTHER_ variable has a meaning: it ends a rotation.
-      ([name, value]) => /^(?:DEPOSITO|MINIO)_/.test(name) && (value !== "" || name.startsWith("DEPOSITO_OTHER_")),
+      ([name, value]) => isSettingVariable(name) && (value !== "" || name.startsWith("DEPOSITO_OTHER_")),
     ),
   );
 }
 
 /** Unlike in Node's environment files, a `#` inside a value is part of the value. */
-function readMinioFile(path: string): Variables {
+function readMinioFile(path: string, onRepeat?: RepeatListener): Variables {
   const lines = readTextFile(path).split(/\r\n?|\n/);
-  const entries = lines.flatMap((line, index) => {
+  const assignments = lines.flatMap((line, index) => {
     if (/^\s*(?:#|$)/.test(line)) return [];
     const [, name, value = ""] = /^\s*(?:export\s+)?(\w+)=(.*)$/s.exec(line) ?? [];
     if (name === undefined) throw refusal(`${path}, line ${index + 1}: write NAME=value`);
-    return [[name, unquote(value)] as const];
+    return [{ name, value: unquote(value), line: index + 1 }];
   });
-  return Object.fromEntries(entries);
+  for (const repeat of repeatedVariables(path, assignments)) onRepeat?.(repeat);
+  return Object.fromEntries(assignments.map(({ name, value }) => [name, value]));
 }

@@ -46,6 +46,7 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     [{ auditLoss: { at: nowMs - 15 * minuteMs, isFailing: false } }, ""],
     [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 9 * minuteMs }] }, ""],
     [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 10 * minuteMs }] }, "warning job-failing"],
+    [{ repeatedSettings: [{ file: "secret", name: "s3", earlierLine: 1, line: 2 }] }, "info setting-repeated"],
     [{ waitingForSpace: ["secret"] }, "warning waiting-for-space"],
     [{ evictionCausedAt: nowMs - 1439 * minuteMs }, "warning repair-evicts-trash"],
     [{ evictionCausedAt: nowMs - 1440 * minuteMs }, ""],

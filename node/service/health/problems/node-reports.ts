@@ -1,4 +1,4 @@
-/** The problems that a running node reports of its own certificate, identity provider, proxies, audit log and jobs. */
+/** The problems that a node reports of its settings, certificate, identity provider, proxies, audit log and jobs. */
 
 import type { NodeStatus } from "../../../peers/streams/node-status.ts";
 import { type Finding, problemSource } from "./types.ts";
@@ -11,6 +11,7 @@ const codes = [
   "proxy-untrusted",
   "audit-log-failing",
   "job-failing",
+  "setting-repeated",
 ] as const;
 type Found = Generator<Finding<(typeof codes)[number]>>;
 
@@ -25,7 +26,12 @@ export const reportedProblems = problemSource(codes, ({ nodes, nowMs }) => {
   return statuses.flatMap((status) => {
     // The times of failures are on the sender's clock.
     const senderMs = status.wallMs ?? nowMs;
-    return [...expiryOf(status, nowMs), ...signOnOf(status, statuses, senderMs), ...failuresOf(status, senderMs)];
+    return [
+      ...expiryOf(status, nowMs),
+      ...signOnOf(status, statuses, senderMs),
+      ...failuresOf(status, senderMs),
+      ...repeatsOf(status),
+    ];
   });
 });
 
@@ -88,6 +94,16 @@ function* failuresOf(status: NodeStatus, nowMs: number): Found {
       values: { node, jobs: stuck.map(({ name, remote }) => (remote === undefined ? name : `${name} (${remote})`)) },
       steps: [{ ...step("list-jobs"), command: "deposito status --jobs" }],
     };
+}
+
+function* repeatsOf({ node, repeatedSettings = [] }: NodeStatus): Found {
+  if (repeatedSettings.length === 0) return;
+  const settings = repeatedSettings.map(
+    ({ file, name, earlierLine, line }) => `${name} (${file}:${earlierLine},${line})`,
+  );
+  const found = { subject: node, values: { node, settings }, steps: [step("set-once")], forClients: false };
+  // A warning would make `status --check` fail after an upgrade, for a file with which it passed.
+  yield { ...found, code: "setting-repeated", severity: "info" };
 }
 
 function step(code: string) {
