@@ -4,12 +4,15 @@ import { accountOf } from "../../../service/policy/bucket-policy.ts";
 import { arnOf, expiryOf, issueCredentials, type StsAction } from "./call.ts";
 import { StsError } from "./errors.ts";
 
+/** They have no effect, because `parsePolicy` refuses every condition key and variable that could read them. */
+const sessionTags = ["Tags.member.N.Key", "Tags.member.N.Value", "TransitiveTagKeys.member.N"];
+
 /**
  * There are no roles, but SDKs insist on `RoleArn`, so programs send any. One that names a policy narrows the key to it.
  * `ExternalId` is for a role's trust policy, and so has nothing to be checked against.
  */
 export const assumeRole: StsAction = {
-  parameters: ["DurationSeconds", "Policy", "RoleArn", "RoleSessionName", "ExternalId"],
+  parameters: ["DurationSeconds", "Policy", "RoleArn", "RoleSessionName", "ExternalId", ...sessionTags],
   async run(call) {
     const grant = await call.authenticate();
     const { key, temporaryKey } = grant;

@@ -47,9 +47,10 @@ export async function serveSts(
   exchange.response.locals.route = `s3 STS ${name}`;
   if (parameters.get("Version") !== version) throw new StsError("MissingParameter", `send Version=${version}`);
   for (const [parameter, value] of parameters) {
+    const listed = parameter.replace(/\.member\.\d+/, ".member.N");
     // SDKs send an empty list as an empty value.
     const isKnown =
-      value === "" || /^(?:Action$|Version$|X-Amz-)/.test(parameter) || action.parameters.includes(parameter);
+      value === "" || /^(?:Action$|Version$|X-Amz-)/.test(parameter) || action.parameters.includes(listed);
     if (!isKnown)
       throw new StsError("InvalidParameterValue", `${name} does not support ${parameter.slice(0, 100)}: remove it`);
   }
