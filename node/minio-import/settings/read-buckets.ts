@@ -6,7 +6,7 @@ import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import { quotaDocument } from "../../s3-format/admin/quota.ts";
-import { algorithmByKind, encryptionDocument } from "../../s3-format/bucket/encryption.ts";
+import { encryptionDocument, parseDefaultEncryption } from "../../s3-format/bucket/encryption.ts";
 import { lockDocument, parseDefaultRetention } from "../../s3-format/bucket/lock.ts";
 import { parseVersioning, versioningDocument } from "../../s3-format/bucket/versioning.ts";
 import { lifecycleDocument, type RuleElement } from "../../s3-format/lifecycle/document.ts";
@@ -14,7 +14,6 @@ import { parseLifecycleRules } from "../../s3-format/lifecycle/parse-rules.ts";
 import { parseStrictJson } from "../../s3-format/strict-json.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../s3-format/tagging.ts";
 import { parseXml } from "../../s3-format/xml/reader.ts";
-import { documentShape, text } from "../../s3-format/xml/shape.ts";
 import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
@@ -42,10 +41,6 @@ export interface Bucket {
   readonly subscriptions: readonly Subscription[] | undefined;
 }
 
-const storedLifecycle = documentShape(lifecycleDocument.root, {
-  ...lifecycleDocument.children,
-  ExpiryUpdatedAt: text(),
-});
 /** Whatever the bucket had, its versions and their locks can be stored with these settings. */
 const unknownMetadata: BucketMetadata = { createdAt: undefined, hasLocks: true, documents: {} };
 /** The documents that are read, and the targets of replication, which do nothing by themselves. */
@@ -121,12 +116,7 @@ async function readBucket(
 
 function parseEncryption(xml: string, { masterKey }: Volume): ServerSealKind {
   if (masterKey === undefined) throw new Refusal("it needs a key: set MINIO_KMS_SECRET_KEY as MinIO had it");
-  const { SSEAlgorithm, KMSMasterKeyID } =
-    parseXml(xml, encryptionDocument).Rule?.ApplyServerSideEncryptionByDefault ?? {};
-  if (SSEAlgorithm === algorithmByKind.s3) return "s3";
-  const keyName = KMSMasterKeyID?.replace(/^arn:aws:kms:/, "") || masterKey.name;
-  if (SSEAlgorithm === algorithmByKind.kms && keyName === masterKey.name) return "kms";
-  throw new Refusal(`it asks for ${SSEAlgorithm} with the key ${keyName}, and deposito has only ${masterKey.name}`);
+  return parseDefaultEncryption(parseXml(xml, encryptionDocument), () => masterKey.name);
 }
 
 function parseQuota(json: string): number | undefined {
@@ -141,7 +131,7 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   const parse = (Rule: readonly RuleElement[]) =>
     parseLifecycleRules({ Rule }, prefixOf(bucket), { domains: [], storageClasses: {} });
   const accepted: RuleElement[] = [];
-  const stored = (parseXml(xml, storedLifecycle).Rule ?? []).map(withOneFilter);
+  const stored = parseXml(xml, lifecycleDocument).Rule ?? [];
   for (const [index, rule] of stored.entries()) {
     const subject = `lifecycle rule ${rule.ID || index + 1} of bucket ${bucket}`;
     if (rule.Status === "Enabled" && rule.Transition !== undefined)
@@ -161,11 +151,6 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   const lifecycle = { rules: parse(accepted) };
   checkRulesSize(withConfiguration([], prefixOf(bucket), lifecycle), [], "the bucket");
   return lifecycle;
-}
-
-/** S3 wants either a Filter or a Prefix. MinIO stores rules with neither, and an empty Filter beside a Prefix. */
-function withOneFilter({ Filter = {}, ...rule }: RuleElement): RuleElement {
-  return rule.Prefix !== undefined && Object.keys(Filter).length === 0 ? rule : { Filter, ...rule };
 }
 
 /** Versioning, encryption and lifecycle rules share one limit. Versioning comes first, because a bucket cannot do without it. */

@@ -1,6 +1,7 @@
 /** Reads MinIO's users, groups and service accounts, and checks them as the service will. */
 
 import { z } from "zod";
+import { isBlankPolicy } from "../../s3-format/admin/policy.ts";
 import { maxKeys } from "../../service/access/access-keys.ts";
 import { checkChosen } from "../../service/access/new-key.ts";
 import { checkAccountTexts, type NewServiceAccount } from "../../service/access/service-accounts.ts";
@@ -45,8 +46,6 @@ const claimsSchema = z.object({
   "sa-policy": z.enum(["inherited-policy", "embedded-policy"]),
   sessionPolicy: z.string().optional(),
 });
-/** MinIO's console stores this for "no policy". */
-const blankPolicy = z.strictObject({ Version: z.literal("").optional(), Statement: z.null().optional() }).nullable();
 /** MinIO refuses `=` in the names of its own users, and stores those of LDAP under names such as `uid=anna,dc=org`. */
 const ldapName = /^[a-z][\w-]*=/i;
 /** The other sites sign with this account. Without it they cannot delete here what they can no longer send. */
@@ -163,7 +162,7 @@ async function accountFields(
   if (claims.parent !== identity.parentUser) throw new Refusal("its token names another user, so MinIO refuses it too");
   const embedded = claims["sa-policy"] === "embedded-policy" ? claims.sessionPolicy : undefined;
   const json = embedded === undefined ? null : parseJson(Buffer.from(embedded, "base64"), z.unknown());
-  const policy = blankPolicy.safeParse(json).success
+  const policy = isBlankPolicy(json)
     ? undefined
     : await importedPolicy(json, { kind: "service-account", subject: `policy of service account ${id}` }, report);
   // MinIO writes the year 1 or 1970 for "never".

@@ -31,7 +31,11 @@ export function periodOf({ forMs }: DefaultRetention): XmlFields {
  * Returns undefined if the document sets no default retention.
  * @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod`
  */
-export function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRetention | undefined {
+export function parseDefaultRetention({
+  ObjectLockEnabled,
+  Rule,
+}: Parsed<typeof lockDocument>): DefaultRetention | undefined {
+  if (ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
   if (Rule?.DefaultRetention === undefined) return undefined;
   const { Mode, Days: days, Years: years } = Rule.DefaultRetention;
   const mode = parseLockMode(Mode);

@@ -41,7 +41,11 @@ const rule = group({
   AllVersionsExpiration: group({ Days: value, DeleteMarker: value }),
 });
 
-export const lifecycleDocument = documentShape("LifecycleConfiguration", { Rule: list(rule, maxRules) });
+export const lifecycleDocument = documentShape("LifecycleConfiguration", {
+  Rule: list(rule, maxRules),
+  // MinIO notes here when the rules last changed. It has no effect.
+  ExpiryUpdatedAt: value,
+});
 
 export type LifecycleDocument = Parsed<typeof lifecycleDocument>;
 export type RuleElement = Parsed<typeof rule>;

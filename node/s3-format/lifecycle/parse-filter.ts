@@ -11,6 +11,15 @@ interface RuleFilter {
   readonly conditions: Pick<FilteredRule, "tags" | "largerThanBytes" | "smallerThanBytes"> | undefined;
 }
 
+/**
+ * S3 wants either a Filter or a Prefix. MinIO and its clients also write an empty Filter beside a Prefix, and neither
+ * for the whole bucket. A misspelt filter cannot pass for none, because the document's shape refuses unknown elements.
+ */
+export function withOneFilter(rule: RuleElement): RuleElement {
+  const { Filter = {}, ...rest } = rule;
+  return rule.Prefix !== undefined && Object.keys(Filter).length === 0 ? rest : { ...rule, Filter };
+}
+
 /** @throws {S3Error} `MalformedXML`, `InvalidArgument`, `InvalidTag` */
 export function parseFilter({ Prefix, Filter }: RuleElement): RuleFilter {
   if ((Prefix === undefined) === (Filter === undefined))

@@ -15,7 +15,7 @@ import type { RemoteName } from "../../service/remotes/types.ts";
 import { S3Error } from "../errors.ts";
 import { replicasOfClass } from "../object/attributes.ts";
 import type { LifecycleDocument, RuleElement } from "./document.ts";
-import { parseFilter } from "./parse-filter.ts";
+import { parseFilter, withOneFilter } from "./parse-filter.ts";
 import { invalid, malformed, parseInteger } from "./values.ts";
 
 type NamedRule = RuleElement & { readonly ID: string };
@@ -61,7 +61,7 @@ export function parseLifecycleRules(
     const isOn = isEnabled(rule);
     if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isInvalidDate(action?.Date)))
       throw invalid("'Date' must be at midnight GMT");
-    const told = { ...rule, ID: rule.ID || unusedRuleId(ids, index + 1, rules.length) };
+    const told = { ...(isOn ? withOneFilter(rule) : rule), ID: rule.ID || unusedRuleId(ids, index + 1, rules.length) };
     return { told, asks: isOn ? toFolderRules(told, bucket, settings) : undefined };
   });
   requireOneTransition(parsed.flatMap(({ asks }) => asks ?? []));

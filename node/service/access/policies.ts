@@ -17,7 +17,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { parsePolicy } from "../policy/parse-policy.ts";
 import { isSameDocument } from "../policy/same-document.ts";
-import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
+import { requireHarmless, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -27,7 +27,7 @@ import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
   readonly name: string;
-  /** The IAM document, as it was given. */
+  /** The IAM document, as it was given, but without `Principal`. */
   readonly document: string;
   readonly rights: Rights;
   /** Built in, or stored before level 6: `rights` count, and they may allow more than the document says. */
@@ -111,13 +111,15 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
     /**
      * Checks that the cluster's level has temporary keys, and that the grant may narrow one by the JSON `document`.
+     * Returns the document for the key's token.
      * @throws {DepositoError} `invalid-body`
      */
-    checkTemporaryKey(grant: Grant, document: string | undefined): void {
+    checkTemporaryKey(grant: Grant, document: string | undefined): string | undefined {
       requireAccountsLevel(catalog, "temporary keys");
-      if (document === undefined) return;
+      if (document === undefined) return undefined;
       if (!grant.hasFullAccess) requireHarmless(document);
       requireCheapWildcards(parsePolicy(JSON.parse(document), "user"));
+      return withoutPrincipals(document);
     },
   };
 }

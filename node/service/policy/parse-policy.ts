@@ -22,7 +22,7 @@ export interface PolicyStatement {
   readonly resources: readonly string[];
   readonly isNotResource: boolean;
   readonly conditions: readonly Condition[];
-  /** As written. Only a bucket policy has them. */
+  /** As written. They count only in a bucket policy. */
   readonly principals: readonly string[];
 }
 
@@ -84,12 +84,13 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
     const { Sid } = input;
     const label = `statement ${index + 1}${typeof Sid === "string" && Sid !== "" ? ` (${Sid})` : ""}`;
     const written = parse(statementSchema, input, label);
-    if ((written.Principal === undefined) === (kind === "bucket"))
+    if (kind === "bucket" && written.Principal === undefined)
+      throw policyRefusal(label, 'Principal is missing. Write "*" for everyone');
+    // MinIO ignores any Principal here. But names would limit the statement, and "*" does not.
+    if (kind === "user" && written.Principal?.some((name) => name !== "*"))
       throw policyRefusal(
         label,
-        kind === "bucket"
-          ? 'Principal is missing. Write "*" for everyone'
-          : "Principal is not supported. Remove it, and attach the policy to a user",
+        `Principal can only be "*" in a user's policy. Remove it, and attach the policy to the users that it names`,
       );
     const statement = statementOf(written, label, kind === "user" ? [...s3Actions, metricsAction] : s3Actions);
     requireKnownVariables(statement, Version !== "2008-10-17");

@@ -1,6 +1,6 @@
 /**
- * Tells whether two policy documents say the same. An imported policy has MinIO's spelling, and a set-up job sends the
- * original: MinIO reorders lists, turns a single value into a list, and drops empty fields.
+ * Tells whether two user policies say the same. An imported policy has MinIO's spelling, and a set-up job sends the
+ * original: MinIO reorders lists, turns a single value into a list, and drops fields that say nothing.
  */
 
 /** A condition's values are the deepest part of a valid policy, at 6. */
@@ -25,4 +25,11 @@ function canonical(json: unknown, depth: number): string {
     .join()}}`;
 }
 
-const emptyFields: ReadonlySet<string> = new Set(['"Sid":""', '"Id":""', '"ID":""', '"Condition":{}']);
+const emptyFields: ReadonlySet<string> = new Set([
+  '"Sid":""',
+  '"Id":""',
+  '"ID":""',
+  '"Condition":{}',
+  '"Principal":"*"',
+  '"Principal":{"AWS":"*"}',
+]);

@@ -28,6 +28,8 @@ export function storedPolicy(document: string, level: number, inForce?: string):
   if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
     throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
   const statements = parsePolicy(JSON.parse(document), "user");
+  const plain = withoutPrincipals(document);
+  if (plain !== document) return storedPolicy(plain, level, inForce);
   requireCheapWildcards(statements, costOfStored(inForce, "user"));
   const isExact = hasFeature(level, "exactPolicies");
   const anyName = (text: string) => text.replaceAll(anyVariable, "*");
@@ -58,6 +60,17 @@ export function storedPolicy(document: string, level: number, inForce?: string):
     rights: fits ? rights : normalizeRights(rights.map(({ actions }) => ({ prefix: "", actions }))),
     isExact: isExact || undefined,
   };
+}
+
+/**
+ * Drops `Principal` from a valid policy of a user, as MinIO does. It has no effect there, and release 0.6.0 could not
+ * read a row or a token that has it. A document without one keeps its text.
+ */
+export function withoutPrincipals(document: string): string {
+  const json: { readonly Statement: object | readonly object[] } = JSON.parse(document);
+  const statements = [json.Statement].flat();
+  if (!statements.some((statement) => "Principal" in statement)) return document;
+  return JSON.stringify({ ...json, Statement: statements.map((each) => ({ ...each, Principal: undefined })) });
 }
 
 function isOnFolders({ effect, resources, isNotResource, conditions }: PolicyStatement): boolean {

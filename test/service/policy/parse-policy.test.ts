@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { maxPolicyBytes } from "../../../node/catalog/model/limits.ts";
 import { readBucketPolicy } from "../../../node/service/policy/bucket-policy.ts";
 import { parsePolicy } from "../../../node/service/policy/parse-policy.ts";
+import { isSameDocument } from "../../../node/service/policy/same-document.ts";
 import { storedPolicy } from "../../../node/service/policy/stored-policy.ts";
 import { allow, arn, deny, documentOf } from "./statements.ts";
 
@@ -25,7 +26,7 @@ function assertRefusals(
 test("Policies: anything unknown is refused with its statement and its element", () => {
   assertRefusals((document) => parsePolicy(document, "user"), read, [
     [{ ...read, Effect: "allow" }, /Effect: must be/],
-    [{ ...read, Principal: "*" }, /Principal is not supported/],
+    [{ ...read, Principal: { AWS: "ana" } }, /Principal can only be "\*"/],
     [{ ...read, NotPrincipal: "*" }, /"NotPrincipal"/],
     [{ ...read, Conditions: {} }, /"Conditions"/],
     [{ ...read, Action: [] }, /Action: must not be empty/],
@@ -107,4 +108,13 @@ test("Policies: below level 6 a policy is stored as rights on folders, or refuse
   const many = documentOf(allow("ListBucket", "b", like(...Array.from({ length: 101 }, (_, at) => `${at}/*`))));
   assert.throws(() => store(5)(many), { message: /^the policy needs feature level 6/ });
   assert.throws(() => storedPolicy(" ".repeat(maxPolicyBytes + 1), 6), { message: /at most \d+ bytes/ });
+});
+
+test("Policies: a user's policy with everyone as its Principal is stored and compared as one without", () => {
+  const plain = JSON.stringify(documentOf(read));
+  for (const Principal of ["*", { AWS: "*" }, { AWS: ["*"] }]) {
+    const document = JSON.stringify(documentOf({ ...read, Principal }));
+    assert.deepEqual(storedPolicy(document, 6), storedPolicy(plain, 6));
+    assert.ok(isSameDocument(plain, document));
+  }
 });

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { publicIdOf } from "../../../catalog/tables/access-keys.ts";
 import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
-import { readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
+import { isBlankPolicy, readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
 import { notOwnKey } from "../../../service/access/access-keys.ts";
 import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
 import { isoTime } from "../../iso-time.ts";
@@ -74,7 +74,7 @@ async function addAccount(request: AdminRequest): Promise<object> {
     label: name,
     description,
     endsAt: endsAt === never ? undefined : endsAt,
-    policy: policy === undefined || policy === null ? undefined : readEmbeddedPolicy(policy),
+    policy: isBlankPolicy(policy) ? undefined : readEmbeddedPolicy(policy),
   });
   return { credentials: { accessKey: publicIdOf(key), secretKey: secret, expiration: isoTime(key.endsAt ?? never) } };
 }

@@ -5,11 +5,11 @@
 
 import { hash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
-import type { FileRecord, SealKind, ServerSealKind } from "../../../catalog/model/types.ts";
+import type { FileRecord, SealKind } from "../../../catalog/model/types.ts";
 import { requireKey } from "../../../encryption/digests.ts";
 import { FileKey, keyBytes } from "../../../encryption/file-key.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
-import { algorithmByKind } from "../../../s3-format/bucket/encryption.ts";
+import { algorithmByKind, keyArnPrefix, parseServerKind } from "../../../s3-format/bucket/encryption.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
@@ -37,8 +37,6 @@ export function isCustomerKeyHeader(name: string): boolean {
   return name === `${customerPrefix}key` || name === `${sourcePrefix}key`;
 }
 
-const arnPrefix = "arn:aws:kms:";
-
 type Options = Pick<S3Options, "service">;
 /** A form passes its fields as `headers`. */
 type Request = Pick<Exchange["request"], "headers" | "secure">;
@@ -61,25 +59,15 @@ export function requestedEncryption(options: Options, request: Request): FileEnc
   }
   if (hasCustomerHeaders(headers, customerPrefix))
     throw new S3Error("InvalidArgument", `send either ${algorithmHeader} or a customer's key (SSE-C), not both`);
-  return { kind: parseServerKind(options, algorithm, keyId), key: options.service.clusterKeys.current() };
+  const kind = parseServerKind(algorithm, keyId, () => requireKeyName(options));
+  return { kind, key: options.service.clusterKeys.current() };
 }
 
-/** @throws {S3Error} `InvalidArgument`, `KMS.NotFoundException`; as `ClusterKeys.current` does */
-export function parseServerKind(
-  { service: { clusterKeys } }: Options,
-  algorithm: string | undefined,
-  keyId: string | undefined,
-): ServerSealKind {
-  if (algorithm !== algorithmByKind.kms) {
-    if (keyId !== undefined) throw new S3Error("InvalidArgument", "a KMS key id needs the encryption method aws:kms");
-    if (algorithm === algorithmByKind.s3) return "s3";
-    throw new S3Error("InvalidArgument", "The encryption method specified is not supported: use AES256 or aws:kms");
-  }
+/** @throws as `ClusterKeys.current` does */
+export function requireKeyName({ service: { clusterKeys } }: Options): string | undefined {
   // A cluster without a key has a better refusal than that of an unknown name.
   clusterKeys.current();
-  const { name } = clusterKeys;
-  if (keyId === undefined || keyId === name || keyId === arnPrefix + name) return "kms";
-  throw new S3Error("KMS.NotFoundException", `the server has only the key ${name}: name that one, or none`);
+  return clusterKeys.name;
 }
 
 /**
@@ -141,5 +129,5 @@ export function reportEncryption(
   }
   response.setHeader(algorithmHeader, algorithmByKind[kind]);
   const { name } = service.clusterKeys;
-  if (kind === "kms" && name !== undefined) response.setHeader(keyIdHeader, arnPrefix + name);
+  if (kind === "kms" && name !== undefined) response.setHeader(keyIdHeader, keyArnPrefix + name);
 }

@@ -20,7 +20,7 @@ export interface StsCall {
 }
 
 export interface StsAction {
-  /** Any other, besides `Action` and `Version`, is refused. */
+  /** Any other, besides `Action` and `Version`, is refused. `N` stands for the position in a list. */
   readonly parameters: readonly string[];
   /** Resolves to the content of the response's `Result` element. */
   readonly run: (call: StsCall) => Promise<XmlFields>;
@@ -70,11 +70,10 @@ function checkedPolicy({ options, parameters }: StsCall, grant: Grant): string |
   if (Buffer.byteLength(policy ?? "") > maxPolicyBytes) throw refuse(`it may have at most ${maxPolicyBytes} bytes`);
   const compact = policy === undefined ? undefined : JSON.stringify(parseStrictJson(policy, refuse));
   try {
-    options.service.policies.checkTemporaryKey(grant, compact);
+    return options.service.policies.checkTemporaryKey(grant, compact);
   } catch (error) {
     throw hasCode(error, "invalid-body") ? refuse(error.message) : error;
   }
-  return compact;
 }
 
 function sessionNameOf(parameters: StsCall["parameters"]): string | undefined {

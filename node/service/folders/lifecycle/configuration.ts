@@ -24,7 +24,7 @@ export interface LifecycleConfiguration {
 }
 
 export interface LifecycleRule {
-  /** The rule as the client sent it, with a generated `ID` if it had none. Returned unchanged to S3 clients. */
+  /** The rule as the client sent it, with an `ID` and, if enabled, exactly one filter. S3 clients read it back. */
   readonly told: S3Rule;
   /** The folder rules that this rule translates to. Undefined if the rule is disabled. */
   readonly asks: TransitionRules | undefined;

@@ -210,6 +210,23 @@ test("STS: a bucket policy can name a user by the ARN that GetCallerIdentity giv
   assert.equal(await attempt(alice, "GET /named/a"), "ok");
 });
 
+test("STS: session tags are accepted, because no policy can depend on them", async () => {
+  const tags = { "Tags.member.1.Key": "team", "Tags.member.1.Value": "a", "TransitiveTagKeys.member.1": "team" };
+  assert.equal(await attempt(await assume(client, tags)), "ok");
+  for (const key of ["aws:PrincipalTag/team", "aws:RequestTag/team", "aws:TagKeys", "sts:TransitiveTagKeys"])
+    for (const use of [{ Condition: { StringEquals: { [key]: "a" } } }, { Resource: `arn:aws:s3:::\${${key}}` }]) {
+      const document = JSON.stringify({ Statement: { Effect: "Deny", Action: "s3:*", Resource: "*", ...use } });
+      await assert.rejects(service.policies.set(cluster.grant, { name: "tagged", document }), /unknown/);
+    }
+});
+
+test("STS: a policy's Principal stays out of the token, which a node of release 0.6.0 may have to read", async () => {
+  const plain = policyOf("s3:GetObject", "photos/a/*");
+  const key = await assume(client, { Policy: plain.replace('"Effect"', '"Principal":{"AWS":["*"]},"Effect"') });
+  assert.deepEqual([await attempt(key), await attempt(key, "GET /photos/b/dog")], ["ok", "403 AccessDenied"]);
+  assert.equal(key.token.length, (await assume(client, { Policy: plain })).token.length);
+});
+
 test("STS: what a call cannot honour is refused, and its signature must cover its body", async () => {
   const tagged = { Condition: { StringEquals: { "s3:ExistingObjectTag/a": "b" } } };
   for (const fields of [

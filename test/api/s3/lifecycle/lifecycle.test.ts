@@ -198,11 +198,6 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
     assert.equal(refused(each), code, each);
   const broken = ["<Expiration/>", "<Expiration><Days>one</Days></Expiration>", days(1) + days(2)];
   for (const actions of broken) assert.equal(refused(rule("", actions)), "MalformedXML", actions);
-  assert.equal(
-    refused(`<Rule><Status>Enabled</Status>${days(1)}</Rule>`),
-    "MalformedXML",
-    "a missing prefix does not mean all objects",
-  );
 });
 
 test("S3: a lifecycle round-trips through another node, sets x-amz-expiration, and is deleted with its bucket", async () => {

@@ -2,12 +2,16 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
-import { algorithmByKind, encryptionDocument } from "../../../../s3-format/bucket/encryption.ts";
+import {
+  algorithmByKind,
+  encryptionDocument,
+  parseDefaultEncryption,
+} from "../../../../s3-format/bucket/encryption.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { parseServerKind } from "../../object/encryption.ts";
+import { requireKeyName } from "../../object/encryption.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
@@ -35,11 +39,9 @@ export async function getBucketEncryption(options: S3Options, exchange: S3Exchan
 
 /** PutBucketEncryption. It applies to new objects only. */
 export async function putBucketEncryption(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Rule } = await readDocument(options, exchange, encryptionDocument, requireChangeRules);
-  const { SSEAlgorithm, KMSMasterKeyID } = Rule?.ApplyServerSideEncryptionByDefault ?? {};
-  if (SSEAlgorithm === undefined)
-    throw new S3Error("MalformedXML", "the Rule must have ApplyServerSideEncryptionByDefault with an SSEAlgorithm");
-  await changeRule(options, exchange, parseServerKind(options, SSEAlgorithm, KMSMasterKeyID || undefined));
+  const document = await readDocument(options, exchange, encryptionDocument, requireChangeRules);
+  const kind = parseDefaultEncryption(document, () => requireKeyName(options));
+  await changeRule(options, exchange, kind);
   sendEmpty(exchange, 200);
 }
 

@@ -31,7 +31,6 @@ export async function getBucketLock(options: S3Options, exchange: S3Exchange): P
  */
 export async function putBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
   const document = await readDocument(options, exchange, lockDocument, requireChangeRules);
-  if (document.ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
   const retention = parseDefaultRetention(document);
   if (!(await changeVersioning(options, exchange, { hasLocks: true, retention: retention ?? null })))
     throw new S3Error(
