@@ -1,5 +1,7 @@
 /** Reads JSON from a disk or the network, which may have syntax errors and repeated fields. */
 
+import { partitionPoint } from "./partition-point.ts";
+
 /** Returns undefined if the text is not JSON. */
 export function parseJson(text: string): unknown {
   try {
@@ -31,5 +33,40 @@ export function* writtenFields(text: string): Generator<WrittenField> {
       yield { name, offset: found.index, earlierOffset: objects.at(-1)?.get(name) };
       objects.at(-1)?.set(name, found.index);
     }
+  }
+}
+
+/** The end of a message about invalid JSON, such as ` at line 2, column 7`. Empty if the place is not found. */
+export function atSyntaxError(text: string): string {
+  const offset = errorOffsetIn(text);
+  if (offset === undefined) return "";
+  const lines = text.slice(0, offset).split("\n");
+  return ` at line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
+}
+
+/** Whether this message of `JSON.parse` is about an unexpected token. It then quotes the text, which may hold a secret. */
+export function isBadTokenMessage(message: string): boolean {
+  return message.endsWith("is not valid JSON");
+}
+
+/** Beyond it, the search for an error would cost too many parses. Every policy is shorter. */
+const maxSearchedLength = 32 * 1024;
+
+/** V8 gives no position for an unexpected token. That token ends the shortest start of the text that has this error. */
+function errorOffsetIn(text: string): number | undefined {
+  const hasBadToken = (length: number) => isBadTokenMessage(syntaxErrorOf(text.slice(0, length)));
+  if (!hasBadToken(text.length)) return Number(/at position (\d+)/.exec(syntaxErrorOf(text))?.[1] ?? text.length);
+  if (!hasBadToken(maxSearchedLength)) return undefined;
+  const lengths = Array.from({ length: Math.min(text.length, maxSearchedLength) }, (_, at) => at + 1);
+  return partitionPoint(lengths, (length) => !hasBadToken(length));
+}
+
+/** Empty for valid JSON. Never show it, because it quotes the text, which may hold a secret. */
+function syntaxErrorOf(text: string): string {
+  try {
+    JSON.parse(text);
+    return "";
+  } catch (error) {
+    return (error as SyntaxError).message;
   }
 }

@@ -6,6 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 import { DepositoError } from "../base/errors.ts";
+import { atSyntaxError, isBadTokenMessage } from "../base/json.ts";
 import { lineAt, type RepeatListener, repeatedFields, repeatedVariables } from "./repeated-settings.ts";
 
 /**
@@ -14,14 +15,16 @@ import { lineAt, type RepeatListener, repeatedFields, repeatedVariables } from "
  */
 export function readJsonFile(path: string, onRepeat?: RepeatListener): unknown {
   const text = readTextFile(path);
+  const json = toStrictJson(text);
   try {
-    const json = toStrictJson(text);
     const value: unknown = JSON.parse(json);
     if (onRepeat !== undefined) for (const repeat of repeatedFields(path, json)) onRepeat(repeat);
     return value;
   } catch (error) {
-    const reason = text.trim() === "" ? "it is empty" : (error as Error).message;
-    throw new DepositoError("config-invalid", `${path} is not JSON: ${reason}`, { cause: error });
+    const { message } = error as Error;
+    const fault = isBadTokenMessage(message) ? `unexpected text${atSyntaxError(json)}` : message;
+    const reason = text.trim() === "" ? "it is empty" : fault;
+    throw new DepositoError("config-invalid", `${path} is not JSON: ${reason}`);
   }
 }
 

@@ -35,6 +35,7 @@ test("Settings: an unparsable or wrongly encoded file is refused with the cause 
     assert.throws(() => readJsonFile(saved(t, bytes)), { code: "config-invalid", message });
   refused(Buffer.from('{\n"cluster": "São João" }', "latin1"), /, line 2: .*Windows-1252; save the file as UTF-8$/);
   refused(" \n", /it is empty$/);
+  refused('{\n"secret": hunter22 }', /is not JSON: unexpected text at line 2, column 11$/);
   refused('{\n  // a comment\n  "a" 1 }', /line 3 column 7/);
 });
 
