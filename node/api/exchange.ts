@@ -85,6 +85,10 @@ export interface ResponseLocals {
   slots?: (readonly [pool: FairSharePool, owner: string])[];
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
+  /** Set once the CORS headers of an S3 response are final. */
+  isCorsDecided?: true;
+  /** Relaxes the default `Cross-Origin-Resource-Policy`. */
+  isForOtherOrigins?: true;
   /** For the audit log. Set as soon as the sender is known, even if the request is refused later. */
   requester?: Requester;
   /** For the audit log: the targeted files, if the path does not end with a file name. */

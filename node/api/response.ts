@@ -96,7 +96,7 @@ export function send(target: ResponseTarget, payload: Payload): void {
 }
 
 function endWith({ response }: ResponseTarget, { status, headers, body }: Payload): void {
-  startResponse(response, status, { ...defaultHeaders(status), ...headers, ...lengthOf(body) });
+  startResponse(response, status, { ...defaultHeaders(response, status), ...headers, ...lengthOf(body) });
   response.end(body);
   // A compressed body finishes asynchronously.
   if (!response.writableEnded || response.writableLength > 0)
@@ -117,7 +117,12 @@ export function disconnectIdle({ socket }: ServerResponse, idleMs: number): () =
 
 function endAfterDrain(target: ResponseTarget, { status, headers, body }: Payload): void {
   const { response } = target;
-  startResponse(response, status, { ...defaultHeaders(status), ...headers, ...lengthOf(body), Connection: "close" });
+  startResponse(response, status, {
+    ...defaultHeaders(response, status),
+    ...headers,
+    ...lengthOf(body),
+    Connection: "close",
+  });
   if (body === undefined) response.flushHeaders();
   else response.write(body);
   drain(target, () => response.end());
@@ -157,8 +162,11 @@ function hasPendingBody(request: IncomingMessage): boolean {
  * A 304 gets no security headers, because a cache would overwrite those of its stored response with them (RFC 9111
  * §3.2).
  */
-function defaultHeaders(status: number): OutgoingHttpHeaders {
-  return status === 304 ? {} : securityHeaders;
+function defaultHeaders({ locals }: ApiResponse, status: number): OutgoingHttpHeaders {
+  if (status === 304) return {};
+  return locals.isForOtherOrigins
+    ? { ...securityHeaders, "Cross-Origin-Resource-Policy": "cross-origin" }
+    : securityHeaders;
 }
 
 /** Headers for responses meant for programs: a browser must neither execute nor frame their content. */

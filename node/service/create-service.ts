@@ -175,7 +175,7 @@ export function createService(node: ServiceOptions): RunningService {
     groups: groupOperations({ ...options, ticks }),
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),
-    buckets: bucketOperations(folders),
+    buckets: bucketOperations(folders, barrier),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
     multipart: multipartOperations(folders),

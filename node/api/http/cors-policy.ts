@@ -3,6 +3,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import type { ApiResponse } from "../exchange.ts";
+import { hasOtherOrigin, isFromBrowser } from "../headers/request-origin.ts";
 import { forwardHostAdvice, type ProxiedRequest, seemsToHaveLostHost } from "../proxy-signs.ts";
 import { varyBy } from "../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "./cluster-origins.ts";
@@ -43,12 +44,18 @@ export class CorsPolicy {
     response.setHeader("Access-Control-Max-Age", "7200");
   }
 
-  /** Returns an error if the request is a write from an origin that is not allowed. */
+  /** Returns an error if the request is a write from an origin that is not allowed, or may use stored credentials. */
   checkOrigin(request: RequestHead): DepositoError | undefined {
     const { method = "", headers } = request;
     const { origin } = headers;
     if (safeMethods.has(method) || !isCrossOrigin(headers)) return undefined;
-    if (origin !== undefined && this.#isAllowed(origin, headers)) return undefined;
+    if (origin !== undefined && this.#isAllowed(origin, headers)) {
+      if (!isFromBrowser(headers) || !mayBeForged(request)) return undefined;
+      return new DepositoError(
+        "forbidden",
+        "the browser may have added stored credentials to this POST from another origin: send X-Requested-With with it",
+      );
+    }
     if (this.#allowsAnyOrigin && !mayBeForged(request)) return undefined;
     return new DepositoError("forbidden", refusalOf(request));
   }
@@ -79,21 +86,8 @@ const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
  * preflight.
  */
 function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
-  const { origin, host, "sec-fetch-site": site, "x-forwarded-host": forwarded } = headers;
-  if (typeof site === "string") return site !== "same-origin" && site !== "none";
-  if (origin === undefined) return false;
   // Browsers send `Sec-Fetch-Site` only over HTTPS, and a proxy may use a different host name than the page.
-  if (requiresPreflight(headers)) return false;
-  const hosts = [host ?? "", ...String(forwarded ?? "").split(",")].map(withoutPort);
-  return !hosts.includes(withoutPort(origin.replace(/^https?:\/\//, "")));
-}
-
-/** Browsers omit the default port; proxies may not. */
-function withoutPort(host: string): string {
-  return host
-    .trim()
-    .toLowerCase()
-    .replace(/:(80|443)$/, "");
+  return hasOtherOrigin(headers) && ("sec-fetch-site" in headers || !requiresPreflight(headers));
 }
 
 /**

@@ -5,11 +5,10 @@
  *   request ─► signature check ─► per-client admission ─► operation ─► Service
  */
 
-import type { IncomingMessage, Server } from "node:http";
+import type { Server } from "node:http";
 import express from "express";
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { matchesWildcard } from "../../base/wildcard.ts";
 import { S3Error } from "../../s3-format/errors.ts";
 import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
@@ -33,10 +32,11 @@ import { signInFailureOf } from "./auth/signature-mismatch.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifyAnySigner } from "./auth/verify-signer.ts";
+import { enforceCors, setDefaultCors } from "./cors/apply.ts";
+import { isPreflight, servePreflight, setCorsOfEarlyError } from "./cors/unauthenticated.ts";
 import { requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
 import { handleHealthProbe, isHealthProbe } from "./minio-compat.ts";
-import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { unsignedListener } from "./operations/bucket/listen.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
@@ -94,7 +94,7 @@ class S3Protocol implements Protocol {
   }
 
   setCorsHeaders(request: Exchange["request"], response: ApiResponse): void {
-    setCorsHeaders(request, response, this.#options.settings.corsOrigins);
+    setDefaultCors(this.#options, { request, response });
   }
 
   checkHeaders(): undefined {
@@ -112,6 +112,10 @@ class S3Protocol implements Protocol {
   serve(exchange: Exchange): void {
     this.#serve(exchange)
       .catch((error: unknown) => this.#countAuthFailure(error, exchange))
+      .catch(async (error: unknown) => {
+        await setCorsOfEarlyError(this.#options, exchange);
+        throw error;
+      })
       .catch((error: unknown) => this.refuse(error, exchange));
   }
 
@@ -136,7 +140,8 @@ class S3Protocol implements Protocol {
 
   async #serve(exchange: Exchange): Promise<void> {
     const { request, response, target } = exchange;
-    if (isPreflight(request)) return await this.#handlePreflight(exchange);
+    if (isPreflight(request))
+      return await servePreflight(this.#options, exchange, (name) => this.#publicHandler.findPublic(name, exchange));
     if (request.method === "OPTIONS")
       throw new S3Error("BadRequest", "a preflight request needs the headers Origin and Access-Control-Request-Method");
     if (isHealthProbe(exchange)) {
@@ -157,6 +162,7 @@ class S3Protocol implements Protocol {
     const { bucket, key } = address;
     if (bucket === "" && isStsCall(exchange)) {
       response.locals.route = stsRoute;
+      enforceCors(this.#options, exchange);
       return await serveSts(this.#options, exchange, async (stsBodySha256) => {
         const query = parseQuery(target.query);
         const { grant } = await this.#authenticate({ request, target, query, ...address, stsBodySha256 });
@@ -189,6 +195,7 @@ class S3Protocol implements Protocol {
     const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
     await this.#access.throttleAfterBarrier();
     this.#admit(grant, response);
+    enforceCors(this.#options, exchange, { grant, bucket });
     Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
     const resolved = resolveKey(this.#options, { grant, bucket, key });
@@ -208,7 +215,6 @@ class S3Protocol implements Protocol {
       largeRequests: this.#admission.largeRequests,
       streams: this.#streams,
     };
-    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
     await operation.run(this.#options, s3Exchange);
   }
 
@@ -227,14 +233,9 @@ class S3Protocol implements Protocol {
     }
     await this.#access.throttleAfterBarrier();
     this.#admit(signed.grant, response);
+    enforceCors(this.#options, exchange);
     await this.#adminApi.serve({ ...exchange, ...signed, query });
     return true;
-  }
-
-  async #handlePreflight(exchange: Exchange): Promise<void> {
-    const address = parseUnsignedAddress(exchange, this.#options.settings.domains);
-    const ruleHeaders = await this.#publicHandler.preflight(exchange, address);
-    sendEmpty(exchange, 200, ruleHeaders ?? preflightHeaders(exchange.request));
   }
 
   #admit(grant: Grant, response: ApiResponse): void {
@@ -278,35 +279,6 @@ class S3Protocol implements Protocol {
     });
     return { grant, payload, ...result };
   }
-}
-
-// The default CORS headers of the S3 API, which apply unless a bucket has its own CORS rules.
-
-/**
- * Allows the origins in `allowed`, by default all. That is safe because access requires a signature, which browsers never add automatically, so a
- * foreign page cannot act on a user's behalf.
- */
-function setCorsHeaders({ headers }: IncomingMessage, response: ApiResponse, allowed: readonly string[] = ["*"]): void {
-  // Without Vary, a response cached for an <img> would lack the CORS headers when a script requests the URL later.
-  const { origin } = headers;
-  const allowsAll = allowed.includes("*");
-  if (origin === undefined || !allowsAll) varyBy(response, "Origin");
-  if (origin === undefined || !allowed.some((pattern) => matchesWildcard(pattern, origin))) return;
-  response.setHeader("Access-Control-Allow-Origin", allowsAll ? "*" : origin);
-  response.setHeader("Access-Control-Expose-Headers", "*, ETag, x-amz-request-id, x-amz-version-id");
-}
-
-/** Whether the request is a CORS preflight. Preflights are never signed. */
-function isPreflight({ method, headers }: IncomingMessage): boolean {
-  return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;
-}
-
-function preflightHeaders({ headers }: IncomingMessage): Readonly<Record<string, string>> {
-  return {
-    "Access-Control-Allow-Methods": "GET, HEAD, PUT, POST, DELETE",
-    "Access-Control-Allow-Headers": String(headers["access-control-request-headers"] ?? "*"),
-    "Access-Control-Max-Age": "3600",
-  };
 }
 
 // Sends a browser that opens the root of the S3 port to the console, as MinIO does.

@@ -4,6 +4,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { type ClientId, parseClientId } from "../../base/ids.ts";
 import { lockNeedsVersioning } from "../../catalog/apply/decide-folders.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
@@ -11,6 +12,9 @@ import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { encryptionFor } from "../deposit/choose-encryption.ts";
 import { isConfined } from "../policy/bucket-policy.ts";
@@ -19,6 +23,7 @@ import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
 import { refusalOf, requireConfigure, requireDeposit, requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { deleteBucket } from "./delete-bucket.ts";
 import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
@@ -36,7 +41,7 @@ import { setRules } from "./rules.ts";
 /** Bucket names include the trailing `/`. Reads use the local catalog. */
 export type BucketOperations = ReturnType<typeof bucketOperations>;
 
-export function bucketOperations(options: FolderOptions) {
+export function bucketOperations(options: FolderOptions, barrier: SharedBarrier) {
   const { catalog } = options.replication;
   return {
     /** Returns the bucket's folder row. The caller decides how much of it the key may see. */
@@ -44,6 +49,16 @@ export function bucketOperations(options: FolderOptions) {
     /** Returns the bucket's settings, empty if it has none. The caller decides how much of them the key may see. */
     settings: ({ clientId }: Grant, bucket: string): BucketSettings =>
       readFolder(catalog, clientId, bucket)?.settings ?? {},
+    /** Passes the read barrier, for a caller without a grant. @throws as `SharedBarrier.pass` does */
+    catchUp: () => barrier.pass(),
+    /** Yields, in pages, the settings of every client's bucket of this name, or only of the client that has the key. */
+    async *settingsByName(bucket: string, keyId: string | undefined): AsyncGenerator<readonly BucketSettings[]> {
+      const settingsOf = (clientId: ClientId) => readFolder(catalog, clientId, bucket)?.settings ?? [];
+      const owner = keyId && (readKeyByPublicId(catalog, keyId)?.clientId ?? parseClientId(keyId));
+      if (owner) return yield [owner].flatMap(settingsOf);
+      for await (const rows of rangePages({ catalog }, clientRange(undefined)))
+        yield rows.flatMap(({ key }) => settingsOf(parseClientKey(key)));
+    },
     /** The period in force: the bucket's, or else the store's. 0 means never. */
     idleUploadsMs: ({ clientId }: Grant, bucket: string) => idleUploadsMsOf(catalog, clientId, bucket),
     /** The names of the webhooks to which the client's buckets may subscribe. */

@@ -22,6 +22,7 @@ import { parseCredential, signaturesMatch, signPolicy, unsignedPayload } from ".
 import { verifyAnySigner } from "../auth/verify-signer.ts";
 import { requireType } from "../body/declared-checksum.ts";
 import { ObjectBody } from "../body/object-body.ts";
+import { enforceCors } from "../cors/apply.ts";
 import { requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata, toHeaders } from "../object/attributes.ts";
 import { encryptionHeaders, reportEncryption, requestedEncryption } from "../object/encryption.ts";
@@ -68,6 +69,7 @@ export async function postObject(
   if (encoded !== undefined) admit.signed(grant);
   const bucket = grant.anonymous?.folder.slice(0, -1) ?? addressed;
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
+  enforceCors(options, exchange, { grant, bucket, isForm: true });
   const expandFilename = (value: string) => value.replaceAll("${filename}", () => form.fileName);
   const fields = new Map([...form.fields].map(([name, value]) => [name, expandFilename(value)]));
   fields.set("bucket", bucket);

@@ -28,9 +28,9 @@ import { parseQuery } from "../../request-target.ts";
 import { sendFile } from "../../transfer/send-file.ts";
 import { admitAction } from "../auth/admit-action.ts";
 import { unsignedPayload } from "../auth/signature-v4.ts";
+import { enforceCors } from "../cors/apply.ts";
 import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
 import { getLocation, headBucket } from "../operations/bucket/buckets.ts";
-import { applyCorsRules, preflightFromRules } from "../operations/bucket/cors.ts";
 import type { ObjectBytes } from "../operations/object/get-object.ts";
 import {
   flattenHeaders,
@@ -45,7 +45,6 @@ import { type Address, parseAddress } from "../request/address.ts";
 import { presignedHeaders } from "../request/presigned-headers.ts";
 import { resolveKey } from "../request/resolve-key.ts";
 import { isSubresource } from "../request/subresource.ts";
-import { isUnsigned } from "../request/unsigned.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { routeRequest } from "../router.ts";
 import { entriesPerPage, renderFolderPage } from "./folder-page.ts";
@@ -88,7 +87,7 @@ export class PublicHandler {
     if (access === undefined) throw notPublic();
     requireOwner(request, grant);
     const s3Exchange = this.#toS3Exchange(exchange, { grant, access, query, key });
-    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    enforceCors(this.#options, exchange, s3Exchange);
     const isList = wantsList(query, mayList(grant, query.get("prefix") ?? ""));
     const isPage =
       (access.indexPage !== undefined || showsListing(request, grant, "")) && subresource === "" && !isList;
@@ -115,7 +114,7 @@ export class PublicHandler {
     Object.assign(request.headers, presignedHeaders(query));
     const payload = String(request.headers["x-amz-content-sha256"] ?? unsignedPayload);
     const s3Exchange = { ...this.#toS3Exchange(exchange, { grant, access, query, key }), payload };
-    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    enforceCors(this.#options, exchange, s3Exchange);
     if (key === "" && request.method === "GET") await this.#admitListing(s3Exchange, access);
     await operation.run(this.#options, s3Exchange);
   }
@@ -133,23 +132,12 @@ export class PublicHandler {
     return { grant, access };
   }
 
-  /**
-   * Returns the response headers for the CORS preflight of an unsigned request. Returns undefined if no CORS rules
-   * are known, or if the request will be signed and so may address another client's bucket of the same name.
-   */
-  async preflight(exchange: Exchange, address: Address): Promise<Readonly<Record<string, string>> | undefined> {
-    const { request, response } = exchange;
-    const { "access-control-request-method": method, "access-control-request-headers": fields = "" } = request.headers;
-    const isSigned = !isUnsigned(exchange) || /\bauthorization\b/i.test(fields);
-    const publicName = parsePublicName(address.bucket);
-    if (isSigned || publicName === undefined) return undefined;
+  /** Counts an unsigned request, and returns the grant of anonymous callers if the name is public. */
+  async findPublic(name: string, { request, response }: Exchange): Promise<Grant | undefined> {
+    const publicName = parsePublicName(name);
+    if (publicName === undefined) return undefined;
     await this.#rateLimit.count(request, response);
-    const grant = await this.#options.service.publications.anonymousGrant(publicName);
-    if (grant?.anonymous === undefined) return undefined;
-    const { anonymous: access } = grant;
-    if (!/^(?:GET|HEAD)$/.test(String(method)) && access.followsPolicy?.allowsWrites !== true) return undefined;
-    const query = parseS3Parameters(exchange.target.query);
-    return preflightFromRules(this.#options, this.#toS3Exchange(exchange, { grant, access, query, key: address.key }));
+    return await this.#options.service.publications.anonymousGrant(publicName);
   }
 
   #toS3Exchange(

@@ -53,6 +53,7 @@ export class S3Client {
     audit?: AuditLog,
     trustedProxies: readonly string[] = [],
     monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true } = {},
+    corsOrigins?: readonly string[],
   ) {
     const { id, service, replication, metrics } = cluster.node(at);
     const unused = () => {
@@ -88,7 +89,12 @@ export class S3Client {
       admission,
       audit,
       sessions,
-      settings: { domains: ["s3.test"], storageClasses: { ONEZONE_IA: 1 }, publicMetrics: monitoring.publicMetrics },
+      settings: {
+        domains: ["s3.test"],
+        storageClasses: { ONEZONE_IA: 1 },
+        publicMetrics: monitoring.publicMetrics,
+        corsOrigins,
+      },
       defaultReplicas: 2,
     });
   }
@@ -115,6 +121,11 @@ export class S3Client {
     monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true },
   ): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], monitoring));
+  }
+
+  /** Like `open`, with `s3.corsOrigins`. */
+  static async openForOrigins(cluster: InProcessCluster, origins: readonly string[]): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], {}, origins));
   }
 
   static async #listen(client: S3Client): Promise<S3Client> {
