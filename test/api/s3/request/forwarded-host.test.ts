@@ -45,7 +45,7 @@ test("Forwarded headers: the code reads them only through Express, which knows t
   const exceptions = [
     "admission/attempt-limit.ts", // only to detect that the cached address is stale
     "admission/untrusted-proxies.ts", // only to report a proxy that is not trusted
-    "http/cors-policy.ts", // a page cannot set the header without a preflight
+    "headers/request-origin.ts", // a page cannot set the header without a preflight
     "proxy-signs.ts", // only to word a refusal
     "s3/request/address.ts", // the signature covers the host
   ];
