@@ -16,7 +16,7 @@ import {
   whyNoControlPlane,
 } from "./support/control-plane.ts";
 import { Kubelet } from "./support/kubelet.ts";
-import type { KubernetesObject, StatefulSet } from "./support/objects.ts";
+import { type KubernetesObject, matches, type StatefulSet } from "./support/objects.ts";
 
 // After each way to deploy the chart, the store is as the values say.
 
@@ -59,6 +59,29 @@ test("Chart: as a dependency, its values hold after an install, an upgrade and a
     assert.deepEqual(await accessTo(kubelet), first.access);
     await deploy(base);
     assert.deepEqual(await accessTo(kubelet), first.access, "what is taken out of the values stays");
+  }),
+);
+
+test("Chart: a rollback withdraws what the values granted, and ends the hook of a failed upgrade", { skip }, (t) =>
+  inNamespace(t, "withdrawn", async ({ namespace, kubelet }) => {
+    await namespace.apply({ ...base, withdrawRemoved: true });
+    await namespace.apply({ ...first.values, buckets: second.values.buckets });
+    await namespace.apply({ ...base, buckets: [{ name: "reports" }] }, "--wait", "--wait-for-jobs");
+    assert.deepEqual(await accessTo(kubelet), ["everyone reads", ...first.access]);
+    for (const grant of ["public:reports", "user:app"])
+      assert.match(kubelet.logs(), new RegExp(`warning: earlier values granted ${grant},`));
+
+    const hooks = async () =>
+      (await namespace.list<KubernetesObject>("jobs")).filter((job) =>
+        matches({ "app.kubernetes.io/component": "confirm" }, job),
+      );
+    const failing = { ...base, policies: [{ name: "invalid", statements: [{}] }] };
+    await assert.rejects(namespace.apply(failing, "--timeout=2s"), /post-upgrade/);
+    assert.equal((await hooks()).length, 1);
+
+    await namespace.helm(["rollback", "store", "1"]);
+    assert.deepEqual(await accessTo(kubelet), []);
+    assert.deepEqual(await hooks(), []);
   }),
 );
 

@@ -29,7 +29,7 @@ encryption:
   # previous one. The chart never generates it, because the files are lost with it.
   existingSecret: ""
 
-# A job applies buckets, policies and users at each install, upgrade and rollback. What you take out stays as it is.
+# A job applies buckets, policies and users at each install, upgrade and rollback.
 #
 # buckets:
 #   - name: site
@@ -46,6 +46,9 @@ encryption:
 buckets: []
 policies: []
 users: []
+# Recommended. When a user or `public: true` leaves the values, disable that user or close that bucket. Nothing is deleted.
+# With false, what you take out stays as it is. A rollback follows the setting of the revision that it returns to.
+withdrawRemoved: false
 
 # Kubernetes refuses to change these for an existing StatefulSet.
 persistence:

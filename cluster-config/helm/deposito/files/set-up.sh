@@ -20,13 +20,23 @@ mc() {
 
 # shellcheck source-path=SCRIPTDIR
 source ./connect.sh
+# shellcheck source-path=SCRIPTDIR
+source ./grants.sh
+read_records
 
 for file in bucket-*.name; do
   entry=${file%.name}
   bucket=store/$(<"$file")
   mc mb --ignore-existing "$bucket"
   if [ -e "$entry.versioning" ]; then mc version "$(<"$entry.versioning")" "$bucket"; fi
-  if [ -e "$entry.anonymous" ]; then mc anonymous set "$(<"$entry.anonymous")" "$bucket"; fi
+  if [ ! -e "$entry.anonymous" ]; then continue; fi
+  if [ "$(<"$entry.anonymous")" = download ]; then
+    remember "public:$(<"$file")"
+    mc anonymous set download "$bucket"
+  else
+    mc anonymous set none "$bucket"
+    forget "public:$(<"$file")"
+  fi
 done
 
 for file in policy-*.name; do
@@ -35,7 +45,10 @@ done
 
 for file in user-*.name; do
   entry=${file%.name}
+  remember "user:$(<"$file")"
   mc admin user add -- store "$(<"$file")" <"$entry.password"
   # Unlike `attach`, this also detaches the policies that the values no longer name.
   mc admin policy set -- store "$(<"$entry.policies")" "user=$(<"$file")"
 done
+
+handle_removed_grants

@@ -110,23 +110,23 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* The annotations of a Job that is a hook. Takes its events. A Job that has failed stays, with its log. */}}
+{{/* The annotations of a Job that is a hook. Takes its events. Helm prints its log, which may have warnings. */}}
 {{- define "deposito.hook" -}}
 helm.sh/hook: {{ . }}
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-helm.sh/hook-output-log-policy: hook-failed
+helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
 {{- end }}
 
 {{/*
 A Job that runs a script. Takes name, annotations, retries and keepSeconds, and all that `deposito.scriptPod` takes.
 Kubernetes runs a Job once, so each rendering has a new name. A hash of the values would repeat when earlier values
-return, would miss a change in an existing Secret, and would let its readers guess passwords.
+return, would miss a change in an existing Secret, and would let its readers guess passwords. A fixedName replaces it.
 */}}
 {{- define "deposito.job" -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "deposito.name" .root | trunc 39 }}-{{ .name }}-{{ randAlphaNum 8 | lower }}
+  name: {{ .fixedName | default (printf "%s-%s-%s" (include "deposito.name" .root | trunc 39) .name (randAlphaNum 8 | lower)) }}
   namespace: {{ quote .root.Release.Namespace }}
   labels:
     {{- include "deposito.labels" .root | nindent 4 }}

@@ -3,7 +3,7 @@
 {{- $own := dict }}
 {{- $passwords := list }}
 {{- /* By this checksum a Job tells whether the files are still its own. It is no secret, so it covers no password. */}}
-{{- $inputs := list .Values.buckets .Values.policies }}
+{{- $inputs := list .Values.buckets .Values.policies .Values.withdrawRemoved }}
 {{- range .Values.users }}{{ $inputs = append $inputs (omit . "password") }}{{ end }}
 {{- $checksum := toJson $inputs | sha256sum }}
 apiVersion: v1
@@ -11,8 +11,12 @@ kind: ConfigMap
 metadata:
   {{- include "deposito.metadata" (list . "-set-up") | nindent 2 }}
 data:
-  {{- (.Files.Glob "files/{connect,set-up,test}.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "files/{connect,grants,set-up,test}.sh").AsConfig | nindent 2 }}
   checksum: {{ quote $checksum }}
+  record.json: '{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]}]}'
+  {{- if .Values.withdrawRemoved }}
+  withdraw-removed: "true"
+  {{- end }}
   {{- range $index, $bucket := .Values.buckets }}
   bucket-{{ $index }}.name: {{ toJson .name }}
   {{- with .versioning }}
@@ -46,21 +50,26 @@ metadata:
 data:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- if or .Values.buckets .Values.policies .Values.users }}
+{{- if or .Values.buckets .Values.policies .Values.users .Values.withdrawRemoved }}
 {{- /* It retries, because the pod that answers may be stopped by the same upgrade. */}}
 {{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "retries" 3 }}
 ---
 {{- /*
 An ordinary Job runs while Helm waits for an application that needs its bucket. It stays for a day, because Helm cannot
-wait for an object that is gone. Argo CD would take each new name for a change, unless the Job is its hook.
+wait for an object that is gone. Argo CD would take each new name for a change, unless the Job is its hook. Flux
+would take its deletion for drift.
 */}}
-{{- $argo := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/hook-delete-policy" "HookSucceeded" }}
-{{ include "deposito.job" (merge (dict "name" "set-up" "annotations" $argo "keepSeconds" 86400) $job) }}
+{{- $annotations := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/hook-delete-policy" "HookSucceeded" "helm.toolkit.fluxcd.io/driftDetection" "disabled" }}
+{{ include "deposito.job" (merge (dict "name" "set-up" "annotations" $annotations "keepSeconds" 86400) $job) }}
 ---
 {{- /*
 Helm does not wait for an ordinary Job. This hook repeats the set-up, so that Helm succeeds only once the values hold.
 It stays only briefly, so that `kubectl apply` of a saved manifest creates it again.
+
+A hook outlives an upgrade that timed out, and could undo the rollback. Helm deletes it only for a hook of the same name.
+`kubectl apply` cannot replace a Job, so the name is fixed only if Helm itself reaches the cluster.
 */}}
 {{- $hook := include "deposito.hook" "post-install,post-upgrade,post-rollback" | fromYaml }}
-{{ include "deposito.job" (merge (dict "name" "confirm" "annotations" $hook "keepSeconds" 60) $job) }}
+{{- $fixedName := and (lookup "batch/v1" "Job" .Release.Namespace "") (printf "%s-set-up" $name) }}
+{{ include "deposito.job" (merge (dict "name" "confirm" "fixedName" $fixedName "annotations" $hook "keepSeconds" 60) $job) }}
 {{- end }}
