@@ -22,11 +22,24 @@ const details = z.object({
   expiration: expiration.default(never),
 });
 
+const settingFlags = { "secret-key": text, policy: text, name: text, description: text, expiry: text };
+const edit = { usage: "ALIAS ACCESS_KEY", flags: settingFlags, run: editAccount };
+
 export const serviceAccountCommands: McCommands = {
   "admin user svcacct add": {
     usage: "ALIAS USER",
-    flags: { "access-key": text, "secret-key": text, policy: text, name: text, description: text, expiry: text },
+    flags: { "access-key": text, ...settingFlags },
     run: addAccount,
+  },
+  "admin user svcacct edit": edit,
+  "admin user svcacct set": edit,
+  "admin user svcacct enable": {
+    usage: "ALIAS ACCESS_KEY",
+    run: (call) => updateAccount(call, "Enabled", { newStatus: "on" }),
+  },
+  "admin user svcacct disable": {
+    usage: "ALIAS ACCESS_KEY",
+    run: (call) => updateAccount(call, "Disabled", { newStatus: "off" }),
   },
   "admin user svcacct info": { usage: "ALIAS ACCESS_KEY", run: showAccount },
   "admin user svcacct ls": {
@@ -49,11 +62,10 @@ export const serviceAccountCommands: McCommands = {
   },
 };
 
-async function addAccount(call: Call): Promise<void> {
+/** Reads `settingFlags`. */
+async function readSettings(call: Call) {
   const [policyFile, expiry] = [call.valueOf("policy"), call.valueOf("expiry")];
-  const sealed = {
-    targetUser: call.operands[1],
-    accessKey: call.valueOf("access-key"),
+  return {
     secretKey: call.valueOf("secret-key"),
     name: call.valueOf("name"),
     description: call.valueOf("description"),
@@ -64,6 +76,27 @@ async function addAccount(call: Call): Promise<void> {
       .replace(/T\d\d:\d\d$/, "$&:00")
       .replace(/T[\d:]{8}$/, "$&Z"),
   };
+}
+
+async function editAccount(call: Call): Promise<void> {
+  const { secretKey, name, description, policy, expiration } = await readSettings(call);
+  await updateAccount(call, "Edited", {
+    newSecretKey: secretKey,
+    newName: name,
+    newDescription: description,
+    newPolicy: policy,
+    newExpiration: expiration,
+  });
+}
+
+async function updateAccount(call: Call, done: string, sealed: object): Promise<void> {
+  const [, accessKey = ""] = call.operands;
+  await callAdmin(call, "update-service-account", { method: "POST", query: { accessKey }, sealed });
+  call.print(`${done} service account \`${accessKey}\` successfully.`, { accessKey });
+}
+
+async function addAccount(call: Call): Promise<void> {
+  const sealed = { targetUser: call.operands[1], accessKey: call.valueOf("access-key"), ...(await readSettings(call)) };
   const request = { method: "PUT", sealed, isResponseSealed: true } as const;
   const { credentials } = await readAdmin(call, "add-service-account", request, created);
   const { accessKey, secretKey, expiration } = credentials;

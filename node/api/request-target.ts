@@ -20,17 +20,17 @@ export function requestTarget(url: string): RequestTarget {
 
 /**
  * Parses the query parameters. `+` means a space, as sent by forms and `curl --data-urlencode`. Only the
- * parameter `listName` may be repeated; its values are joined by commas.
+ * parameters in `listNames` may be repeated; their values are joined by commas.
  * @throws {DepositoError} `invalid-query`: a repeated parameter, a malformed percent escape or invalid UTF-8.
  */
-export function parseQuery(query: string, listName?: string): ReadonlyMap<string, string> {
+export function parseQuery(query: string, ...listNames: readonly string[]): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>();
   for (const pair of query === "" ? [] : query.split("&")) {
     if (pair === "") continue;
     const equals = pair.indexOf("=");
     const key = decodeParameter(equals === -1 ? pair : pair.slice(0, equals));
     const earlier = parameters.get(key);
-    if (earlier !== undefined && key !== listName)
+    if (earlier !== undefined && !listNames.includes(key))
       throw new DepositoError("invalid-query", `'${key}' is given more than once`);
     const value = equals === -1 ? "" : decodeParameter(pair.slice(equals + 1));
     parameters.set(key, earlier === undefined ? value : `${earlier},${value}`);

@@ -45,6 +45,7 @@ export const problemKinds = {
   "policy-file":
     "the policies, groups and attachments in these files are left out, so people from a provider may lose a Deny",
   "user-policy": "these policies are narrowed or left out, so whoever has one may do less",
+  // Only earlier releases report this kind. Their reports and commands still name it.
   "own-accounts": "users with these policies can make service accounts, with at most their own rights",
   group: "these groups are left out",
   "lost-denial": "these policies are left out with their Deny, so people whose provider names one may do more",

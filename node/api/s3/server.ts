@@ -225,7 +225,7 @@ class S3Protocol implements Protocol {
     if (isUnsigned(exchange)) return false;
     response.locals.route = adminRoute;
     const address = parseAddress(target, request.headers, this.#options.settings.domains);
-    const query = parseQuery(target.query);
+    const query = this.#adminApi.queryOf(exchange);
     const signed = await this.#authenticate({ request, target, query, ...address });
     if (await this.#adminApi.meansObject(exchange, signed.grant)) {
       response.locals.route = route;

@@ -104,6 +104,7 @@ const requestedTypes: ReadonlySet<Command["type"]> = new Set([
   "edit-client",
   "remove-client",
   "add-key",
+  "edit-key",
   "remove-key",
   "edit-user",
   "set-policy",

@@ -21,7 +21,7 @@ import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
 import { migrationKey, recountKey } from "../tables/keys.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
-import { decideAddKey, decideNoteUses, decideRemoveKey } from "./access/decide-access-keys.ts";
+import { decideAddKey, decideEditKey, decideNoteUses, decideRemoveKey } from "./access/decide-access-keys.ts";
 import {
   decideEditClient,
   decideRegisterClient,
@@ -96,6 +96,8 @@ function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand
       return decideEditClient(draft, command);
     case "add-key":
       return decideAddKey(draft, actor, command);
+    case "edit-key":
+      return decideEditKey(draft, command);
     case "remove-key":
       return decideRemoveKey(draft, command);
     case "edit-user":

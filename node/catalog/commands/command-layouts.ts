@@ -68,7 +68,7 @@ import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
 import { remoteCommandLayouts, remoteEvidenceLayouts } from "./remote-commands.ts";
-import { personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
+import { editKeyLayout, personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
@@ -505,6 +505,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   },
   ...personCommandLayouts,
   ...webhookCommandLayouts,
+  "edit-key": editKeyLayout,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

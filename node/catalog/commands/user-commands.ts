@@ -1,14 +1,15 @@
-/** The types and layouts of the commands that change users, groups, policies and sessions. `add-key` creates a user. */
+/** The types and layouts of the commands that change users, service accounts, groups, policies and sessions. */
 
 import type { ClientId, Sha256 } from "../../base/ids.ts";
-import { flagOf, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
+import { flagOf, idOf, sha256Field, sha256Of, textOf, uuidField } from "../codec/fields.ts";
 import { bool, type Field, integer, repeated, verbatim } from "../codec/layouts.ts";
 import { featureLevels } from "../model/level.ts";
+import { maxLabelLength } from "../model/limits.ts";
 import { type Person, personField, tokenOriginFields } from "../model/people.ts";
 import type { Rights } from "../model/rights.ts";
 import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { WallMs } from "../model/types.ts";
-import type { AccessKey, KeyId } from "../tables/access-keys.ts";
+import { type AccessKey, type KeyId, userKeyFields } from "../tables/access-keys.ts";
 import { groupNameField } from "../tables/groups.ts";
 import { levelOfPolicyNames, policyDocumentField, policyNameField, rightsField } from "../tables/policies.ts";
 import { sealedSecretOf } from "../tables/row-codec.ts";
@@ -42,6 +43,20 @@ export interface EditUserCommand
   readonly secretHash?: Sha256 | undefined;
 }
 
+/** Changes a service account. An omitted field is kept. The secret is a chosen one, and `rights` come with a document. */
+export interface EditKeyCommand
+  extends ClientRequest,
+    Pick<EditUserCommand, "keyId" | "secretHash" | "sealedSecret" | "hasPublishedPassword" | "isDisabled">,
+    Partial<Pick<AccessKey, "label" | "description" | "policyDocument" | "rights">> {
+  readonly type: "edit-key";
+  /** Gives the account all the rights of its parent. */
+  readonly removesPolicy?: true | undefined;
+  /** `noExpiry` removes the expiry. */
+  readonly endsAt?: WallMs | undefined;
+}
+
+export const noExpiry = 0;
+
 /** Creates or changes a group. The fields that it shares with `UserChange` mean the same. */
 export interface SetGroupCommand
   extends ClientRequest,
@@ -57,6 +72,7 @@ export interface SetGroupCommand
 
 export type UserCommand =
   | EditUserCommand
+  | EditKeyCommand
   | SetGroupCommand
   | (ClientRequest & { readonly type: "remove-group"; readonly group: string })
   | (ClientRequest & {
@@ -90,6 +106,13 @@ const flag = { level, ...verbatim(flagOf) };
 const policyName: Field<string> = { ...policyNameField, levelOf: (name) => levelOfPolicyNames([name]) };
 const policyNames = { level: levelOfPolicyNames, ...repeated(policyNameField) };
 const request = { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, ...flag } };
+const sharedEdits = {
+  secretHash: { number: 3, level, ...secretHash },
+  sealedSecret: { number: 4, level, ...verbatim(sealedSecretOf) },
+  hasPublishedPassword: { number: 5, ...flag },
+  rights: { number: 6, level, ...rightsField },
+  isDisabled: { number: 7, level, ...bool },
+};
 
 export const userCommandLayouts = {
   "edit-user": {
@@ -97,11 +120,7 @@ export const userCommandLayouts = {
     fields: { clientId: id, keyId: id },
     extras: {
       ...request,
-      secretHash: { number: 3, level, ...secretHash },
-      sealedSecret: { number: 4, level, ...verbatim(sealedSecretOf) },
-      hasPublishedPassword: { number: 5, ...flag },
-      rights: { number: 6, level, ...rightsField },
-      isDisabled: { number: 7, level, ...bool },
+      ...sharedEdits,
       policies: { number: 8, ...policyNames },
       attach: { number: 9, ...policyNames },
       detach: { number: 10, ...policyNames },
@@ -153,4 +172,18 @@ export const personCommandLayouts = {
     extras: tokenOriginFields,
   },
   "remove-lapsed": { level: featureLevels.people, fields: { keyIds: repeated(id), at: integer } },
+} as const;
+
+export const editKeyLayout = {
+  level: featureLevels.keyEdits,
+  fields: { clientId: id, keyId: id },
+  extras: {
+    ...request,
+    ...sharedEdits,
+    label: { number: 8, level, ...verbatim((value) => textOf(value, maxLabelLength)) },
+    endsAt: { number: 9, level, ...integer },
+    description: { ...userKeyFields.description, number: 10 },
+    policyDocument: { number: 11, level, ...policyDocumentField },
+    removesPolicy: { number: 12, ...flag },
+  },
 } as const;

@@ -186,6 +186,10 @@ export const featureLevels = {
   datedSignIns: 7,
   /** A webhook records that its variables have switched it off, apart from any other pause. */
   webhookSwitch: 7,
+  /** A service account can be edited and disabled. */
+  keyEdits: 7,
+  /** A policy may name `admin:CreateServiceAccount`, which earlier releases cannot parse. */
+  createKeyAction: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -13,7 +13,7 @@ const noRights: Rights = [];
 const cache = new WeakMap<AccessKey, { readonly sources: readonly Rights[]; readonly rights: Rights }>();
 
 /**
- * Returns the key's effective rights. Undefined if the key may not sign in: it is a disabled user, or the service
+ * Returns the key's effective rights. Undefined if the key may not sign in: it is disabled, or the service
  * account of a user who is disabled, or of a user or key that is removed.
  */
 export function readRights(view: CatalogView, key: AccessKey): Rights | undefined {

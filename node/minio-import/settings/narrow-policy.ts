@@ -7,7 +7,7 @@ import { z } from "zod";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
 import { readEmbeddedPolicy } from "../../s3-format/admin/policy.ts";
-import { metricsAction } from "../../service/policy/actions.ts";
+import { adminActions, createKeyAction } from "../../service/policy/actions.ts";
 import { storedPolicy } from "../../service/policy/stored-policy.ts";
 import type { Problem, ReportProblem } from "../problems.ts";
 import { attempt } from "./system-files.ts";
@@ -16,7 +16,6 @@ const statementSchema = z.looseObject({ Effect: z.unknown(), Action: z.array(z.s
 const documentSchema = z.looseObject({ Statement: z.array(statementSchema).nullish() });
 // `s3:*` would leave out the action that reads the metrics.
 const standIn = { Sid: "NotImported", Resource: ["*"] };
-const denyAll = { ...standIn, Effect: "Deny", Action: ["*"] };
 const allowNothing = { ...standIn, Effect: "Allow", NotAction: ["*"] };
 
 /** Whether leaving the policy out gives nobody more. */
@@ -45,26 +44,23 @@ export async function importedPolicy(
     if (Action?.length === 0 && written["NotAction"] === undefined) continue;
     const statement = { ...written, Action };
     if ((await tryCompile({ ...document, Statement: [statement] })) !== undefined) Statement.push(statement);
-    else if (written.Effect !== "Allow") Statement.push(denyAll);
+    else if (written.Effect !== "Allow") Statement.push(denialFor(Action));
   }
   const mayDeny = document === undefined || !onlyAllows({ Statement });
-  const fallback = { Version: "2012-10-17", Statement: [mayDeny ? denyAll : allowNothing] };
+  const fallback = { Version: "2012-10-17", Statement: [mayDeny ? denialFor(["*", createKeyAction]) : allowNothing] };
   return (await tryCompile({ ...document, Statement })) ?? compile(fallback);
 }
 
-/** Whether the policy keeps its users from making service accounts, which no policy of deposito can. */
-export function deniesOwnAccounts(json: unknown): boolean {
-  return (documentSchema.safeParse(json).data?.Statement ?? []).some(
-    ({ Effect, Action = [] }) =>
-      Effect !== "Allow" &&
-      Action.some((each) => each.startsWith("admin:") && covers(each, "admin:CreateServiceAccount")),
-  );
+/** Stands in for a refused `Deny`. One that is only about making keys takes no files away. */
+function denialFor(actions: readonly string[] = []): object {
+  const Action = [...new Set(actions.map((each) => (each === createKeyAction ? each : "*")))];
+  return { ...standIn, Effect: "Deny", Action: Action.length === 0 ? ["*"] : Action };
 }
 
-/** Of the actions that are not about files, a policy of deposito decides only the one that reads the metrics. */
+/** Of the actions that are not about files, a policy of deposito decides only `adminActions`. */
 function keptActions(pattern: string): readonly string[] {
   if (!/^(?:admin|kms|sts):/.test(pattern)) return [pattern];
-  return covers(pattern, metricsAction) ? [metricsAction] : [];
+  return adminActions.filter((action) => covers(pattern, action));
 }
 
 function covers(pattern: string, action: string): boolean {

@@ -8,7 +8,7 @@ import { checkGroupName, maxGroups } from "../../service/access/groups.ts";
 import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
-import { deniesOwnAccounts, importedPolicy, onlyAllows } from "./narrow-policy.ts";
+import { importedPolicy, onlyAllows } from "./narrow-policy.ts";
 import { attempt, Refusal, readSystemFolder } from "./system-files.ts";
 
 export type NamedPolicy = Pick<Policy, "name" | "document">;
@@ -156,12 +156,6 @@ async function compileAll(
       // A file that could not be read has been reported.
       const document = await importedPolicy(json, { kind, subject }, json === undefined ? () => undefined : report);
       policies.push({ name, document });
-      if (deniesOwnAccounts(json))
-        report({
-          kind: "own-accounts",
-          subject,
-          reason: "it denies admin:CreateServiceAccount, which every user has here",
-        });
     });
   }
   return policies;

@@ -27,6 +27,7 @@ import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts
 import { externalKeyRange, keyBySecretRange } from "../../catalog/tables/keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import { createKeyAction } from "../policy/actions.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
@@ -290,6 +291,9 @@ export async function addKey(
     requireAccountsLevel(replication.catalog, "keys that users make");
     if (attachedPolicies(replication.catalog, grant.key) === undefined)
       throw forbidden("not create keys while its rights are suspended: ask the owner");
+    const denial = grant.access.denial(createKeyAction, "");
+    if (denial !== undefined)
+      throw forbidden(`not create keys, because ${denial.source} denies ${createKeyAction}: ask the owner for a key`);
   }
   const key = { ...settings, name: checkChosen({ id, secret: chosenSecret }) };
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);

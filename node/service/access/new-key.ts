@@ -1,12 +1,14 @@
 /** Checks the id, secret and folders that a user chose for an access key, and computes what the catalog stores of them. */
 
 import { DepositoError } from "../../base/errors.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
 import { compareNames } from "../../catalog/model/names.ts";
 import { type AccessKey, foldersOf } from "../../catalog/tables/access-keys.ts";
 import { hashSecret } from "../request/grant.ts";
 import { type ChosenSecrets, isValidSecret, secretRule } from "./chosen-secrets.ts";
 import type { Signers } from "./signers.ts";
+import { checkPassword, markIfPublished } from "./user-input.ts";
 
 /** What a user chose for a key. The rest is generated. */
 export interface ChosenCredentials {
@@ -52,4 +54,16 @@ export async function secretFields(
     signers.seal(key.keyId, secret),
   ]);
   return { secretHash, ...(isChosen && { isSecretChosen: true }), ...sealed };
+}
+
+/** Like `secretFields`, for a user's password or the new secret of a service account. */
+export async function passwordFields(
+  options: KeySecretOptions & { readonly logger: Logger },
+  ids: Pick<AccessKey, "keyId" | "clientId">,
+  name: string,
+  password: string,
+): Promise<Pick<AccessKey, "secretHash" | "sealedSecret" | "hasPublishedPassword">> {
+  checkPassword(password);
+  const { secretHash, sealedSecret } = await secretFields(options, ids, { secret: password, isChosen: true });
+  return { secretHash, sealedSecret, ...markIfPublished(options.logger, name, password) };
 }

@@ -17,7 +17,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { parsePolicy } from "../policy/parse-policy.ts";
 import { isSameDocument } from "../policy/same-document.ts";
-import { requireHarmless, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
+import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -118,7 +118,9 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       requireAccountsLevel(catalog, "temporary keys");
       if (document === undefined) return undefined;
       if (!grant.hasFullAccess) requireHarmless(document);
-      requireCheapWildcards(parsePolicy(JSON.parse(document), "user"));
+      const statements = parsePolicy(JSON.parse(document), "user");
+      requireCheapWildcards(statements);
+      requireKnownActions(statements, readLevel(catalog));
       return withoutPrincipals(document);
     },
   };

@@ -5,6 +5,8 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { canBeParent } from "../../catalog/apply/access/service-accounts.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { noExpiry } from "../../catalog/commands/user-commands.ts";
 import { maxLabelLength } from "../../catalog/model/limits.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import {
@@ -21,9 +23,17 @@ import type { ServiceOptions } from "../options.ts";
 import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
-import { addKey, type ListingOptions, readManagedKeys, requireManagesKeys, usesRightsOnly } from "./access-keys.ts";
-import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
-import { markIfPublished, requireUserLevel } from "./user-input.ts";
+import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
+import {
+  addKey,
+  auditKeyAs,
+  type ListingOptions,
+  readManagedKeys,
+  requireManagesKeys,
+  usesRightsOnly,
+} from "./access-keys.ts";
+import { type ChosenCredentials, type KeySecretOptions, passwordFields } from "./new-key.ts";
+import { markIfPublished, requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface NewServiceAccount extends ChosenCredentials {
   /** A user's name, or the id of a key with full access. */
@@ -33,9 +43,16 @@ export interface NewServiceAccount extends ChosenCredentials {
   readonly endsAt?: WallMs | undefined;
   /** An IAM document. */
   readonly policy?: string | undefined;
-  /** For an account that was disabled in another store. It keeps its id taken, and can only be removed. */
   readonly isDisabled?: true | undefined;
 }
+
+/** An omitted field is kept. An `endsAt` of `noExpiry` removes the expiry. */
+export interface ServiceAccountEdit extends Omit<NewServiceAccount, "parent" | "id" | "isDisabled"> {
+  readonly isDisabled?: boolean | undefined;
+  readonly removesPolicy?: true | undefined;
+}
+
+type Options = ServiceOptions & KeySecretOptions & ListingOptions;
 
 export const expiryInPast = "the expiry is in the past: give a later time";
 
@@ -46,7 +63,7 @@ export interface ServiceAccount {
 }
 
 /** A user manages its own, and a key with full access all. `Service.removeKey` removes a service account. */
-export function serviceAccountOperations(options: ServiceOptions & KeySecretOptions & ListingOptions) {
+export function serviceAccountOperations(options: Options) {
   const { catalog } = options.replication;
   return {
     async addServiceAccount(
@@ -58,8 +75,7 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
       const parentId = parentIdOf(catalog, grant, parent);
       requireUserLevel(catalog);
       checkAccountTexts({ label, description });
-      if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
-        throw new DepositoError("invalid-body", expiryInPast);
+      checkExpiry(endsAt, options.clock.wallMs());
       const {
         document: policyDocument,
         rights,
@@ -80,6 +96,12 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
       };
       return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentId });
     },
+    /**
+     * Needs full access, as in MinIO. A user could otherwise lift a limit or a pause that an administrator has set.
+     * @throws {DepositoError} `forbidden`, `key-not-found`, `invalid-body`
+     */
+    editServiceAccount: (grant: Grant, id: string, edit: ServiceAccountEdit, context: SettingContext = {}) =>
+      editAccount(options, grant, id, edit, context),
     /** Those of `parent`, or all; oldest first. */
     async serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]> {
       requireManagesKeys(grant);
@@ -89,6 +111,49 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
         .map((key) => ({ key, parent: parentNameOf(catalog, key) ?? "" }));
     },
   };
+}
+
+async function editAccount(
+  options: Options,
+  grant: Grant,
+  id: string,
+  { secret, policy, removesPolicy, label, description, endsAt, isDisabled }: ServiceAccountEdit,
+  context: SettingContext,
+): Promise<void> {
+  const { replication, clock } = options;
+  const { catalog } = replication;
+  requireFullAccess(grant, "edit service accounts");
+  requireAccountsLevel(catalog, "way to edit a service account", "keyEdits");
+  const key = readKeyByPublicId(catalog, id);
+  if (key?.clientId !== grant.clientId || key.parent === undefined)
+    throw new DepositoError("key-not-found", `there is no service account ${id}`);
+  // A later expiry would bring back a secret and links that everybody takes for ended.
+  if (key.endsAt !== undefined && key.endsAt <= clock.wallMs())
+    throw new DepositoError("invalid-body", `the service account ${id} has expired: remove it, and add it again`);
+  checkAccountTexts({ label, description });
+  if (endsAt !== noExpiry) checkExpiry(endsAt, clock.wallMs());
+  const stored = policy === undefined ? undefined : storedPolicy(policy, readLevel(catalog), key.policyDocument);
+  const command = {
+    type: "edit-key",
+    clientId: key.clientId,
+    keyId: key.keyId,
+    label,
+    description,
+    endsAt,
+    isDisabled,
+    removesPolicy,
+    policyDocument: stored?.document,
+    rights: stored?.rights,
+    ...(secret !== undefined && (await passwordFields(options, key, id, secret))),
+  } as const;
+  const outcome = await auditKeyAs(grant, id, () => proposeOnce(replication, command, context, grant));
+  if (outcome.type !== "refused") return;
+  throw outcome.code === "file-not-found" ? new DepositoError("key-not-found", outcome.detail) : refusalError(outcome);
+}
+
+function checkExpiry(endsAt: WallMs | undefined, nowMs: WallMs): void {
+  if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > nowMs))
+    throw new DepositoError("invalid-body", expiryInPast);
 }
 
 /** The client stands for the root key, so that a new root password does not end its service accounts. */

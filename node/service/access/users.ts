@@ -6,7 +6,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import type { EditUserCommand, UserChange } from "../../catalog/commands/user-commands.ts";
+import type { UserChange } from "../../catalog/commands/user-commands.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { Person } from "../../catalog/model/people.ts";
 import type { Rights } from "../../catalog/model/rights.ts";
@@ -32,18 +32,11 @@ import {
 } from "./access-keys.ts";
 import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
-import { type KeySecretOptions, secretFields } from "./new-key.ts";
+import { type KeySecretOptions, passwordFields } from "./new-key.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";
-import {
-  checkPassword,
-  checkRights,
-  checkUserName,
-  markIfPublished,
-  requireAccountsLevel,
-  requireUserLevel,
-} from "./user-input.ts";
+import { checkPassword, checkRights, checkUserName, requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface User {
   readonly name: string;
@@ -268,17 +261,6 @@ function checkChange(
     ifRights: ifRights && checkRights(ifRights),
     ifPolicies: checkNames(ifPolicies),
   };
-}
-
-async function passwordFields(
-  options: Options,
-  ids: Pick<AccessKey, "keyId" | "clientId">,
-  name: string,
-  password: string,
-): Promise<Pick<AccessKey, "secretHash"> & Pick<EditUserCommand, "sealedSecret" | "hasPublishedPassword">> {
-  checkPassword(password);
-  const { secretHash, sealedSecret } = await secretFields(options, ids, { secret: password, isChosen: true });
-  return { secretHash, sealedSecret, ...markIfPublished(options.logger, name, password) };
 }
 
 /**

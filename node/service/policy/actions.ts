@@ -46,10 +46,20 @@ const rows = [
   ["object", [], ["RestoreObject", "PutObjectFanOut"]],
 ] as const satisfies readonly (readonly [Subject, readonly Action[], readonly string[]])[];
 
-/** Lets a key read MinIO's scrape paths. It is the only action that is not about files, and no right includes it. */
+/** Lets a key read MinIO's scrape paths. No right includes it. */
 export const metricsAction = "admin:Prometheus";
 
-export type S3Action = `s3:${(typeof rows)[number][2][number]}` | typeof metricsAction;
+/** Every user may make service accounts of its own, unless a `Deny` spells out this action. */
+export const createKeyAction = "admin:CreateServiceAccount";
+
+/** The actions that are not about files. Only a user's policy may name them, and they need no resource. */
+export const adminActions = [metricsAction, createKeyAction] as const;
+
+export function isAdminAction(action: S3Action): boolean {
+  return action.startsWith("admin:");
+}
+
+export type S3Action = `s3:${(typeof rows)[number][2][number]}` | (typeof adminActions)[number];
 
 interface ActionFacts {
   readonly on: Subject;
@@ -63,7 +73,7 @@ const facts: ReadonlyMap<S3Action, ActionFacts> = new Map(
 export const s3Actions: readonly S3Action[] = [...facts.keys()];
 
 export function factsOf(action: S3Action): ActionFacts {
-  return action === metricsAction ? { on: "object", answersFor: [] } : (facts.get(action) as ActionFacts);
+  return isAdminAction(action) ? { on: "object", answersFor: [] } : (facts.get(action) as ActionFacts);
 }
 
 /** What a policy must allow for a right that no declared action answers for: all of these. */

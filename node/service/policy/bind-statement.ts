@@ -3,7 +3,15 @@
 import type { Coverage } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import type { Claim } from "../../catalog/model/people.ts";
-import { factsOf, isListing, metricsAction, type S3Action, type Subject } from "./actions.ts";
+import {
+  createKeyAction,
+  factsOf,
+  isAdminAction,
+  isListing,
+  metricsAction,
+  type S3Action,
+  type Subject,
+} from "./actions.ts";
 import { claimVariable, valuesOfClaim, variableOfClaim } from "./claims.ts";
 import { type Condition, testOf } from "./conditions.ts";
 import type { Question, Statement } from "./decide.ts";
@@ -51,7 +59,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   );
   const tests = conditions.filter((each) => !onClaims.includes(each)).map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
-  const subjects = [...new Set([...actions].flatMap((action) => (action === metricsAction ? [] : factsOf(action).on)))];
+  const subjects = [...new Set([...actions].flatMap((action) => (isAdminAction(action) ? [] : factsOf(action).on)))];
   const coverageOn = (subject: Subject, question: Question): Coverage => {
     const coverage = subject === "object" ? objectsIn(patterns, question) : bucketsIn(patterns, question);
     return isNotResource ? opposite(coverage) : coverage;
@@ -63,7 +71,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
     concerns: (action) =>
       action === undefined
         ? effect === "Allow"
-        : actions.has(action) && (bucket === "" || (action !== "s3:ListAllMyBuckets" && action !== metricsAction)),
+        : actions.has(action) && (bucket === "" || (action !== "s3:ListAllMyBuckets" && !isAdminAction(action))),
     applies(question) {
       const { action, name, isPrefix } = question;
       const isInside = name.startsWith(bucket);
@@ -75,6 +83,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
       let coverage = least(limit, coverageOn(factsOf(action).on, asked));
       // No resource names the metrics. A wildcard action includes them only together with all files.
       if (action === metricsAction) coverage = allOrNone(coverage === "all" || written.named.includes(action));
+      if (action === createKeyAction) coverage = "all";
       for (const test of tests) if (coverage !== "none") coverage = least(coverage, test(asked));
       return coverage;
     },

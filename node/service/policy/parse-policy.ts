@@ -6,7 +6,16 @@ import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
 import { allFilesBucket } from "../folders/object-names.ts";
-import { isListing, metricsAction, type S3Action, s3Actions, versionActionOf } from "./actions.ts";
+import {
+  adminActions,
+  createKeyAction,
+  isAdminAction,
+  isListing,
+  metricsAction,
+  type S3Action,
+  s3Actions,
+  versionActionOf,
+} from "./actions.ts";
 import { claimNames, claimVariable } from "./claims.ts";
 import { type Condition, conditionKeyOf, listingKeys, problemOf } from "./conditions.ts";
 
@@ -92,16 +101,23 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
         label,
         `Principal can only be "*" in a user's policy. Remove it, and attach the policy to the users that it names`,
       );
-    const statement = statementOf(written, label, kind === "user" ? [...s3Actions, metricsAction] : s3Actions);
+    const statement = statementOf(written, label, kind === "user" ? userActionsFor(written) : s3Actions);
     requireKnownVariables(statement, Version !== "2008-10-17");
     return statement;
   });
 }
 
+/** `createKeyAction` counts only where `Action` spells it out, so stored policies with `*` keep their meaning. */
+function userActionsFor({ Action = [] }: Written): readonly S3Action[] {
+  const isNamed = Action.some((each) => each.toLowerCase() === createKeyAction.toLowerCase());
+  return [...s3Actions, ...(isNamed ? adminActions : ([metricsAction] as const))];
+}
+
 function statementOf(written: Written, label: string, known: readonly S3Action[]): PolicyStatement {
   const [actionPatterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
   const matched = new Set([...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, label, known)));
-  const needsNoResource = !isNotAction && matched.size === 1 && matched.has(metricsAction) && !written.NotResource;
+  const needsNoResource =
+    !isNotAction && matched.size > 0 && matched.values().every(isAdminAction) && !written.NotResource;
   const resource = written.Resource ?? (needsNoResource ? [] : undefined);
   const [arns, isNotResource] = oneOf("Resource", resource, written.NotResource, label);
   const spelled = new Set(actionPatterns.map((pattern) => pattern.toLowerCase()));
@@ -145,7 +161,7 @@ function actionsMatching(pattern: string, label: string, known: readonly S3Actio
   if (/^(?:admin|kms|sts):/i.test(pattern) && !known.some((action) => action.toLowerCase() === pattern.toLowerCase()))
     throw policyRefusal(
       label,
-      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and a user's policy also ${metricsAction}. Remove it, and use the root key for administration`,
+      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and the Action of a user's policy may also be ${adminActions.join(" or ")}. Remove it, and use the root key for administration`,
     );
   const patterns = new PatternSet([pattern.toLowerCase()]);
   const actions = known.filter((action) => patterns.matches(action.toLowerCase()));

@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
-import { factsOf, metricsAction } from "./actions.ts";
+import { createKeyAction, factsOf, metricsAction } from "./actions.ts";
 import { bindStatement } from "./bind-statement.ts";
 import { type Condition, existingTagKey } from "./conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
@@ -31,6 +31,7 @@ export function storedPolicy(document: string, level: number, inForce?: string):
   const plain = withoutPrincipals(document);
   if (plain !== document) return storedPolicy(plain, level, inForce);
   requireCheapWildcards(statements, costOfStored(inForce, "user"));
+  requireKnownActions(statements, level);
   const isExact = hasFeature(level, "exactPolicies");
   const anyName = (text: string) => text.replaceAll(anyVariable, "*");
   // The summary is for everybody, so a claim that is missing here must not close a statement.
@@ -71,6 +72,16 @@ export function withoutPrincipals(document: string): string {
   const statements = [json.Statement].flat();
   if (!statements.some((statement) => "Principal" in statement)) return document;
   return JSON.stringify({ ...json, Statement: statements.map((each) => ({ ...each, Principal: undefined })) });
+}
+
+/** Every node must be able to parse a policy. @throws {DepositoError} `invalid-body` */
+export function requireKnownActions(statements: readonly PolicyStatement[], level: number): void {
+  const early = statements.find(({ named }) => named.includes(createKeyAction));
+  if (early === undefined || hasFeature(level, "createKeyAction")) return;
+  throw policyRefusal(
+    early.label,
+    `${createKeyAction} needs feature level 7, and the cluster is at level ${level}: finish its upgrade, and run deposito node raise-level`,
+  );
 }
 
 function isOnFolders({ effect, resources, isNotResource, conditions }: PolicyStatement): boolean {

@@ -24,6 +24,7 @@ export interface AuditChange {
     | "set-bucket"
     | "delete-bucket"
     | "add-key"
+    | "edit-key"
     | "remove-key"
     | "edit-user"
     | "set-policy"
@@ -72,7 +73,7 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
   if (command.type === "add-key" || command.type === "set-root-key")
     return [{ change: command.type, keyId: publicIdOf(command) }];
-  if (command.type === "remove-key" || command.type === "edit-user")
+  if (command.type === "remove-key" || command.type === "edit-key" || command.type === "edit-user")
     return [{ change: command.type, keyId: command.keyId }];
   if (command.type === "set-policy" || command.type === "remove-policy")
     return [{ change: command.type, policy: command.policy }];

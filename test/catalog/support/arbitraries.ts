@@ -554,6 +554,22 @@ export const anyPerson: fc.Arbitrary<Person> = fc.record(
 );
 const userCommands = [
   withOptional(
+    { type: fc.constant("edit-key" as const), clientId: anyClientId, keyId: anyClientId },
+    {
+      ...userRequest,
+      secretHash: anySha256,
+      sealedSecret: anySealed,
+      hasPublishedPassword: anyTrue,
+      rights: anyRights,
+      isDisabled: fc.boolean(),
+      label: anyText,
+      endsAt: anyInteger,
+      removesPolicy: anyTrue,
+      description: anyText,
+      policyDocument: anyText,
+    },
+  ),
+  withOptional(
     { type: fc.constant("edit-user" as const), clientId: anyClientId, keyId: anyClientId },
     {
       ...userRequest,

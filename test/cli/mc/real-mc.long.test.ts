@@ -140,6 +140,11 @@ const lines = `
   admin user svcacct info s %-app
   admin user svcacct add s %-ana --access-key %-job --secret-key a-secret-key --policy policy.json --name n --description d --expiry DAY
   admin user svcacct info s %-job --json
+  admin user svcacct edit s %-job --secret-key another-secret --policy policy.json --name m --description e --expiry DAY
+  admin user svcacct disable s %-job
+  admin user svcacct info s %-job --json
+  admin user svcacct enable s %-job --json
+  admin user svcacct set s %-app --name m
   admin user svcacct list s %-ana --json
   admin policy rm s %-read
   admin user remove s %-ana

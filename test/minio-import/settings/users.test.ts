@@ -105,8 +105,10 @@ test("Import: a refused policy still decides who reads the metrics, and a lost b
     (await service.authenticate({ clientId, secret })).access.reach("any", "", { action: "admin:Prometheus" });
   assert.deepEqual(
     [await scrapes("anna"), await scrapes("bob"), reported],
-    ["none", "all", ["user-policy: policy monitor", "user-policy: policy no-admin", "own-accounts: policy no-admin"]],
+    ["none", "all", ["user-policy: policy monitor", "user-policy: policy no-admin"]],
   );
+  const anna = await service.authenticate({ clientId: "anna", secret });
+  await assert.rejects(service.users.addServiceAccount(anna, { parent: "anna" }), /denies admin:CreateServiceAccount/);
 });
 
 test("Import: what stands in for a refused statement lets nobody read the metrics", async (t) => {

@@ -86,6 +86,16 @@ export async function accountRequest(
       const account = { targetUser: step.user, accessKey: `${step.user}-bot`, secretKey: secret, policy };
       return await encrypted("PUT", "add-service-account", account, owner);
     }
+    case "editServiceAccount": {
+      const change = {
+        newPolicy: step.rights && policyDocument(step.rights),
+        newSecretKey: step.rotates && secret,
+        ...(step.isDisabled !== undefined && { newStatus: step.isDisabled ? "off" : "on" }),
+      };
+      return await encrypted("POST", `update-service-account?accessKey=${step.user}-bot`, change, owner);
+    }
+    case "revokeTokens":
+      return admin("POST", `revoke-tokens/builtin?fullRevoke=true&user=${step.user}`);
     case "removeServiceAccount":
       return admin("DELETE", `delete-service-account?accessKey=${step.user}-bot`);
   }

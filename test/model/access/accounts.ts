@@ -77,6 +77,9 @@ interface Operations {
   setBucketPolicy: { user: UserName | typeof person; rights: Rights; bucket?: Bucket };
   /** `rights` is the account's own policy. */
   addServiceAccount: { user: UserName; rights?: Rights };
+  editServiceAccount: { user: UserName; rights?: Rights; isDisabled?: boolean; rotates?: true };
+  /** The owner ends the user's sessions, temporary keys and links. */
+  revokeTokens: { user: UserName };
   removeServiceAccount: { user: UserName };
   addKey: { can: keyof typeof presets; folders: readonly Prefix[] };
   removeKey: object;
@@ -352,6 +355,16 @@ export class Accounts {
         return this.#group === undefined ? "no such group" : change({ isMember: false });
       case "addServiceAccount":
         return create(`${step.user}-bot`, step.rights);
+      case "editServiceAccount": {
+        const bot = this.#accounts.get(`${step.user}-bot`);
+        if (bot === undefined) return "no such key";
+        const { rights = bot.rights, isDisabled = bot.isDisabled, rotates } = step;
+        Object.assign(bot, { rights, isDisabled }, rotates && { secret }, (rotates || step.isDisabled) && ended);
+        this.#secrets.set(`${step.user}-bot`, bot.secret);
+        return "ok";
+      }
+      case "revokeTokens":
+        return change(ended);
       case "removeServiceAccount":
         return remove(`${step.user}-bot`);
     }

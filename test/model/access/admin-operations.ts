@@ -131,5 +131,10 @@ export const adminOperations = {
   adminAddAccount: sealed("PUT", "add-service-account", ({ otherUser }) => ({ targetUser: otherUser })),
   adminAccount: plain("GET", "info-service-account?accessKey=OTHER-bot"),
   adminAccounts: plain("GET", "list-service-accounts?user=OTHER"),
+  adminEditAccount: sealed("POST", "update-service-account?accessKey=ann-bot", () => ({ newStatus: "on" })),
+  adminKey: plain("GET", "info-access-key?accessKey=OTHER-bot"),
+  adminKeys: plain("GET", "list-access-keys-bulk?listType=all&users=OTHER"),
+  adminRevokeTokens: plain("POST", "revoke-tokens/builtin?fullRevoke=true&user=OTHER"),
+  adminEntities: plain("GET", "idp/builtin/policy-entities"),
   adminRemoveAccount: plain("DELETE", "delete-service-account?accessKey=OTHER-bot"),
 } satisfies Record<string, Operation>;

@@ -107,3 +107,23 @@ test("Access: a transfer ends if and only if the same request would now be refus
     [...kinds, "GET with a link"].flatMap((kind) => [`${kind}: goes on`, `${kind}: cut`]),
   );
 });
+
+test("Access: a pause, a new secret or a narrower policy ends a service account's transfers and links", () => {
+  const edit = { account: "editServiceAccount", user: "ann" } as const;
+  const changes: readonly AccountStep[] = [
+    { ...edit, isDisabled: true },
+    { ...edit, rotates: true },
+    { account: "revokeTokens", user: "ann" },
+    { ...edit, rights: [{ prefix: "apricots/", actions: ["get"] }] },
+  ];
+  return assertShows(
+    changes.flatMap((during): readonly AnyStep[] => [
+      { operation: "link", by: "ann-bot", name },
+      { transfer: name, during },
+      { ...edit, isDisabled: false },
+      { operation: "s3Get", by: "ann-bot", via: "link", name },
+      { operation: "s3Get", by: "ann-bot", via: "old secret", name },
+    ]),
+    ["GET with a secret: cut", "PUT with a secret: cut", "GET with a link: cut", "GET with a temporary key: cut"],
+  );
+});

@@ -216,6 +216,8 @@ class Sequence {
     const secret = `secret number ${this.#number}`;
     const user = "user" in step ? step.user : undefined;
     const own = user && accounts.credentials(user);
+    const changed = step.account === "editServiceAccount" ? (`${step.user}-bot` as const) : user;
+    const oldSecret = changed && accounts.credentials(changed).secret;
     const isByUser = stepsOfUsers.includes(step.account);
     const request = await accountRequest(step, secret, accounts, nodes.owner);
     const response = await nodes.sendAs(request, isByUser ? own : nodes.owner);
@@ -229,7 +231,8 @@ class Sequence {
     this.#coverage.outcomes.add(`${step.account}: ${outcome}`);
     if (outcome !== "ok") return;
     if (isByUser) this.#coverage.routes.add(routeOf(request, response.route));
-    if (user && own && own.secret !== accounts.credentials(user).secret) this.#keyring.oldSecrets.set(user, own.secret);
+    if (changed && oldSecret && oldSecret !== accounts.credentials(changed).secret)
+      this.#keyring.oldSecrets.set(changed, oldSecret);
     if (step.account === "signIn") {
       const { token } = JSON.parse(response.text) as { token: string };
       this.#keyring.sessions.set(step.user, {

@@ -118,6 +118,16 @@ const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]
   enableGroup: [3, {}],
   removeGroup: [1, {}],
   addServiceAccount: [1, { user: one("ann"), rights: sometimes(2, policyRights) }],
+  editServiceAccount: [
+    3,
+    {
+      user: one("ann"),
+      rights: sometimes(2, policyRights),
+      isDisabled: one(undefined, true, false, false),
+      rotates: one(undefined, true),
+    },
+  ],
+  revokeTokens: [1, { user }],
   removeServiceAccount: [1, { user }],
   addKey: [1, keyFields],
   removeKey: [1, {}],

@@ -64,8 +64,12 @@ export const tours: readonly Sequence<Step>[] = [
   ),
 ];
 
+/** No release has these, so the two sides would have different rights afterwards. */
+const unreleased: readonly AccountStep["account"][] = ["editServiceAccount", "revokeTokens"];
+
 export function accessSequence(seed: number): Sequence<Step> {
-  return sequenceOf(`access, seed ${seed}`, stepsOfSeed(seed, 150), "random rights");
+  const steps = stepsOfSeed(seed, 150).filter((step) => !("account" in step && unreleased.includes(step.account)));
+  return sequenceOf(`access, seed ${seed}`, steps, "random rights");
 }
 
 function sequenceOf(title: string, steps: readonly Step[], given: string): Sequence<Step> {

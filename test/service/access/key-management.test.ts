@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { maxMadeKeys } from "../../../node/catalog/apply/access/service-accounts.ts";
+import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { presetActions } from "../../../node/catalog/model/rights.ts";
 import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
 import { maxKeys, type NewKey } from "../../../node/service/access/access-keys.ts";
+import type { ServiceAccountEdit } from "../../../node/service/access/service-accounts.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
@@ -18,6 +20,8 @@ const owner = cluster.grant;
 const password = "a long password";
 const writer = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
 const forbidden = { code: "forbidden" };
+const policyOf = (...Statement: readonly object[]) => JSON.stringify({ Version: "2012-10-17", Statement });
+const noKeys = policyOf({ Effect: "Deny", Action: "admin:CreateServiceAccount" });
 
 async function newKey(by: Grant, fields: Partial<NewKey> = {}): Promise<Grant> {
   const { key, secret } = await service.addKey(by, { ...writer, ...fields });
@@ -36,6 +40,57 @@ test("Keys: a key that is no administrator writes everything, and neither manage
   await assert.rejects(service.addKey(key, writer), forbidden);
   assert.equal((await newKey(owner)).hasFullAccess, true);
   await assert.rejects(newKey(owner, { isAdmin: true, folder: "docs/" }), { code: "invalid-body" });
+});
+
+test("Keys: only an administrator edits a service account, and the log agrees", async () => {
+  const user = await newUser("edith");
+  const [key, sibling] = [await newKey(user), await newKey(user)];
+  const edit = { type: "edit-key", clientId: owner.clientId, endsAt: noExpiry } as const;
+  for (const by of [key, sibling, user]) {
+    await assert.rejects(users.editServiceAccount(by, key.publicId, { secret: password }), forbidden);
+    assert.equal((await proposeAs(by, replication, { ...edit, keyId: key.keyId })).type, "refused");
+  }
+  for (const { publicId, keyId } of [user, await newKey(owner, { can: "read" })]) {
+    await assert.rejects(users.editServiceAccount(owner, publicId, {}), { code: "key-not-found" });
+    assert.equal((await proposeAs(owner, replication, { ...edit, keyId })).type, "refused");
+  }
+});
+
+test("Keys: an edit keeps the limits that it does not name, and ended sessions stay ended", async () => {
+  const endsAt = cluster.clock.wallMs() + 3_600_000;
+  const { publicId: clientId, rights } = await newKey(await newUser("fred"), { can: "read", endsAt });
+  const edit = (change: ServiceAccountEdit) => users.editServiceAccount(owner, clientId, change);
+  const signIn = () => service.authenticate({ clientId, secret: password });
+  await edit({ secret: password });
+  for (const change of [{ isDisabled: true }, { secret: "another password" }]) {
+    const session = { clientId, fingerprint: (await signIn()).sessionFingerprint };
+    await edit({ secret: password, label: "the same secret" });
+    await service.authenticate(session);
+    await edit(change);
+    await edit({ label: "job" });
+    await assert.rejects(signIn(), { code: "unauthenticated" });
+    await edit({ isDisabled: false, secret: password });
+    await assert.rejects(service.authenticate(session), { code: "unauthenticated" });
+  }
+  const edited = await signIn();
+  assert.deepEqual([edited.rights, edited.key?.endsAt], [rights, endsAt]);
+  await edit({ endsAt: noExpiry });
+  assert.equal((await signIn()).key?.endsAt, undefined);
+  await assert.rejects(edit({ endsAt: 1 }), /in the past/);
+  await proposeAs(owner, replication, { type: "edit-key", clientId: owner.clientId, keyId: edited.keyId, endsAt: 1 });
+  await assert.rejects(edit({ endsAt }), /has expired/);
+});
+
+test("Keys: a policy keeps a user from making keys only if it names the action", async () => {
+  await newUser("gina");
+  const underPolicy = async (document: string) => {
+    await service.policies.set(owner, { name: "limit", document });
+    await users.set(owner, "gina", { attach: ["limit"] });
+    return await newKey(await service.authenticate({ clientId: "gina", secret: password }));
+  };
+  await underPolicy(policyOf({ Effect: "Deny", NotAction: "s3:GetObject", Resource: "*" }));
+  await underPolicy(policyOf({ Effect: "Deny", Action: "*", Resource: "arn:aws:s3:::private/*" }));
+  await assert.rejects(underPolicy(noKeys), /statement 1 of the policy limit denies admin:CreateServiceAccount/);
 });
 
 test("Keys: a user's key has what both allow, and cannot make further keys", async () => {
@@ -107,4 +162,13 @@ test("Keys: at level 5, released requests work as before, and new ones wait for 
     () => before.groups.set(old.grant, "staff", {}),
   ])
     await assert.rejects(attempt, { code: "forbidden", message: /upgraded/ });
+});
+
+test("Keys: at level 6, edits and policies about making keys wait for the upgrade", async () => {
+  const old = await InProcessCluster.start({ nodes: 1, level: 6 });
+  const { service: before } = old.node(0);
+  await before.users.addServiceAccount(old.grant, { parent: old.grant.clientId, id: "job" });
+  await assert.rejects(before.users.editServiceAccount(old.grant, "job", { isDisabled: true }), /are upgraded/);
+  await assert.rejects(before.policies.set(old.grant, { name: "no-keys", document: noKeys }), /feature level 7/);
+  assert.throws(() => before.policies.checkTemporaryKey(old.grant, noKeys), /feature level 7/);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newClientId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { decodeAccessKey, encodeAccessKey, readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { clientTombstoneKey } from "../../../node/catalog/tables/keys.ts";
@@ -49,6 +50,16 @@ async function makeKey(grant: Grant, endsAt?: number) {
   const { key, secret } = await service.addKey(grant, { label: undefined, can: "write", folder: "", endsAt });
   return { key, use: () => service.authenticate({ clientId: key.keyId, secret }) };
 }
+
+test("People: an edit can shorten the life of a person's key, but not extend it", async () => {
+  const person = await signIn("edited");
+  const { key } = await users.addServiceAccount(person, { parent: person.publicId });
+  const endsAt = cluster.clock.wallMs() + dayMs;
+  await users.editServiceAccount(root, key.keyId, { endsAt });
+  for (const later of [endsAt + 1, noExpiry])
+    await assert.rejects(users.editServiceAccount(root, key.keyId, { endsAt: later }), /cannot be extended/);
+  await users.remove(root, person.publicId);
+});
 
 test("People: a name from the provider is never taken for the local user of that name", async () => {
   await setPolicy("own", get("Allow", { Resource: arn(`home/${variable("aws:username")}/*`) }));

@@ -14,6 +14,7 @@ import type { Grant } from "../../../service/request/grant.ts";
 import { requireFullAccess } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
 import { connectionStateOf } from "../../request-context.ts";
+import { parseQuery } from "../../request-target.ts";
 import { send } from "../../response.ts";
 import { documentBody } from "../../transfer/file-body.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
@@ -21,9 +22,11 @@ import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
+import { accessKeyCalls, temporaryKeysAdvice } from "./access-keys.ts";
 import type { AdminCall } from "./call.ts";
 import { groupCalls } from "./groups.ts";
 import { policyCalls } from "./policies.ts";
+import { entityCalls } from "./policy-entities.ts";
 import { quotaCalls } from "./quotas.ts";
 import { infoCalls } from "./server-info.ts";
 import { serviceAccountCalls } from "./service-accounts.ts";
@@ -34,17 +37,23 @@ const callPath = /^\/minio\/(admin|kms)\/v(\d+)\/(.*)$/s;
 const maxBodyBytes = 32 * 1024;
 
 const calls: ReadonlyMap<string, AdminCall> = new Map(
-  Object.entries({ ...userCalls, ...groupCalls, ...policyCalls, ...serviceAccountCalls, ...quotaCalls, ...infoCalls }),
+  Object.entries({
+    ...userCalls,
+    ...groupCalls,
+    ...policyCalls,
+    ...serviceAccountCalls,
+    ...accessKeyCalls,
+    ...entityCalls,
+    ...quotaCalls,
+    ...infoCalls,
+  }),
 );
 
 /** A temporary key may make no other, or it could leave behind access that outlasts it. */
 const callsWithoutAccounts: ReadonlySet<AdminCall> = new Set(Object.values({ ...quotaCalls, ...infoCalls }));
 
 const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
-  [/^list-access-keys/, "use mc admin user svcacct ls"],
-  [/^info-access-key/, "use mc admin user svcacct info"],
-  [/^update-service-account/, "remove the service account, and add it again"],
-  [/policy-entities/, "mc admin user ls shows the policies of each user, and mc admin group info those of a group"],
+  [/^temporary-account-info$/, temporaryKeysAdvice],
   [/^(?:trace|log)$/, "read the server's log, or set auditLog"],
   [/^metrics$/, "use deposito status --jobs, or mc admin prometheus generate"],
   [/heal/, "deposito repairs files by itself, and deposito status shows how far it is"],
@@ -75,6 +84,11 @@ export class AdminApi {
   isCall({ request, target }: Exchange): boolean {
     if (!callPath.test(target.path)) return false;
     return parseAddress({ path: "/" }, request.headers, this.#options.settings.domains).bucketOfHost === undefined;
+  }
+
+  /** @throws {DepositoError} `invalid-query` */
+  queryOf(exchange: Exchange): ReadonlyMap<string, string> {
+    return parseQuery(exchange.target.query, ...(knownCall(exchange)?.listNames ?? []));
   }
 
   /**

@@ -22,7 +22,7 @@ export interface CallForm {
   /** A call without this field refuses a body. */
   readonly body?: "plain" | "encrypted";
   readonly encryptsResponse?: true;
-  /** A user may make the call too. The service then confines it to the user's own service accounts. */
+  /** A user may make the call too. The service then confines it to the user's own keys. */
   readonly isForUsers?: true;
   /** Defaults to 200. */
   readonly status?: 204;
@@ -32,6 +32,8 @@ export interface CallForm {
 type Run = (request: AdminRequest) => Promise<unknown>;
 
 export interface AdminCall extends CallForm {
+  /** The query fields that may be repeated. */
+  readonly listNames: readonly string[];
   /** Checks the query, which is cheap, and so comes before the body is read. @throws {AdminError} */
   readonly withQuery: (query: ReadonlyMap<string, string>) => Run;
 }
@@ -47,6 +49,7 @@ export function adminCall<Shape extends z.ZodRawShape>(
   const schema = z.strictObject(query);
   return {
     ...form,
+    listNames: Object.keys(query).filter((name) => query[name] === namesField),
     withQuery: (given) => {
       // zod skips this name.
       if (given.has("__proto__")) throw invalidArgument('the query must not contain "__proto__"');
@@ -72,6 +75,13 @@ function parseFields<Value>(schema: z.ZodType<Value>, input: unknown, where: str
 
 /** The name of a user, a group, a policy or a service account. The service knows the rules for each. */
 export const nameField = z.string().min(1).max(maxNameBytes);
+
+/** A query field that is repeated for each name. */
+export const namesField = z
+  .string()
+  .optional()
+  .transform((list) => [...new Set(list?.split(","))].sort())
+  .pipe(z.array(nameField).max(100));
 
 export const statusField = z.enum(["enabled", "disabled"]);
 

@@ -1,6 +1,7 @@
 /** The calls behind `mc admin user svcacct`. A service account is a key with the rights of its parent, or fewer. */
 
 import { z } from "zod";
+import { noExpiry } from "../../../catalog/commands/user-commands.ts";
 import { publicIdOf } from "../../../catalog/tables/access-keys.ts";
 import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
 import { isBlankPolicy, readEmbeddedPolicy } from "../../../s3-format/admin/policy.ts";
@@ -12,6 +13,15 @@ import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText,
 /** The protocol's expiry of an account that does not expire. */
 const never = 0;
 
+const expiryField = z.iso
+  .datetime({ offset: true, error: "must be a time such as 2030-01-31T00:00:00Z" })
+  .nullish()
+  .transform((time) => (time ? Date.parse(time) : undefined));
+const disabledField = z
+  .enum(["", "on", "off", "enabled", "disabled"])
+  .nullish()
+  .transform((status) => (status ? status === "off" || status === "disabled" : undefined));
+
 const newAccount = z.strictObject({
   targetUser: optionalText,
   accessKey: optionalText,
@@ -21,20 +31,28 @@ const newAccount = z.strictObject({
   // The earlier name of `description`.
   comment: optionalText,
   policy: z.unknown().optional(),
-  expiration: z.iso.datetime({ offset: true, error: "must be a time such as 2030-01-31T00:00:00Z" }).nullish(),
-  status: z.enum(["enabled", "on"], "must be enabled: a service account can be removed, but not disabled").optional(),
+  expiration: expiryField,
+  status: disabledField,
+});
+const accountEdit = z.strictObject({
+  newSecretKey: optionalText,
+  newName: optionalText,
+  newDescription: optionalText,
+  newPolicy: z.unknown().optional(),
+  newExpiration: expiryField,
+  newStatus: disabledField,
 });
 const query = { accessKey: nameField };
 const form = { encryptsResponse: true, isForUsers: true } as const;
 
 export const serviceAccountCalls: AdminCalls = {
   "PUT add-service-account": adminCall({ query: {}, body: "encrypted", ...form }, addAccount),
-  "GET info-service-account": adminCall({ query, ...form }, async (request, { accessKey }) => {
-    const account = await requireAccount(request, accessKey);
-    const { endsAt, policyDocument = "" } = account.key;
-    // Only here does `mc` take 1970 for a date, and not for "never".
-    return { ...accountJson(account), ...(endsAt === undefined && { expiration: undefined }), policy: policyDocument };
-  }),
+  "POST update-service-account": adminCall({ query, body: "encrypted", status: 204 }, (request, { accessKey }) =>
+    editAccount(request, accessKey),
+  ),
+  "GET info-service-account": adminCall({ query, ...form }, (request, { accessKey }) =>
+    accountDetails(request, accessKey),
+  ),
   "GET list-service-accounts": adminCall(
     { query: { user: optionalText }, ...form },
     async ({ options, grant }, { user = grant.publicId }) => {
@@ -62,11 +80,11 @@ async function addAccount(request: AdminRequest): Promise<object> {
     comment,
     description = comment,
     policy,
-    expiration,
+    expiration: endsAt,
+    status: isDisabled,
   } = parseBody(request, newAccount);
   if (comment !== undefined && comment !== description)
     throw invalidArgument("comment and description are the same field: give only one of them");
-  const endsAt = Date.parse(expiration ?? isoTime(never));
   const { key, secret } = await options.service.users.addServiceAccount(grant, {
     parent: targetUser ?? grant.publicId,
     id: accessKey,
@@ -74,9 +92,38 @@ async function addAccount(request: AdminRequest): Promise<object> {
     label: name,
     description,
     endsAt: endsAt === never ? undefined : endsAt,
-    policy: isBlankPolicy(policy) ? undefined : readEmbeddedPolicy(policy),
+    policy: policyOf(policy),
+    isDisabled: isDisabled || undefined,
   });
   return { credentials: { accessKey: publicIdOf(key), secretKey: secret, expiration: isoTime(key.endsAt ?? never) } };
+}
+
+async function editAccount(request: AdminRequest, id: string): Promise<void> {
+  const body = parseBody(request, accountEdit);
+  await requireAccount(request, id);
+  const policy = policyOf(body.newPolicy);
+  const edit = {
+    secret: body.newSecretKey,
+    label: body.newName,
+    description: body.newDescription,
+    policy,
+    // As in MinIO, a blank document removes the policy.
+    removesPolicy: body.newPolicy && policy === undefined ? (true as const) : undefined,
+    endsAt: body.newExpiration === never ? noExpiry : body.newExpiration,
+    isDisabled: body.newStatus,
+  };
+  await request.options.service.users.editServiceAccount(request.grant, id, edit, request.context);
+}
+
+function policyOf(json: unknown): string | undefined {
+  return isBlankPolicy(json) ? undefined : readEmbeddedPolicy(json);
+}
+
+export async function accountDetails(request: AdminRequest, id: string): Promise<object> {
+  const account = await requireAccount(request, id);
+  const { endsAt, policyDocument = "" } = account.key;
+  // Only here does `mc` take 1970 for a date, and not for "never".
+  return { ...accountJson(account), ...(endsAt === undefined && { expiration: undefined }), policy: policyDocument };
 }
 
 async function requireAccount({ options, grant }: AdminRequest, id: string): Promise<ServiceAccount> {
@@ -88,7 +135,7 @@ async function requireAccount({ options, grant }: AdminRequest, id: string): Pro
   throw new AdminError("XMinioInvalidIAMCredentials", message);
 }
 
-function accountJson({ key, parent }: ServiceAccount): object {
+export function accountJson({ key, parent }: ServiceAccount): object {
   return {
     accessKey: publicIdOf(key),
     parentUser: parent,

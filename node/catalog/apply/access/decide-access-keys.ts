@@ -1,6 +1,7 @@
-/** Decides the commands that add and remove a client's access keys and record their last use. */
+/** Decides the commands that add, edit and remove a client's access keys and record their last use. */
 
 import type { CommandOf } from "../../commands/command-types.ts";
+import { noExpiry } from "../../commands/user-commands.ts";
 import type { KeyName } from "../../model/key-names.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { secretFingerprint } from "../../model/secret-fingerprint.ts";
@@ -11,7 +12,7 @@ import { readClient } from "../../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 import { leaveGroups } from "./decide-groups.ts";
 import { removeExternal } from "./decide-people.ts";
-import { countAttachments, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
+import { countAttachments, nextEpoch, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
 import { canBeParent, countMadeKey } from "./service-accounts.ts";
 
 /**
@@ -43,6 +44,37 @@ export function decideAddKey(draft: Draft, actor: Actor, command: CommandOf<"add
 
   draft.putAccessKey({ ...key, createdAt, isExternal: parentKey?.isExternal });
   countAttachments(draft, clientId, { after: policies });
+  return { type: "done" };
+}
+
+/** As for a user, disabling and a new secret end the sessions and links, which must not come back with the old state. */
+export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcome {
+  const { clientId, secretHash, sealedSecret, hasPublishedPassword, policyDocument, rights = [] } = edit;
+  const refusal = refuseByClient(readClient(draft, clientId), edit);
+  if (refusal !== undefined) return refusal;
+  const key = readAccessKey(draft, edit.keyId);
+  if (key?.clientId !== clientId || key.parent === undefined)
+    return refuse("file-not-found", "the service account has been removed");
+  const { label = key.label, description = key.description, isDisabled = key.isDisabled } = edit;
+  const endsAt = edit.endsAt === noExpiry ? undefined : (edit.endsAt ?? key.endsAt);
+  // The expiry is what ends the access of somebody who has left the provider.
+  if (key.isExternal && (endsAt === undefined || endsAt > (key.endsAt ?? 0)))
+    return refuse("forbidden", "the key of a person from the identity provider cannot be extended: make a new key");
+  const isNewSecret = secretHash !== undefined && secretHash !== key.secretHash;
+  if (isNewSecret && isSecretTaken(draft, { clientId, secretHash }))
+    return refuse("precondition-failed", "this secret cannot be used: choose another");
+  const endsTokens = isNewSecret || edit.isDisabled === true;
+  draft.replaceAccessKey(key, {
+    ...key,
+    label,
+    description,
+    endsAt,
+    isDisabled: isDisabled ? true : undefined,
+    ...(edit.removesPolicy && { policyDocument: undefined, rights: undefined, isPolicyExact: undefined }),
+    ...(policyDocument !== undefined && { policyDocument, rights, isPolicyExact: true }),
+    ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword, isSecretChosen: true }),
+    ...(endsTokens && { ...nextEpoch(key, "sessionEpoch"), ...nextEpoch(key, "linkEpoch") }),
+  });
   return { type: "done" };
 }
 

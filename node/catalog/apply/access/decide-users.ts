@@ -88,7 +88,7 @@ export function decideEndSessions(draft: Draft, command: CommandOf<"end-sessions
 
 type Epochs = Pick<AccessKey, "sessionEpoch" | "linkEpoch">;
 
-function nextEpoch(row: Epochs, epoch: keyof Epochs): Epochs {
+export function nextEpoch(row: Epochs, epoch: keyof Epochs): Epochs {
   return { [epoch]: (row[epoch] ?? 0) + 1 };
 }
 

@@ -79,6 +79,7 @@ function mayPropose(view: CatalogView, key: AccessKey, rights: Rights, command: 
 
 const fullAccessCommands: readonly Command["type"][] = [
   "add-key",
+  "edit-key",
   "remove-key",
   "replace-rules",
   "set-policy",

@@ -213,7 +213,7 @@ test("mc admin: every call and field that is not honoured is refused by name", a
   await refused(/^400 .*must be encrypted/, "PUT add-user?accessKey=new", "{}");
   await refused(/^400 .*policy attach/, "PUT add-user?accessKey=new", { secretKey: "a password", policy: "readonly" });
   await refused(/^400 .*must not contain "quota"/, "PUT add-service-account", { quota: 1 });
-  await refused(/^400 .*not disabled/, "PUT add-service-account", { status: "off" });
+  await refused(/^400 .*status in the body/, "PUT add-service-account", { status: "paused" });
   await refused(/^400 .*in the past/, "PUT add-service-account", { expiration: "1971-01-01T00:00:00Z" });
   await refused(/^404 XMinioAdminNoSuchGroup/, "POST idp/builtin/policy/attach", {
     group: "staff",
@@ -228,7 +228,7 @@ test("mc admin: every call and field that is not honoured is refused by name", a
     group: "staff",
     policies: ["readonly"],
   });
-  await refused(/^501 .*POST update-service-account is not supported: remove/, "POST update-service-account");
+  await refused(/^501 .*GET temporary-account-info is not supported: .*sts-revoke/, "GET temporary-account-info");
   assert.equal((await s3.request("GET", "/minio/admin/v4/info")).status, 426);
   const nested = await sealed(`{"policy":${"[".repeat(15_000)}${"]".repeat(15_000)}}`);
   assert.equal((await s3.request("PUT", `${base}add-service-account`, { body: nested })).status, 400);
