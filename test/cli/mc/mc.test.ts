@@ -206,7 +206,7 @@ test("mc: what it cannot do is refused by name, before any request and without r
 
   for (const [line, reason] of [
     ["rm -r --force s/photos", /`mc rm`: use the deposito command/],
-    ["admin accesskey edit s app --secret-key a-secret", /`mc admin accesskey edit`/],
+    ["admin user svcacct renew s app --secret-key a-secret", /`mc admin user svcacct renew`/],
     ["admin user svcacct add s ana --policy null.json", /null.json is not a policy/],
     ["version enable s/photos --excluded-prefixes tmp/", /`mc version enable --excluded-prefixes`/],
     ["version enable s/photos/tmp", /is not a bucket/],
@@ -215,7 +215,7 @@ test("mc: what it cannot do is refused by name, before any request and without r
     ["mb -p photos", /no alias `photos`.*DEPOSITO_BUCKETS/],
     ["admin user add s ana -ha-secret", /argument 6 is not a flag.* put -- before/],
     ["admin user add s ana --a-secret", /argument 6 is not a flag/],
-    ["admin accesskey edit s app --secret-key -ha-secret", /`mc admin accesskey edit`/],
+    ["admin user svcacct renew s app --secret-key -ha-secret", /`mc admin user svcacct renew`/],
     ["admin user --secret-key a-secret svcacct add s ana", /`mc admin user --secret-key`/],
     ["--secret-key=a-secret", /`mc --secret-key`/],
     ["mb -ph s/photos", /`mc mb -ph`/],
