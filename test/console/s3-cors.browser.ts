@@ -35,7 +35,10 @@ const table: readonly Row[] = [
 
 interface Call {
   readonly url: string;
-  readonly init: RequestInit;
+  readonly init: Pick<RequestInit, "method" | "mode" | "credentials"> & {
+    readonly headers?: Readonly<Record<string, string>>;
+    readonly body?: string;
+  };
   readonly fields?: Readonly<Record<string, string>>;
 }
 
@@ -114,7 +117,7 @@ test("S3 CORS: a page gets what the rules allow, and what it sees fail has not h
       method: Method,
       way: string,
       expected: number | "blocked",
-      { init = {} as RequestInit, secret = cluster.secret, run = (call: Call) => page.evaluate(send, call) } = {},
+      { init = {} as Call["init"], secret = cluster.secret, run = (call: Call) => page.evaluate(send, call) } = {},
     ) {
       const key = `key-${count++}`;
       await put(`/${name}/${key}`, "old");
