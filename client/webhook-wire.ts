@@ -27,7 +27,7 @@ export const webhookDefinition = z
       .min(1)
       .max(1e9)
       .optional()
-      .meta({ description: "How many events may wait, by default 100,000. Further ones are dropped" }),
+      .meta({ description: "How many events may wait, by default 100,000. Above that, events are lost" }),
   })
   .refine(({ url, token }) => token === undefined || !/^[^/]*\/\/[^/?#]*@/.test(url), {
     path: ["token"],

@@ -106,6 +106,7 @@ const states = [
   "events delivered",
   "events repeated",
   "events dropped at the limit",
+  "events given up for room",
   "refused changes without events",
   "stops allowed",
   "stops refused",

@@ -8,7 +8,7 @@ const en = {
     "webhook-stopped": ({ webhook }: Webhook) =>
       `The webhook ${webhook} is paused, because this store was restored or copied.`,
     "webhook-full": ({ webhook }: Webhook) =>
-      `The backlog of the webhook ${webhook} is full, so its new events are dropped.`,
+      `The backlog of the webhook ${webhook} is full, so its new events are dropped or replace failed ones.`,
     "webhook-failing": ({ webhook, error }: Failing) =>
       `The webhook ${webhook} is failing. Its events wait, and are sent again. Last error: ${error}`,
     "webhook-behind": ({ webhook }: Webhook) => `Events for the webhook ${webhook} have waited for over a minute.`,
@@ -29,7 +29,7 @@ const pt: typeof en = {
     "webhook-stopped": ({ webhook }) =>
       `O webhook ${webhook} está pausado, porque este armazenamento foi restaurado ou copiado.`,
     "webhook-full": ({ webhook }) =>
-      `A fila do webhook ${webhook} está cheia, então os novos eventos dele são descartados.`,
+      `A fila do webhook ${webhook} está cheia, então os novos eventos dele são descartados ou substituem os que falharam.`,
     "webhook-failing": ({ webhook, error }) =>
       `O webhook ${webhook} está falhando. Os eventos dele aguardam e são reenviados. Último erro: ${error}`,
     "webhook-behind": ({ webhook }) => `Há eventos esperando pelo webhook ${webhook} há mais de um minuto.`,

@@ -15,7 +15,7 @@ import type { Draft } from "../tables/draft.ts";
 import { outboxKey, parseOutboxKey } from "../tables/event-keys.ts";
 import type { Row } from "../tables/read-rows.ts";
 import { fileFields, fileNameOf, fileOf } from "../tables/row-codec.ts";
-import { putBacklog, readBacklog } from "./backlog.ts";
+import { backlogCapacity, putBacklog, readBacklog } from "./backlog.ts";
 import { type EventRequest, eventNames, type FileEvent } from "./event.ts";
 import { type DecidedChange, eventsOf } from "./file-events.ts";
 import { matchesEvent, type Subscription } from "./subscriptions.ts";
@@ -82,7 +82,7 @@ export function addToOutbox(draft: Draft, change: DecidedChange): void {
     for (const { id, name, clientId, limit } of webhooks) {
       if (clientId !== event.clientId || !matching.some(({ webhook }) => webhook === name)) continue;
       const backlog = readBacklog(draft, id);
-      if (backlog.count >= limit) {
+      if (backlog.count >= backlogCapacity(limit, draft.cluster.level)) {
         putBacklog(draft, id, { ...backlog, dropped: backlog.dropped + 1 });
         continue;
       }

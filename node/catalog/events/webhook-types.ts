@@ -11,7 +11,7 @@ export interface Webhook extends WebhookOptions {
   readonly url: string;
   /** The client whose buckets may subscribe. */
   readonly clientId: ClientId;
-  /** While the backlog has this many events, new ones are dropped. */
+  /** Up to this many events, none is lost for lack of room. See `backlogCapacity`. */
   readonly limit: number;
 }
 

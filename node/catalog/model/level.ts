@@ -190,6 +190,8 @@ export const featureLevels = {
   keyEdits: 7,
   /** A policy may name `admin:CreateServiceAccount`, which earlier releases cannot parse. */
   createKeyAction: 7,
+  /** A webhook's backlog takes some events above its limit, so that failing ones can be given up in their place. */
+  backlogReserve: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -7,13 +7,14 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
-import { readBacklog } from "../../catalog/events/backlog.ts";
+import { backlogCapacity, readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { webhookBody } from "./minio-record.ts";
 import { type EventPost, postInTime } from "./post-event.ts";
@@ -105,8 +106,9 @@ export class Delivery {
     }
     if (clock.monotonicMs() >= this.#noteDueMs) await unlessAborted(signal, this.#note());
     const hasMore = await this.#read();
-    this.#makeRoom();
+    // In this order, because making room stops the sending until the next note.
     this.#sendAll();
+    this.#makeRoom();
     if (hasMore) return 0;
     if (Number.isFinite(this.#noteDueMs)) return Math.max(0, this.#noteDueMs - clock.monotonicMs());
     return this.#queue.isEmpty ? undefined : restMs;
@@ -133,10 +135,12 @@ export class Delivery {
     const webhook = readWebhooks(replication.catalog).find(({ id }) => id === this.webhook.id);
     if (webhook === undefined) return;
     const count = readBacklog(replication.catalog, webhook.id).count - this.#unnoted;
-    for (const { name, sequence } of this.#queue.makeRoom(count, webhook.limit)) {
+    // Only a lowered limit leads here, and that must not discard a backlog.
+    if (count > backlogCapacity(webhook.limit, readLevel(replication.catalog))) return;
+    for (const { name, sequence } of this.#queue.makeRoom(count - webhook.limit)) {
       logger.error(
         { webhook: webhook.name, name },
-        "an event is given up, because its webhook refuses the name and the backlog is nearly full",
+        "an event is given up, because its webhook fails for the name and the backlog is above its limit",
       );
       this.#done.givenUp.push(sequence);
       this.#noteDueMs = clock.monotonicMs();
@@ -158,6 +162,8 @@ export class Delivery {
 
   #sendAll(): void {
     const { clock, onFatal } = this.#options;
+    // The next leader would send an event that is given up but not noted, after later ones of its name.
+    if (this.#done.givenUp.length > 0) return;
     while (this.#target !== undefined && this.#unnoted < maxUnnoted) {
       const attempt = this.#queue.take(clock.monotonicMs());
       if (attempt === undefined) return;

@@ -31,15 +31,6 @@ export interface Failing {
   readonly proven: { readonly lastMs: number; readonly forMs: number } | undefined;
 }
 
-export function isRefused({ proven }: Failing, status: number | undefined): boolean {
-  return proven !== undefined && status !== 429;
-}
-
-/** A proof may never come, because a full backlog lets in no event that the target could accept. */
-export function seemsRefused(status: number | undefined): boolean {
-  return blamesRecord(status) || status === 404;
-}
-
 export class Refusals {
   /** When the latest of the accepted requests began. */
   #acceptedMs = -Infinity;

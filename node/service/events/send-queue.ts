@@ -5,12 +5,13 @@
  * 2. As many requests are in flight as the target answers in good time (`send-pace.ts`).
  * 3. A failure holds back only its lane. While retries fail, untried events get 19 of 20 requests.
  * 4. A retry without a reason to succeed is a probe. Probes go one at a time, and do not change the pace.
- * 5. A refused event (`refusals.ts`) is given up when its patience is over, or when the backlog needs its room.
+ * 5. A refused event is given up when its patience is over (`refusals.ts`).
+ * 6. A backlog above its limit gives up events of failing names, first of those that failed while others succeeded.
  */
 
 import { backoffMs } from "../../base/flow/backoff.ts";
 import type { Answer } from "./post-event.ts";
-import { type Failing, isRefused, Refusals, seemsRefused } from "./refusals.ts";
+import { type Failing, Refusals } from "./refusals.ts";
 import { restMs, SendPace } from "./send-pace.ts";
 
 /** The window: how much of the backlog is known here. */
@@ -19,8 +20,6 @@ const maxNames = 100_000;
 const maxEvents = 1_000_000;
 const retries = { firstMs: 1000, maxMs: 20_000 };
 const untriedPerFailedRetry = 19;
-/** Refused events leave this much of the backlog free, for the events that come while room is being made. */
-const reserve = { share: 0.2, maxEvents: 1000 };
 
 interface Lane {
   readonly name: string;
@@ -54,7 +53,7 @@ export class SendQueue {
   readonly #doubtful = new Set<Lane>();
   /** The lanes that have had an event refused and none accepted since, earliest first. */
   readonly #refused = new Set<Lane>();
-  /** The same, with or without a proof that the target worked. */
+  /** The same for any failure. A proof may never come: a full backlog lets in nothing that the target could accept. */
   readonly #suspects = new Set<Lane>();
   #events = 0;
   #untriedOwed = 0;
@@ -112,8 +111,8 @@ export class SendQueue {
     }
     if (lane !== this.#probe) this.#pace.noteFailed(answer, nowMs);
     const failing = this.#refusals.noteFailed(before, answer.status, nowMs);
-    if (isRefused(failing, answer.status)) this.#refused.add(lane);
-    if (seemsRefused(answer.status)) this.#suspects.add(lane);
+    if (failing.proven) this.#refused.add(lane);
+    this.#suspects.add(lane);
     if (this.#refusals.isPatienceOver(failing, () => sequence === this.oldestSequence(), nowMs)) {
       this.drop(attempt);
       return "givenUp";
@@ -131,14 +130,10 @@ export class SendQueue {
     this.#advance(lane);
   }
 
-  /** Gives up refused events until a backlog of `count` leaves the reserve below `limit` free, and returns them. */
-  makeRoom(count: number, limit: number): readonly GivenUp[] {
-    const wanted = Math.min(Math.floor(limit * reserve.share), reserve.maxEvents);
-    const free = Math.max(0, limit - count);
-    const refused = this.#giveUp(this.#refused, wanted - free);
-    // A suspect may be the victim of an outage. It yields only half of the reserve, and nothing to a lowered limit.
-    if (count > limit) return refused;
-    return [...refused, ...this.#giveUp(this.#suspects, Math.ceil(wanted / 2) - free - refused.length)];
+  /** Gives up at most `excess` events of failing names, and returns them. */
+  makeRoom(excess: number): readonly GivenUp[] {
+    const refused = this.#giveUp(this.#refused, excess);
+    return [...refused, ...this.#giveUp(this.#suspects, excess - refused.length)];
   }
 
   /** Failed events go first. Then go those behind them, because a name may be written faster than it is refused. */

@@ -40,7 +40,7 @@ export function registerWebhookMetrics(options: ServiceOptions, deliveries: Deli
       }),
     );
   gauge("deposito_webhook_backlog_events", "Events that wait for the webhook", ({ count }) => count);
-  gauge("deposito_webhook_limit_events", "The backlog at which new events are dropped", ({ limit }) => limit);
+  gauge("deposito_webhook_limit_events", "The backlog above which events are lost", ({ limit }) => limit);
   gauge("deposito_webhook_paused", "1 while the webhook is paused", ({ pausedFor }) => Number(pausedFor !== undefined));
   gauge("deposito_webhook_oldest_age_seconds", "How long the oldest event has waited; only on the leader", ({ id }) => {
     const ageMs = unlessClosed(() => deliveries.oldestAgeMs(id));

@@ -7,6 +7,7 @@ import { outboxEntryOf } from "../../../node/catalog/events/outbox.ts";
 import type { Subscription } from "../../../node/catalog/events/subscriptions.ts";
 import type { Webhook } from "../../../node/catalog/events/webhook-types.ts";
 import { maxWebhooks, readWebhooks } from "../../../node/catalog/events/webhooks.ts";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { outboxRange, parseOutboxKey, wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
 import {
@@ -46,8 +47,8 @@ function subscribe(catalog: TestCatalog, given: readonly Partial<Subscription>[]
 }
 
 /** A catalog whose bucket `b` sends all events to the webhook `hook`. */
-function subscribed(fields: Partial<CommandOf<"set-webhook">> = {}) {
-  const catalog = new TestCatalog(founding(nodes(3)), [ann, bob]);
+function subscribed(fields: Partial<CommandOf<"set-webhook">> = {}, level = currentLevel) {
+  const catalog = new TestCatalog({ ...founding(nodes(3)), level }, [ann, bob]);
   const hook = setWebhook(catalog, "hook", { url, clientId: ann, ...fields });
   subscribe(catalog, [{}]);
   return { catalog, hook };
@@ -130,6 +131,15 @@ test("Outbox: at its limit a backlog counts new events as dropped, and writes go
   assert.deepEqual(waiting(catalog, hook), ["Put b/a", "Put b/d"]);
   catalog.apply({ ...note, delivered: [], givenUp: [1_000_000, 1_000_001] });
   assert.deepEqual(readBacklog(catalog, hook.id), { count: 1, dropped: 1, givenUp: 1, lastSequence: 1_000_002 });
+});
+
+test("Outbox: from level 7 on, a backlog takes a fifth more than its limit", () => {
+  const counts = [6, 7].map((level) => {
+    const { catalog, hook } = subscribed({ limit: 10 }, level);
+    for (let at = 0; at < 15; at++) catalog.deposited(put(`b/${at}`));
+    return waiting(catalog, hook).length;
+  });
+  assert.deepEqual(counts, [10, 12]);
 });
 
 test("Webhooks: a change keeps the id, the backlog and the fields that it omits", () => {

@@ -178,16 +178,45 @@ test("an event that is given up is counted, and its name goes on", async (t) => 
   assert.equal(target.accepted.at(-1), "bin/a 2");
 });
 
-test("a refused name that fills the backlog makes room for others", async (t) => {
-  const { cluster, target, webhooks, definition, put, status } = await start(t);
+for (const refusal of [400, 403])
+  test(`a name that gets ${refusal} and fills the backlog makes room for others`, async (t) => {
+    const { cluster, target, webhooks, definition, put, status } = await start(t);
+    await webhooks.set({ ...definition, limit: 5 });
+    target.statusOf = (name) => (name === "bin/a" ? refusal : 200);
+    for (const [at, name] of [..."aaaaaab"].entries()) {
+      await put(name, at + 1);
+      await cluster.pass(500);
+    }
+    const { dropped, givenUp, backlog } = await status();
+    assert.deepEqual([target.accepted, dropped, givenUp + backlog], [["bin/b 7"], 0, 6]);
+  });
+
+test("an outage with 500 loses nothing up to the limit, nor when the limit is lowered", async (t) => {
+  const { cluster, target, webhooks, definition, put, untilBacklog } = await start(t);
+  await webhooks.set({ ...definition, limit: 10 });
+  target.statusOf = () => 500;
+  for (const name of "abcdefghij") await put(name);
+  await cluster.pass(2000);
   await webhooks.set({ ...definition, limit: 5 });
-  target.statusOf = (name) => (name === "bin/a" ? 400 : 200);
-  for (const [at, name] of [..."aaaaaab"].entries()) {
-    await put(name, at + 1);
-    await cluster.pass(500);
-  }
-  const { dropped, givenUp, backlog } = await status();
-  assert.deepEqual([target.accepted, dropped, givenUp + backlog], [["bin/b 7"], 0, 6]);
+  await cluster.pass(2000);
+  target.statusOf = () => 200;
+  await untilBacklog(0);
+  assert.equal(target.accepted.length, 10);
+});
+
+test("a name goes on only once the log says that its earlier event was given up", async (t) => {
+  const { cluster, target, webhooks, definition, put, untilBacklog, lead } = await start(t);
+  await webhooks.set({ ...definition, limit: 5 });
+  await webhooks.pause("hook");
+  for (const size of [1, 2, 3, 4, 5, 6]) await put("a", size);
+  let requests = 0;
+  target.statusOf = () => (++requests === 1 ? 400 : 200);
+  t.mock.method(cluster.node(0).replication, "propose", () => new Promise(() => undefined));
+  await webhooks.resume("hook");
+  await cluster.pass(900);
+  lead(1);
+  await untilBacklog(0);
+  assert.deepEqual(target.accepted, target.accepted.toSorted());
 });
 
 test("events that wait for a missing key have an age", async (t) => {

@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { backlogCapacity } from "../../../node/catalog/events/backlog.ts";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { postDeadlineMs } from "../../../node/service/events/post-event.ts";
 import { restMs } from "../../../node/service/events/send-pace.ts";
 import { type Attempt, SendQueue } from "../../../node/service/events/send-queue.ts";
@@ -38,16 +40,20 @@ type Receiver = ReturnType<typeof drawReceiver>;
  */
 function run(receiver: Receiver, load: number, limit: number) {
   const { random, durationMs, workers, delayMs, refusal, refusalMs, outages } = receiver;
+  const capacity = backlogCapacity(limit, currentLevel);
   const queue = new SendQueue();
   const freeAtMs = Array.from({ length: workers }, () => 0);
   const answers: { atMs: number; startMs: number; attempt: Attempt; status: number | undefined }[] = [];
   const [served, keptRefused] = [new Set<number>(), new Set<number>()];
+  const failedInOutage = new Set<string>();
   const seen = { delivered: 0, requests: 0, repeats: 0, wronglyLost: 0, givenUp: 0 };
   const eventMs = ((1 - refusal.share) * delayMs + refusal.share * refusalMs) / workers;
   let [nowMs, written, backlog] = [0, 0, 0];
   const isBad = (name: string) => name.startsWith("bad");
-  const lose = (name: string) => (seen.wronglyLost += Number(!isBad(name) && keptRefused.size > 0));
+  const lose = (name: string) =>
+    (seen.wronglyLost += Number(!isBad(name) && !failedInOutage.has(name) && keptRefused.size > 0));
   const giveUp = (name: string, sequence: number) => {
+    assert.ok(isBad(name) || backlog > limit, `${name} is given up within the limit`);
     backlog -= 1;
     seen.givenUp += 1;
     keptRefused.delete(sequence);
@@ -55,7 +61,10 @@ function run(receiver: Receiver, load: number, limit: number) {
   };
   const serve = ({ lane, sequence }: Attempt) => {
     const outage = outages.find(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
-    if (outage !== undefined) return { atMs: nowMs + 5, status: outage.status };
+    if (outage !== undefined) {
+      failedInOutage.add(lane.name);
+      return { atMs: nowMs + 5, status: outage.status };
+    }
     if (nowMs > durationMs / 4) {
       seen.requests += 1;
       seen.repeats += Number(served.has(sequence));
@@ -70,11 +79,11 @@ function run(receiver: Receiver, load: number, limit: number) {
   while (nowMs < durationMs) {
     for (; (written * eventMs) / load <= nowMs; written++) {
       const name = random() < refusal.share ? `bad ${written % refusal.names}` : `${written}`;
-      if (backlog >= limit) lose(name);
+      if (backlog >= capacity) lose(name);
       else queue.add(name, written);
-      backlog = Math.min(backlog + 1, limit);
+      backlog = Math.min(backlog + 1, capacity);
     }
-    for (const { name, sequence } of queue.makeRoom(backlog, limit)) giveUp(name, sequence);
+    for (const { name, sequence } of queue.makeRoom(backlog - limit)) giveUp(name, sequence);
     for (let attempt = queue.take(nowMs); attempt !== undefined; attempt = queue.take(nowMs)) {
       const answer = { attempt, startMs: nowMs, ...serve(attempt) };
       answers.splice(answers.findLastIndex(({ atMs }) => atMs <= answer.atMs) + 1, 0, answer);
@@ -110,13 +119,8 @@ test("a busy receiver gets at least 80 % of what it could take, and at most 10 %
   );
 });
 
-/**
- * Of the first 1,000 receivers, these do lose acceptable events. Each refuses 30 % of its events, and has an outage
- * with 404 or 500, which looks like more refusals. The seeds are fixed so that any further miss shows.
- */
-const knownMisses = [10_203, 10_243, 10_833, 10_878];
-
-test("no acceptable event is lost while a refused one is kept", () => {
+// An outage may give the same answer as a refusal, and room may be needed before a retry can tell them apart.
+test("no acceptable event is lost while a refused one is kept, unless an outage has failed it too", () => {
   const results = receivers(1).map((receiver) => {
     const { workers, durationMs, delayMs } = receiver;
     const { wronglyLost, givenUp } = run(receiver, 0.7, Math.round((workers * durationMs) / delayMs / 10));
@@ -125,6 +129,6 @@ test("no acceptable event is lost while a refused one is kept", () => {
   assert.ok(results.some(({ givenUp }) => givenUp > 0));
   assert.deepEqual(
     results.filter(({ wronglyLost }) => wronglyLost > 0),
-    results.filter(({ seed }) => knownMisses.includes(seed)),
+    [],
   );
 });

@@ -100,15 +100,20 @@ test("a run of 404 for some names does not delay the others", () => {
   assert.deepEqual(seen.delivered, [401]);
 });
 
-test("an outage makes room in a full backlog only if it looks like a refusal, and none for a lowered limit", () => {
-  const givenUp = (status: number | undefined, limit = 100) => {
-    const { queue, add, run } = target();
-    add(...names(100));
-    run(5 * minute, () => status);
-    return queue.makeRoom(100, limit).length;
-  };
-  for (const status of [undefined, 302, 401, 403, 429, 502, 503]) assert.equal(givenUp(status), 0);
-  assert.deepEqual([givenUp(404), givenUp(500), givenUp(500, 50)], [10, 10, 0]);
+test("a name that was refused while others succeeded makes room before an older one that met an outage", () => {
+  const { queue, add, run } = target();
+  add("unlucky", "bad");
+  run(1, () => 500);
+  add("good");
+  run(1, refusingBad);
+  const [unlucky, bad] = [queue.take(minute) ?? assert.fail(), queue.take(minute) ?? assert.fail()];
+  queue.settle(bad, { status: 500, failure: "no", tookMs: 0 }, minute);
+  queue.settle(unlucky, { status: 429, failure: "no", tookMs: 0 }, minute);
+  add("untried");
+  assert.deepEqual(
+    [0, 1, 9].map((excess) => queue.makeRoom(excess).map(({ name }) => name)),
+    [[], ["bad"], ["unlucky"]],
+  );
 });
 
 for (const status of [429, 500, 503])

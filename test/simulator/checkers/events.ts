@@ -44,6 +44,8 @@ export function parseEvent(body: string): ReceivedEvent {
 }
 
 export class EventChecks {
+  /** Whether the webhook's backlog can exceed its limit. */
+  mayGiveUp = false;
   readonly #receiver: string;
   readonly #changes: ReadonlyMap<string, Change>;
   /** Every event that a node has sent, by `keyOf`. */
@@ -78,6 +80,8 @@ export class EventChecks {
     const key = keyOf(event.request, event);
     if (this.#accepted.has(key)) return false;
     const latest = this.#latest.get(event.name);
+    // A former leader's request may arrive after its event was given up. The event must then be counted as lost.
+    if (this.mayGiveUp && latest !== undefined && event.sequencer < latest.sequencer) return false;
     assertCheck("EventsOrdered", latest === undefined || latest.sequencer < event.sequencer, () => {
       return `${this.#receiver} first gets ${JSON.stringify(event)} after ${JSON.stringify(latest)}`;
     });

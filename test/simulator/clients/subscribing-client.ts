@@ -66,6 +66,7 @@ export class SubscribingClient {
     const receivers = [this.#first.receiver, this.#second.receiver];
     for (const receiver of receivers) hosts.receivers.set(receiver.url, receiver);
     const limits = [undefined, random.happens(0.5) ? 8 : undefined];
+    this.#second.checks.mayGiveUp = limits[1] !== undefined;
     const subscribe = async (service: Service, grant: Grant) => {
       for (const [at, { name, url }] of receivers.entries())
         await service.webhooks.set({ name, url, clientId: grant.clientId, limit: limits[at] });
@@ -116,11 +117,14 @@ export class SubscribingClient {
       const sizeOf = (name: FileName) => records.find((record) => record.name === name)?.blob.sizeBytes;
       return names.filter((name) => first.mirroredSize(name) !== sizeOf(name));
     });
-    await this.#waitUntilNone("or counted as dropped", async () => {
+    await this.#waitUntilNone("or counted as lost", async () => {
       const webhooks = await this.#retry(client, (service) => service.webhooks.list());
       return webhooks.flatMap(({ name, backlog, dropped, givenUp }) => {
-        const { acceptedCount } = name === this.#first.receiver.name ? first : second;
-        const isComplete = backlog + givenUp === 0 && acceptedCount + dropped === first.acceptedCount;
+        const { acceptedCount, mayGiveUp } = name === this.#first.receiver.name ? first : second;
+        const missing = first.acceptedCount - acceptedCount - dropped;
+        // An event whose response was lost may be both accepted and given up.
+        const isComplete = backlog === 0 && missing >= 0 && missing <= givenUp && (mayGiveUp || givenUp === 0);
+        if (isComplete && givenUp > 0) coverage.count("events given up for room", givenUp);
         if (isComplete && dropped > 0) coverage.count("events dropped at the limit", dropped);
         const counts = JSON.stringify({ acceptedCount, backlog, dropped, givenUp });
         return isComplete ? [] : `${name} has ${counts} of ${first.acceptedCount}`;
