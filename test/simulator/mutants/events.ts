@@ -12,8 +12,8 @@ export const eventMutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/events/delivery.ts",
-        from: "this.#target = target;",
-        to: "this.#target = target;\nif (this.#lastRead < 0) this.#lastRead = readBacklog(replication.catalog, this.webhook.id).lastSequence;",
+        from: "if (this.#queue.isEmpty) await this.#read();",
+        to: "if (this.#lastRead < 0) this.#lastRead = readBacklog(replication.catalog, this.webhook.id).lastSequence;",
       },
     ],
   },
