@@ -183,7 +183,7 @@ for (const refusal of [400, 403])
     const { cluster, target, webhooks, definition, put, status } = await start(t);
     await webhooks.set({ ...definition, limit: 5 });
     target.statusOf = (name) => (name === "bin/a" ? refusal : 200);
-    for (const [at, name] of [..."aaaaaab"].entries()) {
+    for (const [at, name] of "aaaaaab".split("").entries()) {
       await put(name, at + 1);
       await cluster.pass(500);
     }

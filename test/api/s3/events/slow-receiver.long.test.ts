@@ -45,7 +45,7 @@ test("Events: Python's http.server, with one worker and 8 s for an event, gets a
   await s3.call("PUT", "/inbox");
   await s3.call("PUT", "/inbox?notification", { body: subscription });
 
-  const keys = [..."abcdefghijkl"].map((name) => `inbox/${name}`);
+  const keys = "abcdefghijkl".split("").map((name) => `inbox/${name}`);
   for (const key of keys) await s3.call("PUT", `/${key}`, { body: key });
   for (const at of keys.keys()) await until("the next event has arrived", () => received.length > at);
   assert.deepEqual(received.toSorted(), keys);
