@@ -178,7 +178,7 @@ export function createService(node: ServiceOptions): RunningService {
     buckets: bucketOperations(folders, barrier),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
-    multipart: multipartOperations(folders),
+    multipart: multipartOperations({ ...folders, closing: closing.signal }),
     clients: (page) => listClients(options, page),
     editClient: (clientId, change, context) => editClient(options, clientId, change, context),
     storedDeposit: (request) => storedDeposit(options, request),

@@ -28,7 +28,7 @@ export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: largeCh
 /**
  * A body that may reach this size is hashed in a worker thread. For smaller ones the handoff costs more than it saves.
  */
-const minWorkerHashBytes = 1024 * 1024;
+export const minWorkerHashBytes = 1024 * 1024;
 /** This many buffered chunks are merged into one, because a slow client may send one byte per chunk. */
 const maxChunks = 64;
 
@@ -38,7 +38,7 @@ const minPieceShare = 0.9;
 type Piece = readonly Uint8Array[];
 
 /** What a client has declared about its body. */
-type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
+type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata" | "onPiece">;
 
 /** The size and digest of a completely read body. */
 export interface BodyInfo {
@@ -101,6 +101,7 @@ export class BodyReader {
   /** A synchronous `readAll`, for a small body that has already arrived. Otherwise returns undefined. */
   readIfBuffered(): Uint8Array | undefined {
     if (this.#whole !== undefined || this.#sizeBytes > 0 || !this.isSmall) return this.#whole;
+    if (this.#declared.onPiece !== undefined) return undefined; // it must be awaited
     const bytes = this.#declared.body.takeBuffered?.();
     if (bytes === undefined) return undefined;
     this.#add(bytes);
@@ -115,7 +116,10 @@ export class BodyReader {
   async readAll(maxBytes: number): Promise<Uint8Array | undefined> {
     if (this.#whole !== undefined) return this.#whole;
     while (!this.#ended && this.#sizeBytes <= maxBytes) await this.#readChunk();
-    return this.#ended && this.#sizeBytes <= maxBytes ? this.#joinAll() : undefined;
+    if (!this.#ended || this.#sizeBytes > maxBytes) return undefined;
+    const whole = this.#joinAll();
+    await this.#declared.onPiece?.([whole]);
+    return whole;
   }
 
   #joinAll(): Uint8Array {
@@ -149,7 +153,9 @@ export class BodyReader {
 
   /** Hashing comes last, so that a thread can take over a piece that nothing uses any more (`isLastUse`). */
   async hashOldest(isLastUse: boolean): Promise<void> {
-    await this.#hash?.add(this.#unhashed.shift() ?? [], isLastUse);
+    const piece = this.#unhashed.shift() ?? [];
+    if (this.#declared.onPiece !== undefined) await this.#declared.onPiece(piece);
+    await this.#hash?.add(piece, isLastUse);
   }
 
   /** Verifies the body once all its pieces are hashed. */

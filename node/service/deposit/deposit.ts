@@ -115,7 +115,7 @@ async function attemptDeposit(
   let blobId = (isRepeated && encryption !== undefined ? undefined : request.blobId) ?? newBlobId(options.random);
   if (parts !== undefined) {
     const plan = pending.plan(blobId, 0);
-    const durable = await linkReplicas(options, plan, parts);
+    const durable = await linkReplicas(options, plan, parts, request.partsSha256);
     if (durable !== undefined) return await commitDeposit(options, { deposit: pending, plan, durable });
   }
   if (source !== undefined) {

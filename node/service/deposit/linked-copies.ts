@@ -3,10 +3,11 @@
  *
  *   each holder verifies and links its parts ──► one also computes the SHA-256 ──► all commit with that digest
  *
- * On commit, each holder compares its own checksum with the checksum of the bytes that were hashed.
+ * No holder hashes if the coordinator knows the SHA-256 already (`multipart/running-hashes.ts`). On commit, each holder
+ * compares its own checksum with the first holder's.
  */
 
-import type { NodeId } from "../../base/ids.ts";
+import type { NodeId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
@@ -50,15 +51,16 @@ export async function linkReplicas(
   options: ServiceOptions,
   plan: CopyPlan,
   parts: readonly FileRecord[],
+  knownSha256: Sha256 | undefined,
 ): Promise<DurableCopies | undefined> {
   const hasAll = (node: NodeId) =>
     parts.every(({ holders }) => holders.some((holder) => holder.node === node && holder.state === "present"));
   const nodes = rankAdditional(options.replication.members(), plan.candidates.filter(hasAll), []).slice(0, plan.count);
   if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
   const partInfos = parts.map(({ blob }) => blob);
-  const linked = await linkOnAll(options, plan, nodes, partInfos);
+  const linked = await linkOnAll(options, plan, nodes, partInfos, knownSha256 === undefined);
   if (linked === undefined) return undefined;
-  const { sha256, checksum } = linked[0] ?? {};
+  const { sha256 = knownSha256, checksum } = linked[0] ?? {};
   invariant(sha256 !== undefined, () => `no holder hashed blob ${plan.blobId}`);
   const sizeBytes = partInfos.reduce((sum, part) => sum + part.sizeBytes, 0);
   const blob: BlobInfo = { blobId: plan.blobId, sizeBytes, sha256 };
@@ -72,17 +74,18 @@ export async function linkReplicas(
   return await addCopies(options, plan, { blob, copies, failed }, plan.minCopies);
 }
 
-/** Links the parts on all nodes; the first node also hashes them. Returns undefined as soon as one node fails. */
+/** Links the parts on all nodes; with `hashes`, the first also hashes them. Returns undefined as soon as one fails. */
 async function linkOnAll(
   { self, holder, peers, logger }: ServiceOptions,
   { blobId }: CopyPlan,
   nodes: readonly NodeId[],
   parts: readonly BlobInfo[],
+  hashes: boolean,
 ): Promise<readonly LinkedParts[] | undefined> {
   const failure = new AbortController();
   const { signal } = failure;
   const { succeeded, failed } = await tryEach(nodes, async (node) => {
-    const request = { blobId, parts, hashes: node === nodes[0] };
+    const request = { blobId, parts, hashes: hashes && node === nodes[0] };
     try {
       return await (node === self ? holder.linkParts(request, signal) : peers.linkParts(node, request, signal));
     } catch (error) {

@@ -12,11 +12,13 @@ import { maskTags } from "../request/masked-tags.ts";
 import { uploadsTo } from "./find-uploads.ts";
 import { type KeepActiveOptions, keepActive } from "./keep-active.ts";
 import { listUploads, type UploadListRequest } from "./list-uploads.ts";
+import { RunningHashes } from "./running-hashes.ts";
 
 export type MultipartOperations = ReturnType<typeof multipartOperations>;
 
 export function multipartOperations(
-  options: KeepActiveOptions & Pick<ServiceOptions, "clusterKeys"> & { readonly ticks: TickLimiter },
+  options: KeepActiveOptions &
+    Pick<ServiceOptions, "clusterKeys"> & { readonly ticks: TickLimiter; readonly closing: AbortSignal },
 ) {
   const { replication, ticks } = options;
   return {
@@ -32,6 +34,7 @@ export function multipartOperations(
     /** The conditions to store in an upload's file, which is plain. Call it after the read barrier. */
     conditionsToStore: (grant: Grant, name: FileName, preconditions: Preconditions) =>
       maskTags(options, { grant, name, preconditions }),
+    runningHashes: new RunningHashes(options),
     keepActive: <T>(grant: Grant, upload: FileName, work: () => Promise<T>) => keepActive(options, grant, upload, work),
   };
 }

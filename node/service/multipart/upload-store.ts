@@ -275,8 +275,11 @@ export async function writePart(
     const file = uploadFileOf(target.upload, target.id);
     const completes = completedUpload(file, []);
     const metadata = { replicas: replicasWhileUnfinished(uploads, target.upload) };
-    return await uploads.service.multipart.keepActive(uploads.context.grant, file, () =>
-      depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes }),
+    const { multipart } = uploads.service;
+    return await multipart.keepActive(uploads.context.grant, file, () =>
+      multipart.runningHashes.receive({ ...request, upload: file, number: target.part }, (onPiece) =>
+        depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes, onPiece }),
+      ),
     );
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw new NoSuchUploadError(target.id);
@@ -286,6 +289,7 @@ export async function writePart(
 
 /** Deletes the upload and its parts, or whatever remains of them. */
 export async function removeUpload(uploads: ClientUploads, upload: FileName): Promise<void> {
+  uploads.service.multipart.runningHashes.drop(upload);
   const removeParts = async () =>
     removeAll(
       uploads,
@@ -338,6 +342,7 @@ async function depositHidden(
         | "sendContinue"
         | "completes"
         | "encryption"
+        | "onPiece"
       >
     > & {
       readonly body: AsyncIterable<Uint8Array> | readonly Uint8Array[];

@@ -60,6 +60,10 @@ export interface DepositRequest extends RequestContext, DepositLimits {
    * content type.
    */
   readonly parts?: readonly FileRecord[] | undefined;
+  /** The SHA-256 of the blobs of `parts`, if this node has computed it. No holder then hashes them. */
+  readonly partsSha256?: Sha256 | undefined;
+  /** Gets each byte that is read from the body once, in order and unencrypted. A piece is valid until the call resolves. */
+  readonly onPiece?: ((piece: readonly Uint8Array[]) => Promise<void>) | undefined;
   /** The local file extent that already holds the first bytes of the body. */
   readonly spool?: FileExtent | undefined;
   /** How to encrypt the body. If omitted, the folder's rule or the store's setting decides. */

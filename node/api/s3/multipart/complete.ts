@@ -287,6 +287,7 @@ async function assembleObject(
   const bytes = await joinParts({
     uploads,
     parts: parts.map(({ record }) => record),
+    sha256: await options.service.multipart.runningHashes.take(completes.name, parts),
     key: encryption?.key,
     inspector: full && { update: (chunk) => full.update(chunk), end: verifyChecksum },
   });

@@ -1,12 +1,14 @@
 /** Turns the stored parts of an upload into the bytes of the deposit that completes it. */
 
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
+import { type BodyHash, hashInline, hashInWorker } from "../../../base/hash/body-hash.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { copyTransient } from "../../../base/transient-buffers.ts";
 import { contentOf, hasSameContent, joinSeals, sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord, Seal } from "../../../catalog/model/types.ts";
 import type { FileKey } from "../../../encryption/file-key.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
+import { minWorkerHashBytes } from "../../../service/deposit/body-reader.ts";
 import { type ClientUploads, partNumberOf } from "../../../service/multipart/upload-store.ts";
 import type { DepositRequest } from "../../../service/request/file-requests.ts";
 import type { Retrieval } from "../../../service/types.ts";
@@ -20,6 +22,8 @@ export interface Joining {
   readonly parts: readonly FileRecord[];
   /** That key. A completion need not bring a customer's, unless there is an `inspector`. */
   readonly key: FileKey | undefined;
+  /** The SHA-256 of the object's content, if it was computed while the parts arrived. */
+  readonly sha256: Sha256 | undefined;
   /** Gets all bytes of the object before it is stored. `end` may refuse them with an `S3Error`. */
   readonly inspector: { update(chunk: Uint8Array): void; end(): void } | undefined;
 }
@@ -27,32 +31,46 @@ export interface Joining {
 /** Holders link the parts' blobs, encrypted ones too. The body is read only if they cannot. */
 export async function joinParts(
   joining: Joining,
-): Promise<Pick<DepositRequest, "body" | "parts" | "declaredBytes" | "seal">> {
+): Promise<Pick<DepositRequest, "body" | "parts" | "partsSha256" | "declaredBytes" | "seal">> {
   const [first, ...others] = joining.parts.flatMap(({ blob }) => blob.seal ?? []);
   const seal = first && joinSeals([first, ...others], await maskedDigest(joining, first));
   // Plain parts are inspected on their way through this node, so they are then not linked.
   const inspector = seal === undefined ? joining.inspector : undefined;
   const declaredBytes = joining.parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
   const parts = inspector === undefined && declaredBytes >= minLinkedBytes ? joining.parts : undefined;
-  return { body: concatBlobs({ ...joining, inspector }), parts, declaredBytes, seal };
+  const partsSha256 = seal === undefined ? joining.sha256 : undefined;
+  return { body: concatBlobs({ ...joining, inspector }), parts, partsSha256, declaredBytes, seal };
 }
 
-/** No holder can hash an encrypted object, so this node reads it once. A customer's digest is never shown. */
-async function maskedDigest({ uploads, parts, key, inspector }: Joining, { kind }: Seal): Promise<Sha256> {
-  const clusterKey = kind === "customer" ? undefined : key;
-  const sha256 = createHash("sha256");
+/** No holder can hash or inspect an encrypted object, so this node reads it if either is still to be done. */
+async function maskedDigest(joining: Joining, { kind }: Seal): Promise<Sha256> {
+  const { parts, key, sha256, inspector } = joining;
+  if (kind === "customer" || key === undefined) {
+    if (inspector !== undefined) await readContent(joining);
+    // A customer's digest is never shown, so one that is derived from the parts' digests will do.
+    return hash("sha256", parts.map(({ blob }) => contentOf(blob).sha256).join("")) as Sha256;
+  }
+  if (sha256 !== undefined && inspector === undefined) return key.mask(sha256);
+  const sizeBytes = parts.reduce((sum, part) => sum + sizeOf(part), 0);
+  const contentHash = sizeBytes < minWorkerHashBytes ? hashInline() : hashInWorker();
+  try {
+    await readContent(joining, contentHash);
+    return key.mask(await contentHash.digest());
+  } finally {
+    contentHash.drop();
+  }
+}
+
+/** Decrypts the parts, and passes their bytes to the inspector and to `contentHash`. */
+async function readContent({ uploads, parts, key, inspector }: Joining, contentHash?: BodyHash): Promise<void> {
   for (const part of parts) {
-    if (clusterKey === undefined) sha256.update(contentOf(part.blob).sha256);
-    if (clusterKey === undefined && inspector === undefined) continue;
     const retrieval = (await retrievePart(uploads, part)).withKey(key);
     for await (const chunk of retrieval.read({ start: 0, end: sizeOf(part) }, new AbortController().signal)) {
-      if (clusterKey !== undefined) sha256.update(chunk);
       inspector?.update(chunk);
+      await contentHash?.add([chunk]);
     }
   }
   inspector?.end();
-  const digest = sha256.digest("hex") as Sha256;
-  return clusterKey?.mask(digest) ?? digest;
 }
 
 async function* concatBlobs({ uploads, parts, inspector }: Joining): AsyncGenerator<Uint8Array> {
