@@ -137,23 +137,6 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
       await assert.rejects(request(), /Failed to fetch/);
     },
   );
-
-  await t.test("a page from an allowed origin cannot use the credentials that the browser has stored", async () => {
-    const page = await browser.newPage();
-    await page.goto(`${urlWithCredentials}/v1/clients/me`);
-    await page.goto(app);
-    const me = `${origin}/v1/clients/me`;
-    for (const [url, method] of [
-      [me, "GET"],
-      [`${me}/secret`, "POST"],
-    ] as const) {
-      const sent = page.evaluate((to) => fetch(to.url, { method: to.method, credentials: "include" }), { url, method });
-      await assert.rejects(sent, /Failed to fetch/);
-    }
-    await page.setContent(`<form method="post" action="${me}/secret"><button>Send</button></form>`);
-    const [answer] = await Promise.all([page.waitForResponse(/me.secret/), page.getByRole("button").click()]);
-    assert.deepEqual([answer.status(), (await fetch(me, { headers: { authorization } })).status], [403, 200]);
-  });
 });
 
 /** Serves another site until the test ends, and returns its origin. */

@@ -140,9 +140,12 @@ test("S3 CORS: a page gets what the rules allow, and what it sees fail has not h
       for (const way of ["link", "header", "unsigned"]) {
         const { check } = await createBucket(row, { isPublic: way === "unsigned" });
         for (const method of methods) {
-          const isAllowed = row.allows !== "nothing" && (row.only ?? methods).includes(method);
+          const isRuled = row.allows !== "nothing" && (row.only ?? methods).includes(method);
+          const isAllowed = isRuled || (method === "POST" && row.list !== "other");
           const result = isAllowed ? successes[method] : "blocked";
-          const takesCredentials = row.allows === "credentials" || (method === "POST" && way !== "header");
+          const takesCredentials =
+            (isRuled && row.allows === "credentials") ||
+            (method === "POST" && (way !== "header" || row.list === "page"));
           await check(method, way, takesCredentials ? result : "blocked", { init: { credentials: "include" } });
           await check(method, way, result, { init: { credentials: "omit" } });
         }
@@ -193,8 +196,10 @@ test("S3 CORS: a page gets what the rules allow, and what it sees fail has not h
     };
     // Over plain HTTP, Chromium sends `Sec-Fetch-*` only to the first of these.
     for (const hostname of ["127.0.0.1", "s3.test"]) {
-      const { check } = await createBucket({ list: "*", rule: "other" }, { hostname });
-      for (const method of ["PUT", "POST"] as const) await check(method, "link", "blocked");
+      const ruled = await createBucket({ list: "*", rule: "other" }, { hostname });
+      await ruled.check("PUT", "link", "blocked");
+      const { check } = await createBucket({ list: "other", rule: "other" }, { hostname });
+      await check("POST", "link", "blocked");
       await check("POST", "link", 204, { run: submit });
     }
     const { check } = await createBucket({ list: "other" });

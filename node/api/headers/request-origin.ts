@@ -23,6 +23,11 @@ export function needsCorsHeaders(headers: IncomingHttpHeaders): boolean {
   return mode === "cors" && isFromBrowser(headers) && hasOtherOrigin(headers);
 }
 
+/** Whether the content type is one that a browser sends to another origin without a preflight. */
+export function hasFormType({ "content-type": type = "text/plain" }: IncomingHttpHeaders): boolean {
+  return /^(text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)\b/i.test(type);
+}
+
 /** Browsers omit the default port; proxies may not. */
 function withoutPort(host: string): string {
   return host

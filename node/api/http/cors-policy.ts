@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import type { ApiResponse } from "../exchange.ts";
-import { hasOtherOrigin, isFromBrowser } from "../headers/request-origin.ts";
+import { hasFormType, hasOtherOrigin } from "../headers/request-origin.ts";
 import { forwardHostAdvice, type ProxiedRequest, seemsToHaveLostHost } from "../proxy-signs.ts";
 import { varyBy } from "../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "./cluster-origins.ts";
@@ -44,18 +44,12 @@ export class CorsPolicy {
     response.setHeader("Access-Control-Max-Age", "7200");
   }
 
-  /** Returns an error if the request is a write from an origin that is not allowed, or may use stored credentials. */
+  /** Returns an error if the request is a write from an origin that is not allowed. */
   checkOrigin(request: RequestHead): DepositoError | undefined {
     const { method = "", headers } = request;
     const { origin } = headers;
     if (safeMethods.has(method) || !isCrossOrigin(headers)) return undefined;
-    if (origin !== undefined && this.#isAllowed(origin, headers)) {
-      if (!isFromBrowser(headers) || !mayBeForged(request)) return undefined;
-      return new DepositoError(
-        "forbidden",
-        "the browser may have added stored credentials to this POST from another origin: send X-Requested-With with it",
-      );
-    }
+    if (origin !== undefined && this.#isAllowed(origin, headers)) return undefined;
     if (this.#allowsAnyOrigin && !mayBeForged(request)) return undefined;
     return new DepositoError("forbidden", refusalOf(request));
   }
@@ -95,13 +89,11 @@ function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
  * can. Under `*`, any other request carries only credentials that the page itself supplied.
  */
 function mayBeForged({ method, headers }: RequestHead): boolean {
-  const { authorization = "", "content-type": type = "text/plain" } = headers;
-  return method === "POST" && /^basic /i.test(authorization) && formTypes.test(type) && !requiresPreflight(headers);
+  const { authorization = "" } = headers;
+  return method === "POST" && /^basic /i.test(authorization) && hasFormType(headers) && !requiresPreflight(headers);
 }
 
 /** Whether the request has a header that a browser sends cross-origin only after a successful preflight. */
 function requiresPreflight(headers: IncomingHttpHeaders): boolean {
   return ["idempotency-key", "tus-resumable", "x-requested-with"].some((name) => name in headers);
 }
-
-const formTypes = /^(text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)\b/i;

@@ -162,7 +162,7 @@ class S3Protocol implements Protocol {
     const { bucket, key } = address;
     if (bucket === "" && isStsCall(exchange)) {
       response.locals.route = stsRoute;
-      enforceCors(this.#options, exchange);
+      await enforceCors(this.#options, exchange);
       return await serveSts(this.#options, exchange, async (stsBodySha256) => {
         const query = parseQuery(target.query);
         const { grant } = await this.#authenticate({ request, target, query, ...address, stsBodySha256 });
@@ -195,7 +195,7 @@ class S3Protocol implements Protocol {
     const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
     await this.#access.throttleAfterBarrier();
     this.#admit(grant, response);
-    enforceCors(this.#options, exchange, { grant, bucket });
+    await enforceCors(this.#options, exchange, { grant, bucket });
     Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
     const resolved = resolveKey(this.#options, { grant, bucket, key });
@@ -233,7 +233,7 @@ class S3Protocol implements Protocol {
     }
     await this.#access.throttleAfterBarrier();
     this.#admit(signed.grant, response);
-    enforceCors(this.#options, exchange);
+    await enforceCors(this.#options, exchange);
     await this.#adminApi.serve({ ...exchange, ...signed, query });
     return true;
   }

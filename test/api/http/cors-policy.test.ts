@@ -93,6 +93,12 @@ describe("pages from allowed origins", async () => {
     }
   });
 
+  test("need no other header than Authorization for a POST without a body", async () => {
+    const { http, client } = await startApi({ corsOrigins: [app] });
+    const headers = { Authorization: client.basic, Origin: app, "Sec-Fetch-Site": "cross-site" };
+    assert.equal((await http.post("/v1/clients/me/secret").set(headers)).status, 200);
+  });
+
   test("can read error responses", async () => {
     const reply = await http.get("/v1/files/missing").set({ ...auth, Origin: app });
     assertProblem(reply, "file-not-found");

@@ -5,11 +5,14 @@
 
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
-import { isFromBrowser, needsCorsHeaders } from "../../headers/request-origin.ts";
+import { hasFormType, isFromBrowser, needsCorsHeaders } from "../../headers/request-origin.ts";
+import { forwardHostAdvice } from "../../proxy-signs.ts";
 import { varyBy } from "../../response.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { corsRulesOf } from "../operations/bucket/cors.ts";
 import { bucketSettingsOf } from "../operations/bucket/settings.ts";
+import { parseUnsignedAddress } from "../request/address.ts";
+import { decideForAnyOwner } from "./any-owner.ts";
 import { type CorsPermit, decideCors, defaultExposedHeaders, serverRule } from "./decide.ts";
 
 type Sides = Pick<Exchange, "request" | "response">;
@@ -43,18 +46,20 @@ export function setDefaultCors(options: S3Options, exchange: Sides): void {
  * have no `target`.
  * @throws {S3Error} `AccessDenied` for a change by a script whose origin is not allowed
  */
-export function enforceCors(
+export async function enforceCors(
   options: S3Options,
-  exchange: Sides,
+  exchange: Exchange,
   target?: Pick<S3Exchange, "grant" | "bucket"> & { readonly isForm?: true },
-): void {
+): Promise<void> {
   const { request, response } = exchange;
   const { headers, method } = request;
   const { origin, "access-control-request-method": announced = method } = headers;
   if (origin === undefined) return;
   response.locals.isCorsDecided = true;
   const rules = target && corsRulesOf(bucketSettingsOf(options, target));
-  const permit = decideCors(rules ?? [serverRule(options.settings.corsOrigins)], { origin, method: announced });
+  // Released versions take a form from every origin in the server's list, whatever the bucket's rules say.
+  const fallback = rules === undefined || target?.isForm ? [serverRule(options.settings.corsOrigins)] : [];
+  const permit = decideCors([...(rules ?? []), ...fallback], { origin, method: announced });
   if (rules !== undefined) varyBy(response, "Origin");
   setCorsHeaders(options, exchange, permit);
   if (method === "GET" || method === "HEAD") return;
@@ -62,14 +67,38 @@ export function enforceCors(
   if (isFromBrowser(headers)) response.locals.isForOtherOrigins = true;
   if (!needsCorsHeaders(headers)) return;
   if (permit === undefined) {
-    const place = rules === undefined ? "s3.corsOrigins or in a CORS rule of the bucket" : "the bucket's CORS rules";
-    throw new S3Error("AccessDenied", `a page from ${origin} may not send ${method} here: allow it in ${place}`);
+    if (rules === undefined && (await isAllowedByProxy(options, exchange))) return;
+    throw refusalOf(
+      exchange,
+      rules === undefined ? "s3.corsOrigins or in a CORS rule of the bucket" : "the bucket's CORS rules",
+    );
   }
   if (target === undefined) return;
   // A request does not show whether the page asked for credentials. If it did, `*` would hide that the change was made.
   // The page learns only the result of its own change, which it could also read without credentials.
   const rule = target.isForm ? { ...permit.rule, ExposeHeader: defaultExposedHeaders } : permit.rule;
   setCorsHeaders(options, exchange, { rule, allowsCredentials: true });
+}
+
+/**
+ * Whether the request needs a preflight that this node would fail. The browser has sent it all the same, so a proxy has
+ * answered the preflight, or serves S3 under the page's own origin. Either way, the page can read the response.
+ */
+async function isAllowedByProxy(options: S3Options, exchange: Exchange): Promise<boolean> {
+  const { method, headers } = exchange.request;
+  const { origin = "", authorization = "" } = headers;
+  const { bucket } = parseUnsignedAddress(exchange, options.settings.domains);
+  const needsPreflight = method !== "POST" || authorization.startsWith("AWS") || !hasFormType(headers);
+  return needsPreflight && (await decideForAnyOwner(options, exchange, { origin, method, bucket })) === undefined;
+}
+
+function refusalOf({ request: { method, headers } }: Sides, place: string): S3Error {
+  // Without `Sec-Fetch-Site`, the refusal rests on `Host` alone.
+  const advice = "sec-fetch-site" in headers ? "" : `. If that is this server's own address, ${forwardHostAdvice}`;
+  return new S3Error(
+    "AccessDenied",
+    `a page from ${headers.origin} may not send ${method} here: allow it in ${place}${advice}`,
+  );
 }
 
 /** Replaces the response's CORS headers. Without a permit, it has none. */

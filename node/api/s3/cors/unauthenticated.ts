@@ -5,19 +5,18 @@
  * An origin that no rule of a private bucket allows gets the same response as for a bucket that does not exist.
  */
 
-import { hasCode } from "../../../base/errors.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Exchange } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
 import type { S3Options } from "../exchange.ts";
-import { type CorsRule, corsRulesOf } from "../operations/bucket/cors.ts";
+import { corsRulesOf } from "../operations/bucket/cors.ts";
 import { parseUnsignedAddress } from "../request/address.ts";
 import { isUnsigned } from "../request/unsigned.ts";
 import { sendEmpty } from "../response/send.ts";
+import { decideForAnyOwner, ignoreUnavailable } from "./any-owner.ts";
 import { setCorsHeaders } from "./apply.ts";
-import { type CorsPermit, type CorsQuestion, decideCors, serverRule } from "./decide.ts";
+import { decideCors } from "./decide.ts";
 
 export function isPreflight({ method, headers }: Exchange["request"]): boolean {
   return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;
@@ -73,42 +72,4 @@ function publicRulesOf({ service }: S3Options, grant: Grant | undefined, method:
   const { folder, followsPolicy } = grant.anonymous;
   const isOpen = method === "GET" || method === "HEAD" || followsPolicy?.allowsWrites === true;
   return isOpen ? corsRulesOf(service.buckets.settings(grant, folder)) : undefined;
-}
-
-async function decideForAnyOwner(
-  options: S3Options,
-  exchange: Exchange,
-  { bucket, ...question }: CorsQuestion & { readonly bucket: string },
-  publicRules: readonly CorsRule[] = [],
-): Promise<CorsPermit | undefined> {
-  const { service, settings } = options;
-  let permit = decideCors(publicRules, question);
-  const consider = (rules: readonly CorsRule[] = []) => {
-    const next = decideCors(rules, question);
-    if (permit === undefined || (next?.allowsCredentials && !permit.allowsCredentials)) permit = next;
-  };
-  try {
-    for await (const page of service.buckets.settingsByName(prefixOf(bucket), await keyOfLink(options, exchange))) {
-      for (const each of page) consider(corsRulesOf(each));
-      await exchange.throttle.next();
-    }
-  } catch (error) {
-    ignoreUnavailable(error);
-  }
-  consider([serverRule(settings.corsOrigins)]);
-  return permit;
-}
-
-/** The id of the key that a presigned link names, unverified. For a temporary key, the id of its parent. */
-async function keyOfLink({ sessions }: S3Options, { target }: Exchange): Promise<string | undefined> {
-  const query = new URLSearchParams(target.query);
-  const accessKey = query.get("X-Amz-Credential")?.split("/")[0] ?? query.get("AWSAccessKeyId") ?? undefined;
-  const token = query.get("X-Amz-Security-Token") ?? query.get("x-amz-security-token");
-  if (accessKey === undefined || token === null) return accessKey;
-  return (await sessions?.openKey(accessKey, token))?.id ?? accessKey;
-}
-
-/** A page can read the 503 of its request, but not that of a preflight. */
-function ignoreUnavailable(error: unknown): void {
-  if (!hasCode(error, "no-quorum") && !hasCode(error, "too-many-requests")) throw error;
 }

@@ -69,7 +69,7 @@ export async function postObject(
   if (encoded !== undefined) admit.signed(grant);
   const bucket = grant.anonymous?.folder.slice(0, -1) ?? addressed;
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
-  enforceCors(options, exchange, { grant, bucket, isForm: true });
+  await enforceCors(options, exchange, { grant, bucket, isForm: true });
   const expandFilename = (value: string) => value.replaceAll("${filename}", () => form.fileName);
   const fields = new Map([...form.fields].map(([name, value]) => [name, expandFilename(value)]));
   fields.set("bucket", bucket);

@@ -87,7 +87,7 @@ export class PublicHandler {
     if (access === undefined) throw notPublic();
     requireOwner(request, grant);
     const s3Exchange = this.#toS3Exchange(exchange, { grant, access, query, key });
-    enforceCors(this.#options, exchange, s3Exchange);
+    await enforceCors(this.#options, exchange, s3Exchange);
     const isList = wantsList(query, mayList(grant, query.get("prefix") ?? ""));
     const isPage =
       (access.indexPage !== undefined || showsListing(request, grant, "")) && subresource === "" && !isList;
@@ -114,7 +114,7 @@ export class PublicHandler {
     Object.assign(request.headers, presignedHeaders(query));
     const payload = String(request.headers["x-amz-content-sha256"] ?? unsignedPayload);
     const s3Exchange = { ...this.#toS3Exchange(exchange, { grant, access, query, key }), payload };
-    enforceCors(this.#options, exchange, s3Exchange);
+    await enforceCors(this.#options, exchange, s3Exchange);
     if (key === "" && request.method === "GET") await this.#admitListing(s3Exchange, access);
     await operation.run(this.#options, s3Exchange);
   }
