@@ -10,6 +10,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
+import { describeMachine } from "./machine.ts";
 import { makeCertificates } from "./systems/certificates.ts";
 import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
@@ -18,7 +19,7 @@ import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { ServerSettings, System } from "./systems/system.ts";
 import { type Result, type Round, tableOf } from "./table.ts";
-import { measureIdleUsage, measureUsage, sum } from "./usage.ts";
+import { type MemoryKind, measureIdleUsage, measureUsage, sum } from "./usage.ts";
 import { type Measurement, type Peer, storeSmallFiles, workloads } from "./workloads.ts";
 
 type Start = (processes: Processes) => Promise<System>;
@@ -27,6 +28,7 @@ type Start = (processes: Processes) => Promise<System>;
 interface Comparison {
   readonly title: string;
   readonly peer?: Peer;
+  readonly memory?: MemoryKind;
   readonly starts: readonly Start[];
 }
 
@@ -80,6 +82,7 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
+process.stdout.write(`${describeMachine()}\n\n`);
 for (const comparison of selected) {
   log(comparison.title);
   process.stdout.write(`### ${comparison.title}\n\n${tableOf(await compare(comparison))}\n\n`);
@@ -138,6 +141,12 @@ function comparisons(): readonly Comparison[] {
       peer: "MinIO with a key",
       starts: [...servers(withKey), (processes) => startMinio(1, processes, withKey())],
     },
+    {
+      title: "MinIO, one node, within 256 MiB (anonymous memory)",
+      peer: "MinIO",
+      memory: "anonymous",
+      starts: [...servers(withMemoryLimit), (processes) => startMinio(1, processes, withMemoryLimit())],
+    },
     minio("MinIO, three nodes", 3, clusters({ nodeCount: 3, replicas: 2, throughS3: true })),
     threeCopies,
   ];
@@ -151,14 +160,18 @@ function withKey(): ServerSettings {
   return { hasKey: true };
 }
 
+function withMemoryLimit(): ServerSettings {
+  return { memoryLimit: "256MiB" };
+}
+
 function workloadsFor(peer: Peer | undefined): typeof workloads {
   return workloads.filter(({ title, peers }) => only.test(title) && (peer === undefined || peers.includes(peer)));
 }
 
-async function compare({ peer, starts }: Comparison): Promise<readonly Result[]> {
+async function compare({ peer, starts, memory = "resident" }: Comparison): Promise<readonly Result[]> {
   const systems = await Promise.all(starts.map((start) => start(newProcesses())));
   const idleRows = async (title: string) =>
-    only.test(title) ? await Promise.all(systems.map((system) => measureIdle(title, system))) : [];
+    only.test(title) ? await Promise.all(systems.map((system) => measureIdle(title, system, memory))) : [];
   const fresh = await idleRows(freshTitle);
   await Promise.all(systems.map((system) => storeSmallFiles(system)));
   log("the systems are running and have their test files");
@@ -177,7 +190,7 @@ async function compare({ peer, starts }: Comparison): Promise<readonly Result[]>
     // Alternate the order, because one system's background work after its load slows down the next system.
     for (const results of byWorkload)
       for (const { system, rounds, measurement } of round % 2 === 1 ? results : results.toReversed())
-        rounds.push(await measure(system, measurement));
+        rounds.push(await measure(system, measurement, memory));
   }
   const results = byWorkload.flat();
   const ownResults = results.filter(({ system }) => system === systems[0]);
@@ -192,11 +205,11 @@ function newProcesses(): Processes {
   return processes;
 }
 
-async function measureIdle(title: string, system: System): Promise<Result> {
+async function measureIdle(title: string, system: System, memory: MemoryKind): Promise<Result> {
   const rounds: Round[] = [];
   await delay(settleMs);
   while (rounds.length < roundCount) {
-    const stopMeasuring = measureIdleUsage(system.pids);
+    const stopMeasuring = measureIdleUsage(system.pids, memory);
     await delay(1000 * seconds);
     const { cpuMs, peakBytes } = stopMeasuring();
     rounds.push({ ...emptyRound, cpuMs: cpuMs / seconds, peakBytes });
@@ -204,9 +217,9 @@ async function measureIdle(title: string, system: System): Promise<Result> {
   return { title, system, rounds };
 }
 
-async function measure(system: System, measurement: Measurement): Promise<Round> {
+async function measure(system: System, measurement: Measurement, memory: MemoryKind): Promise<Round> {
   await delay(pauseMs);
-  const stopMeasuring = measureUsage(system.pids);
+  const stopMeasuring = measureUsage(system.pids, memory);
   const outcomes = await measurement(seconds);
   const { cpuMs, peakBytes } = stopMeasuring();
   return {

@@ -7,7 +7,6 @@
  * `--seconds` is how long clients wait for a response. Exits with 1 if a node uses more than 512 MiB of anonymous
  * memory, or answers a health check so late that a supervisor would restart it.
  */
-import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
@@ -15,6 +14,7 @@ import { Cluster } from "../test/support/cluster.ts";
 import type { ClusterMember } from "../test/support/cluster-member.ts";
 import { fillMembers, newOwner } from "../test/support/fill-nodes.ts";
 import { freePorts } from "../test/support/free-ports.ts";
+import { anonymousMemoryBytes } from "../test/support/process-stats.ts";
 import type { OverloadJob } from "./overload-child.ts";
 import {
   createUpload,
@@ -101,7 +101,7 @@ async function runPhase(
   const probes: Promise<number>[] = [];
   while (!isDone) {
     for (const member of cluster.members)
-      peakMiB.set(member.id, Math.max(peakMiB.get(member.id) ?? 0, anonMiB(member)));
+      peakMiB.set(member.id, Math.max(peakMiB.get(member.id) ?? 0, anonymousMemoryBytes(member.pid ?? 0) / 2 ** 20));
     probes.push(probeLivenessMs(cluster.node(0)));
     await new Promise((resolve) => setTimeout(resolve, probeEveryMs));
   }
@@ -114,12 +114,6 @@ async function runPhase(
     `${name?.padEnd(34)} ${seconds.padStart(6)} s   MiB: ${memory}   /livez after ${slowestProbeMs.toFixed(0)} ms at most   ${outcomeTexts.join(", ")}\n`,
   );
   if (Math.max(...peakMiB.values()) > maxAnonMiB || slowestProbeMs > maxProbeMs) process.exitCode = 1;
-}
-
-/** Anonymous memory only. File mappings are LevelDB's tables, which the kernel can reclaim at any time. */
-function anonMiB({ pid }: ClusterMember): number {
-  const kib = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1];
-  return Number(kib) / 1024;
 }
 
 /** Times a `/livez` request on a new connection, as a supervisor would send it. */

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { type Outcome, repeat, run } from "./load/run.ts";
 import { makeSmallFiles } from "./small-files.ts";
 import { partOf } from "./systems/s3.ts";
-import { encryptedBucket, type Part, type Request, type System } from "./systems/system.ts";
+import { encryptedBucket, type Part, type PartSchedule, type Request, type System } from "./systems/system.ts";
 
 /** Runs for about `seconds`. The first outcome is the one reported; the others belong to background clients. */
 export type Measurement = (seconds: number) => Promise<readonly Outcome[]>;
@@ -32,6 +32,8 @@ const smallBytes = 1024;
 const largeBytes = 16 * 1024 * 1024;
 const hugeBytes = 256 * 1024 * 1024;
 const [partBytes, partCount] = [8 * 1024 * 1024, 16];
+const concurrentParts: PartSchedule = { concurrency: 4, bytesPerSecond: Infinity };
+const pacedParts: PartSchedule = { concurrency: 1, bytesPerSecond: 64 * mib };
 const smallFiles = 2000;
 const largeFiles = 8;
 const [tableFiles, tableFileBytes, footerBytes, columnBytes] = [60, 800_000, 16 * kib, 196_000];
@@ -144,7 +146,17 @@ export const workloads: readonly Workload[] = [
     peers: withKey,
     prepare: clients([1, encrypted(replace(hugeBytes, 1))]),
   },
-  { title: "128 MiB in 16 parts, 4 at a time", peers: alsoWithTls, prepare: uploadInParts },
+  { title: "128 MiB in 16 parts, 4 at a time", peers: [...alsoWithTls, ...withKey], prepare: uploadInParts() },
+  {
+    title: "128 MiB in 16 parts encrypted, 4 at a time",
+    peers: withKey,
+    prepare: uploadInParts({ isEncrypted: true }),
+  },
+  {
+    title: "128 MiB in 16 parts, paced (latency of the completion)",
+    peers: ["MinIO with TLS"],
+    prepare: uploadInParts({ isPaced: true }),
+  },
   { title: "`deposito put` of 10,000 small files", peers: [], prepare: putFolder },
   { title: "retrieve 1 KiB, 64 clients", peers: all, prepare: clients([64, retrieveSmall]) },
   {
@@ -216,15 +228,21 @@ function clients(...groups: readonly (readonly [count: number, Operation])[]): W
 
 let parts: readonly Part[] | undefined;
 
-async function uploadInParts({ uploadInParts: upload }: System): Promise<Measurement | undefined> {
-  if (upload === undefined) return undefined;
-  parts ??= Array.from({ length: partCount }, (_, at) => partOf(contentOf(partBytes, at)));
-  let order = parts;
-  const job = () => {
-    order = [...order.slice(1), ...order.slice(0, 1)]; // so that the file differs from the one that it replaces
-    return upload("parts/replaced", order);
+/** The latency of a paced upload is that of its completion alone, because the pace decides the rest. */
+function uploadInParts({ isEncrypted = false, isPaced = false } = {}): Workload["prepare"] {
+  const name = `${isEncrypted ? encryptedBucket : "parts"}/${isPaced ? "paced" : "concurrent"}`;
+  return async ({ uploadParts, hasKey }) => {
+    if (uploadParts === undefined || (isEncrypted && hasKey !== true)) return undefined;
+    parts ??= Array.from({ length: partCount }, (_, at) => partOf(contentOf(partBytes, at)));
+    let order = parts;
+    const job = async (resetLatency: () => void) => {
+      order = [...order.slice(1), ...order.slice(0, 1)]; // so that the file differs from the one that it replaces
+      const complete = await uploadParts(name, order, isPaced ? pacedParts : concurrentParts);
+      if (isPaced) resetLatency();
+      await complete();
+    };
+    return async (seconds) => [await repeat(seconds, job)];
   };
-  return async (seconds) => [await repeat(seconds, job)];
 }
 
 /**

@@ -58,12 +58,18 @@ export async function run({ urls, clients, seconds, maxRequests = Infinity, requ
   return stats.outcome();
 }
 
-/** Repeats a job of several requests for `seconds`, and at least once. Each run counts as one request. */
-export async function repeat(seconds: number, job: () => Promise<void>): Promise<Outcome> {
+/**
+ * Repeats a job of several requests for `seconds`, and at least once. Each run counts as one request. A job calls
+ * `resetLatency` to leave the time until then out of its latency.
+ */
+export async function repeat(seconds: number, job: (resetLatency: () => void) => Promise<void>): Promise<Outcome> {
   const stats = new LoadStats(seconds);
   for (let number = 0; number === 0 || stats.hasTime(); number++) {
-    const startMs = performance.now();
-    await job().then(
+    let startMs = performance.now();
+    const resetLatency = () => {
+      startMs = performance.now();
+    };
+    await job(resetLatency).then(
       () => stats.succeed(startMs),
       (error: unknown) => stats.fail(number, error),
     );

@@ -69,14 +69,19 @@ export async function startServer(
   processes: Processes,
   settings: ServerSettings = {},
 ): Promise<System> {
-  const { certsDir } = settings;
+  const { certsDir, memoryLimit } = settings;
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [clientId, secret] = ["bench", randomUUID()];
   const command = [join(checkout, "dist", "node", "main.js"), "server", join(processes.folder, "data")];
   const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
   if (certsDir !== undefined) flags.push(`--certs-dir=${certsDir}`);
   const url = `${certsDir === undefined ? "http" : "https"}://${s3}`;
-  const environment = { DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret, ...keyEnvironment(settings) };
+  const environment = {
+    DEPOSITO_ROOT_USER: clientId,
+    DEPOSITO_ROOT_PASSWORD: secret,
+    ...keyEnvironment(settings),
+    ...(memoryLimit !== undefined && { DEPOSITO_MEMORY_LIMIT: memoryLimit }),
+  };
   processes.start(process.execPath, [...command, ...flags], {}, environment);
   await fetchWhenReady(`${url}/minio/health/cluster`);
   const root = { s3: [url], clientId, secret };

@@ -41,7 +41,7 @@ export async function startMinioNodes(
   processes: Processes,
   settings: ServerSettings = {},
 ): Promise<S3Access> {
-  const { certsDir } = settings;
+  const { certsDir, memoryLimit } = settings;
   const host = (nodeCount > 1 ? process.env[addressVariable] : undefined) ?? "127.0.0.1";
   const addresses = (await freePorts(nodeCount)).map((port) => `${host}:${port}`);
   const s3 = addresses.map((address) => `${certsDir === undefined ? "http" : "https"}://${address}`);
@@ -49,6 +49,7 @@ export async function startMinioNodes(
   const [clientId, secret] = ["bench", randomUUID()];
   const environment = {
     ...keyEnvironment(settings),
+    ...(memoryLimit !== undefined && { MINIO_MEMLIMIT: memoryLimit }),
     MINIO_ROOT_USER: clientId,
     MINIO_ROOT_PASSWORD: secret,
     MINIO_UPDATE: "off", // otherwise MinIO contacts its vendor to check for updates

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { request as requestWithTls } from "node:https";
 import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { basic } from "../../client/base/headers.ts";
 import { unsignedPayload } from "../../node/api/s3/auth/signature-v4.ts";
@@ -14,6 +15,7 @@ import {
   encryptedBucket,
   fetchWhenReady,
   type Part,
+  type PartSchedule,
   pageLimit,
   requestOf,
   type ServerSettings,
@@ -32,8 +34,6 @@ export interface S3Access {
 
 type HeaderFields = Readonly<Record<string, string>>;
 
-const partConcurrency = 4;
-
 /** Creates a bucket for each folder that the workloads use, and returns the request builders. */
 export async function s3Requests(
   access: S3Access,
@@ -41,7 +41,7 @@ export async function s3Requests(
 ): Promise<
   Pick<
     System,
-    "urls" | "hasKey" | "maxBytes" | "deposit" | "retrieve" | "retrieveRange" | "list" | "listFolders" | "uploadInParts"
+    "urls" | "hasKey" | "maxBytes" | "deposit" | "retrieve" | "retrieveRange" | "list" | "listFolders" | "uploadParts"
   >
 > {
   for (const bucket of ["new", "replaced", "small", "large", "parts", "tree", "full", "table"])
@@ -58,7 +58,7 @@ export async function s3Requests(
     retrieveRange: (file, start, end) => signed("GET", `/${file}`, undefined, { range: `bytes=${start}-${end - 1}` }),
     listFolders: (folder) => signed("GET", `/${folder}?list-type=2&delimiter=%2F`),
     list: (folder, after) => signed("GET", `/${folder}?list-type=2&start-after=${after}&max-keys=${pageLimit}`),
-    uploadInParts: (file, parts) => uploadInParts(access, file, parts),
+    uploadParts: (file, parts, schedule) => uploadParts(access, file, parts, schedule),
   };
 }
 
@@ -111,20 +111,31 @@ export function partOf(bytes: Buffer): Part {
 }
 
 /** Requests go to the nodes round-robin. */
-async function uploadInParts(access: S3Access, file: string, parts: readonly Part[]): Promise<void> {
+async function uploadParts(
+  access: S3Access,
+  file: string,
+  parts: readonly Part[],
+  { concurrency, bytesPerSecond }: PartSchedule,
+): Promise<() => Promise<void>> {
   const created = await send(access, 0, "POST", `/${file}?uploads=`);
   const query = `uploadId=${encodeURIComponent(/<UploadId>(.*?)</.exec(created.body)?.[1] ?? "")}`;
   const listed: string[] = [];
   const queue = parts.entries();
+  let nextStartMs = performance.now();
   const worker = async () => {
     for (const [at, part] of queue) {
+      const waitMs = nextStartMs - performance.now();
+      nextStartMs += (1000 * part.bytes.length) / bytesPerSecond;
+      if (waitMs > 0) await delay(waitMs);
       const { headers } = await send(access, at, "PUT", `/${file}?partNumber=${at + 1}&${query}`, part);
       listed[at] = `<Part><PartNumber>${at + 1}</PartNumber><ETag>${headers.etag}</ETag></Part>`;
     }
   };
-  await Promise.all(Array.from({ length: partConcurrency }, worker));
+  await Promise.all(Array.from({ length: concurrency }, worker));
   const list = Buffer.from(`<CompleteMultipartUpload>${listed.join("")}</CompleteMultipartUpload>`);
-  await send(access, parts.length, "POST", `/${file}?${query}`, partOf(list));
+  return async () => {
+    await send(access, parts.length, "POST", `/${file}?${query}`, partOf(list));
+  };
 }
 
 /** @throws if the request fails. CompleteMultipartUpload may report an error with status 200. */

@@ -17,6 +17,13 @@ export interface Part {
   readonly crc64: string;
 }
 
+/** How a client sends the parts of an upload. */
+export interface PartSchedule {
+  readonly concurrency: number;
+  /** A part does not start before the earlier parts would have arrived at this rate. */
+  readonly bytesPerSecond: number;
+}
+
 /** A running storage system on this machine. It syncs each file before it responds. */
 export interface System {
   readonly name: string;
@@ -39,8 +46,8 @@ export interface System {
   readonly listFolders?: (folder: string) => Request;
   /** Undefined if the system has no replica count per file. */
   readonly changeCount?: (name: string, replicas: number) => Request;
-  /** Runs an S3 multipart upload, from creation to completion. */
-  readonly uploadInParts?: (name: string, parts: readonly Part[]) => Promise<void>;
+  /** Creates an S3 multipart upload and sends its parts. Returns the function that completes it. */
+  readonly uploadParts?: (name: string, parts: readonly Part[], schedule: PartSchedule) => Promise<() => Promise<void>>;
   /** Uploads a local folder with the system's own CLI. */
   readonly putFolder?: (folder: string, prefix: string) => Promise<void>;
 }
@@ -50,6 +57,8 @@ export interface ServerSettings {
   readonly certsDir?: string;
   /** With a key, the server encrypts the files of `encryptedBucket` by the bucket's default (SSE-S3). */
   readonly hasKey?: boolean;
+  /** Such as `256MiB`. The server is told of this limit, but nothing enforces it. */
+  readonly memoryLimit?: string;
 }
 
 export const encryptedBucket = "encrypted";

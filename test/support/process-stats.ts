@@ -25,7 +25,12 @@ export function peakMemoryBytes(pid: number): number {
   return statusBytes(pid, "VmHWM");
 }
 
-function statusBytes(pid: number, field: "VmHWM"): number {
+/** The current resident memory without mapped files, which the kernel can reclaim at any time. */
+export function anonymousMemoryBytes(pid: number): number {
+  return statusBytes(pid, "RssAnon");
+}
+
+function statusBytes(pid: number, field: "VmHWM" | "RssAnon"): number {
   const kib = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
   if (kib === undefined) throw new Error(`process ${pid} has no ${field} in its status`);
   return Number(kib) * 1024;
