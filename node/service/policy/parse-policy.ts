@@ -115,7 +115,9 @@ function userActionsFor({ Action = [] }: Written): readonly S3Action[] {
 
 function statementOf(written: Written, label: string, known: readonly S3Action[]): PolicyStatement {
   const [actionPatterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
-  const matched = new Set([...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, label, known)));
+  const matched = new Set(
+    [...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, written, label, known)),
+  );
   const needsNoResource =
     !isNotAction && matched.size > 0 && matched.values().every(isAdminAction) && !written.NotResource;
   const resource = written.Resource ?? (needsNoResource ? [] : undefined);
@@ -155,18 +157,35 @@ function oneOf(
   throw policyRefusal(label, `${element} is missing. Write, for example, ${example}`);
 }
 
-/** As at Amazon, the case of an action does not matter. */
-function actionsMatching(pattern: string, label: string, known: readonly S3Action[]): readonly S3Action[] {
+function actionsMatching(
+  pattern: string,
+  { Effect }: Written,
+  label: string,
+  known: readonly S3Action[],
+): readonly S3Action[] {
   if (otherService.test(pattern)) return [];
   if (/^(?:admin|kms|sts):/i.test(pattern) && !known.some((action) => action.toLowerCase() === pattern.toLowerCase()))
     throw policyRefusal(
       label,
-      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and the Action of a user's policy may also be ${adminActions.join(" or ")}. Remove it, and use the root key for administration`,
+      `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and the Action of a user's policy may also be ${adminActions.join(" or ")}. ${adviceOnUnsupported(pattern, Effect)}`,
     );
-  const patterns = new PatternSet([pattern.toLowerCase()]);
-  const actions = known.filter((action) => patterns.matches(action.toLowerCase()));
+  const actions = matchesAmong(known, pattern);
   if (actions.length > 0) return actions;
   throw policyRefusal(label, `the Action ${pattern} is unknown. Correct its spelling, or remove it`);
+}
+
+/** As at Amazon, the case of an action does not matter. */
+function matchesAmong(actions: readonly S3Action[], pattern: string): readonly S3Action[] {
+  const patterns = new PatternSet([pattern.toLowerCase()]);
+  return actions.filter((action) => patterns.matches(action.toLowerCase()));
+}
+
+/** Users make keys without any `Allow`, so a `Deny` that is removed can give them more. */
+function adviceOnUnsupported(pattern: string, effect: Written["Effect"]): string {
+  if (effect === "Allow") return "Remove it, and use the root key for administration";
+  const covered = /[*?]/.test(pattern) ? matchesAmong(adminActions, pattern) : [];
+  if (covered.length > 0) return `Write ${covered.join(" and ")} in its place. ${doNotRemove}`;
+  return "Remove it only if nothing relies on it, because deposito cannot deny it here";
 }
 
 function patternOf(arn: string, label: string): string {

@@ -88,7 +88,7 @@ test("Import: a refused policy keeps what deposito knows of it, and its refused 
   ]);
 });
 
-test("Import: a refused policy still decides who reads the metrics, and a lost ban on service accounts is reported", async (t) => {
+test("Import: a refused policy still decides who reads the metrics and who makes service accounts", async (t) => {
   const admin = (name: string, Effect: string, ...Action: readonly string[]): Files => ({
     [`config/iam/policies/${name}/policy.json`]: { Policy: { Version: "2012-10-17", Statement: [{ Effect, Action }] } },
   });
