@@ -88,6 +88,7 @@ export async function accountRequest(
     }
     case "editServiceAccount": {
       const change = {
+        newDescription: "edited",
         newPolicy: step.rights && policyDocument(step.rights),
         newSecretKey: step.rotates && secret,
         ...(step.isDisabled !== undefined && { newStatus: step.isDisabled ? "off" : "on" }),

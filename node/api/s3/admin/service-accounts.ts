@@ -112,6 +112,9 @@ async function editAccount(request: AdminRequest, id: string): Promise<void> {
     endsAt: body.newExpiration === never ? noExpiry : body.newExpiration,
     isDisabled: body.newStatus,
   };
+  // `mc` sends this for `--secret-key "$UNSET"` or an empty policy file, and would report the key as edited.
+  if (Object.values(edit).every((value) => value === undefined))
+    throw invalidArgument("the edit has nothing to change: give a secret, a policy or another value that is not empty");
   await request.options.service.users.editServiceAccount(request.grant, id, edit, request.context);
 }
 

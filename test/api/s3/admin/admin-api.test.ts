@@ -243,3 +243,10 @@ test("mc admin: an object in a bucket named minio can be read, but no unknown ca
   await s3.request("DELETE", `/all-files${base}old`);
   assert.equal((await s3.request("DELETE", "/minio")).status, 204);
 });
+
+test("mc admin: an edit with only empty values is refused, so that nobody takes the old secret for replaced", async () => {
+  await ok("PUT add-service-account", { accessKey: "unrotated" });
+  for (const edit of [{}, { newSecretKey: "" }, { newPolicy: null }])
+    await refused(/^400 .*nothing to change/, "POST update-service-account?accessKey=unrotated", edit);
+  await ok("POST update-service-account?accessKey=unrotated", { newPolicy: {} });
+});
