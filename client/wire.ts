@@ -422,6 +422,7 @@ export const clientKey = z
       .optional()
       .meta({ description: "The name of that user at the OpenID provider, if any" }),
     parentKey: z.string().optional().meta({ description: "For a service account that ends with a key: that key" }),
+    disabled: z.boolean().optional().meta({ description: "Set for a service account that is disabled" }),
     admin: z.boolean().optional().meta({
       description: "Whether the key manages users and keys, sets rules and publishes. Older releases omit it",
     }),

@@ -120,7 +120,7 @@ function KeyRow({
         </>
       ) : (
         <td class="wide" colSpan={2}>
-          <RightsList rights={rights} />
+          {key.disabled ? <em>{strings.states.disabled}</em> : <RightsList rights={rights} />}
         </td>
       )}
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>

@@ -110,6 +110,7 @@ export function addKey(program: Command): void {
       key: listed.keyId,
       label: listed.label,
       can: isAdmin(listed) ? `${listed.can}, admin` : listed.can,
+      ...(listed.disabled && { can: output.styled("red", output.texts.clientStates.disabled) }),
       folder: listed.folder || null,
       ends: listed.endsAt && timeText(listed.endsAt),
       lastUsed: listed.lastUsedAt && timeText(listed.lastUsedAt),

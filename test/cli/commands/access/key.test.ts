@@ -9,6 +9,15 @@ test("Command line: key ls names the user of a service account", async () => {
   assert.match((await run(["key", "ls"])).stdout, / user\n.* ann\n$/);
 });
 
+test("Command line: key ls shows that a service account is disabled", async () => {
+  const { api, run } = await startCliUser();
+  const owner = await api.service.authenticate(api.client);
+  await api.service.users.addServiceAccount(owner, { parent: owner.publicId, id: "job", isDisabled: true });
+  assert.match((await run(["key", "ls"])).stdout, /^job +- +disabled /m);
+  await api.service.users.editServiceAccount(owner, "job", { isDisabled: false });
+  assert.match((await run(["key", "ls"])).stdout, /^job +- +write /m);
+});
+
 test("Command line: key add says whether it made an administrator's key, and key ls shows it", async () => {
   const { run } = await startCliUser();
   assert.match((await run(["key", "add", "first", "--can", "write"])).stderr, /is an administrator's.*--no-admin/);

@@ -134,7 +134,7 @@ function listedKeyJson(key: ListedKey): ClientKey {
 }
 
 function keyJson(key: AccessKey): ClientKey {
-  const { label, can, endsAt, createdAt, isRoot } = key;
+  const { label, can, endsAt, createdAt, isRoot, isDisabled } = key;
   const folders = foldersOf(key);
   return {
     keyId: publicIdOf(key),
@@ -144,6 +144,7 @@ function keyJson(key: AccessKey): ClientKey {
     folder: folders.join(", "),
     ...(folders.length > 1 && { folders: [...folders] }),
     ...(isRoot && { root: true }),
+    ...(isDisabled && { disabled: true }),
     admin: key.parent === undefined && isFullAccess(key),
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),
