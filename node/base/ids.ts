@@ -37,7 +37,7 @@ export type Version = Brand<number, "Version">;
 export type WriteSequence = Brand<number, "WriteSequence">;
 /** How many replicas a file should have: an integer ≥ 1. */
 export type ReplicaCount = Brand<number, "ReplicaCount">;
-/** A SHA-256 digest as 64 lower-case hexadecimal digits. */
+/** A SHA-256 digest as 64 lower-case hexadecimal digits. A blob may have a CRC in this form (`hash/blob-digest.ts`). */
 export type Sha256 = Brand<string, "Sha256">;
 
 const uuidV4 = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;

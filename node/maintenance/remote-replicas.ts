@@ -4,8 +4,8 @@
  * reported lost only if a second read of its current location fails too.
  */
 
-import { createHash, hash } from "node:crypto";
 import { asExpectedError, DepositoError, hasCode } from "../base/errors.ts";
+import { DigestVerifier, matchesDigest, schemeOf } from "../base/hash/blob-digest.ts";
 import type { BlobId } from "../base/ids.ts";
 import type { ObjectId, RemoteId } from "../catalog/model/remote-types.ts";
 import type { BlobInfo, FileRecord } from "../catalog/model/types.ts";
@@ -99,7 +99,7 @@ export async function* readRemoteReplica(
 }
 
 /**
- * Reads small replicas of one object with as few requests as possible. Yields those that have their SHA-256, and reports
+ * Reads small replicas of one object with as few requests as possible. Yields those that have their digest, and reports
  * the others lost.
  * @throws {DepositoError} the errors of `RemoteStore` that prove nothing; the signal's reason
  */
@@ -116,7 +116,7 @@ export async function* readPackedReplicas(
         for await (const { entry, chunks } of remote.readMany(first.objectId, keyNumber, run, signal)) {
           const { blobId, sizeBytes, sha256 } = entry;
           const bytes = chunks && Buffer.concat(chunks);
-          if (bytes === undefined || hash("sha256", bytes) !== sha256) continue;
+          if (bytes === undefined || !matchesDigest(bytes, sha256)) continue;
           unread.delete(entry);
           yield { info: { blobId, sizeBytes, sha256 }, bytes };
         }
@@ -140,7 +140,7 @@ export async function checkRemoteReplicas(
   const intact: BlobId[] = [];
   for await (const { info } of readPackedReplicas(options, replicas.filter(isPacked), signal)) intact.push(info.blobId);
   for (const replica of replicas.filter((each) => !isPacked(each))) {
-    const digest = createHash("sha256");
+    const digest = new DigestVerifier(schemeOf(replica.sha256));
     try {
       for await (const chunk of readRemoteReplica(options, replica, { start: 0, end: replica.sizeBytes }, signal))
         digest.update(chunk);
@@ -148,7 +148,7 @@ export async function checkRemoteReplicas(
       if (signal.aborted || !isRemoteLoss(error)) throw error;
       continue;
     }
-    if (digest.digest("hex") === replica.sha256) intact.push(replica.blobId);
+    if (digest.matches(replica.sha256)) intact.push(replica.blobId);
     else await reportLost(options, [replica]);
   }
   const recovered = replicas.filter(({ blobId, isLost }) => isLost && intact.includes(blobId));

@@ -3,9 +3,9 @@
  * proofs and the loss reports share these checks.
  */
 
-import { createHash } from "node:crypto";
 import { BufferAccount } from "../base/buffer-pool.ts";
 import { hasCode } from "../base/errors.ts";
+import { DigestVerifier, schemeOf } from "../base/hash/blob-digest.ts";
 import type { BlobId } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { type LocalHolder, type LostReplica, lossOf } from "../storage/local-holder.ts";
@@ -15,7 +15,7 @@ export type ReplicaCondition = "sound" | LostReplica["how"] | "stopped";
 
 /**
  * Reads a whole local replica. Verifies each block against its checksum, and the whole content against the catalog's
- * SHA-256. `takeBytes` is awaited after each chunk, and stops the check by resolving to false.
+ * digest. `takeBytes` is awaited after each chunk, and stops the check by resolving to false.
  * @throws {DepositoError} if the error says nothing about the replica, as when the node is stopping.
  */
 export async function checkReplica(
@@ -23,13 +23,13 @@ export async function checkReplica(
   { blobId, sizeBytes, sha256 }: BlobInfo,
   takeBytes: (bytes: number) => Promise<boolean>,
 ): Promise<ReplicaCondition> {
-  const digest = createHash("sha256");
+  const digest = new DigestVerifier(schemeOf(sha256));
   try {
     for await (const chunk of await holder.read(blobId, { start: 0, end: sizeBytes }, new BufferAccount("readers"))) {
       digest.update(chunk);
       if (!(await takeBytes(chunk.length))) return "stopped";
     }
-    return digest.digest("hex") === sha256 ? "sound" : "damaged";
+    return digest.matches(sha256) ? "sound" : "damaged";
   } catch (error) {
     // A replica whose size differs from the catalog's is damaged too, whatever the cause.
     const how = hasCode(error, "range-not-satisfiable") ? "damaged" : lossOf(error);

@@ -32,8 +32,10 @@ export interface BlobSink {
 export interface LinkRequest {
   readonly blobId: BlobId;
   readonly parts: readonly BlobInfo[];
-  /** Whether this holder computes the SHA-256 of the new blob. */
+  /** Whether this holder computes the digest of the new blob. */
   readonly hashes: boolean;
+  /** That digest is a CRC instead of a SHA-256. */
+  readonly usesCrc?: boolean;
 }
 
 /**
@@ -63,8 +65,8 @@ export function lossOf(error: unknown): LostReplica["how"] | undefined {
 /** Access to this node's blobs, for requests that it coordinates and for requests from peers. */
 export interface LocalHolder {
   /**
-   * Opens a sink on this node's disk. With `hasChecksum`, the caller has already hashed the bytes and passes a checksum
-   * to `commit`, so they are not hashed again. In that case `spool` may name a local file that holds the first bytes;
+   * Opens a sink on this node's disk. `CallerChecksum` says how the bytes are verified.
+   * If the caller has already hashed them, `spool` may name a local file that holds the first bytes;
    * it is hard-linked instead of rewritten where possible.
    * @throws {DepositoError} `not-enough-space` below the low-water mark.
    */

@@ -240,7 +240,7 @@ export interface BlobStore {
   /** Opens a visible blob. @throws {DepositoError} `blob-not-found`; `blob-damaged` if its header is damaged. */
   open(blobId: BlobId): Promise<BlobReader>;
   /**
-   * Reads a blob's bytes without checking its header or checksums. The caller must verify them by their SHA-256.
+   * Reads a blob's bytes without checking its header or checksums. The caller must verify them by their digest.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
    */
   readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;

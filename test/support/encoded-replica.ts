@@ -5,6 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { Crc64Nvme } from "../../node/base/hash/crc64nvme.ts";
 
 /** The header is followed by the content, and then by a four-byte checksum for each block. */
 export const headerBytes = 128;
@@ -29,10 +30,17 @@ export function isIntact(encoded: Buffer): boolean {
   const table = encoded.subarray(headerBytes + header.sizeBytes);
   if (plain.length !== header.sizeBytes || table.length !== 4 * Math.ceil(header.sizeBytes / blockBytes)) return false;
   const blobIdCrc = crc32(encoded.subarray(16, 32));
-  return (
-    encoded.readUInt32BE(80) === crc32(table, blobIdCrc) &&
-    createHash("sha256").update(plain).digest("hex") === header.sha256
-  );
+  return encoded.readUInt32BE(80) === crc32(table, blobIdCrc) && hasDigest(plain, header.sha256);
+}
+
+/** node/base/hash/blob-digest.ts documents the two kinds. */
+export function hasDigest(bytes: Buffer, digest: string): boolean {
+  const stored = Buffer.from(digest, "hex");
+  if (stored.toString("latin1", 0, 12) !== "deposito:crc")
+    return createHash("sha256").update(bytes).digest().equals(stored);
+  const crc = new Crc64Nvme();
+  crc.update(bytes);
+  return crc.digest().equals(stored.subarray(24));
 }
 
 /**

@@ -6,20 +6,19 @@
 import type { Sha256 } from "../ids.ts";
 import { invariant } from "../invariant.ts";
 import { freeTransient } from "../transient-buffers.ts";
+import { type DigestScheme, sha256Scheme } from "./blob-digest.ts";
 import { type DigestAlgorithm, type Digests, RunningDigests, type Section, SectionDigests } from "./digests.ts";
 import { type HashJob, startHashJob } from "./hash-thread.ts";
 
-export type BodyDigests = Digests & { readonly sha256: Sha256 };
-
 /** Hashes a body in a worker thread. */
-export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
-  return new BodyHash((onSections) => startHashJob(["sha256", ...extraAlgorithms], onSections));
+export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = [], scheme = sha256Scheme): BodyHash {
+  return new BodyHash(scheme, (onSections) => startHashJob([scheme.algorithm, ...extraAlgorithms], onSections));
 }
 
 /** Hashes a body on the calling thread. */
-export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
-  const [whole, parts] = [new RunningDigests(["sha256", ...extraAlgorithms]), new SectionDigests()];
-  return new BodyHash((onSections) => ({
+export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = [], scheme = sha256Scheme): BodyHash {
+  const [whole, parts] = [new RunningDigests([scheme.algorithm, ...extraAlgorithms]), new SectionDigests()];
+  return new BodyHash(scheme, (onSections) => ({
     add: (chunks, sections, isLastUse) => {
       for (const [at, chunk] of chunks.entries()) {
         whole.update(chunk);
@@ -32,8 +31,9 @@ export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): Bo
   }));
 }
 
-/** Computes the SHA-256 of one body, and other digests in the same pass. Await each call before making the next. */
+/** Computes the digest of one body by its scheme, and others in the same pass. Await each call before making the next. */
 export class BodyHash {
+  readonly #scheme: DigestScheme;
   readonly #job: HashJob;
   /** The sections that the job has not been told of yet. */
   readonly #newSections: Section[] = [];
@@ -43,7 +43,8 @@ export class BodyHash {
   #digests: Promise<Digests> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(start: (onSections: (digests: readonly string[]) => void) => HashJob) {
+  constructor(scheme: DigestScheme, start: (onSections: (digests: readonly string[]) => void) => HashJob) {
+    this.#scheme = scheme;
     this.#job = start((digests) => this.#check(digests));
   }
 
@@ -64,15 +65,16 @@ export class BodyHash {
   }
 
   /** Returns all digests, once every section has passed its check. @throws the error of a section's check */
-  async digests(): Promise<BodyDigests> {
+  async digests(): Promise<Digests> {
     const digests = await (this.#digests ??= this.#job.digests());
     if (this.#failure !== undefined) throw this.#failure.error;
     invariant(this.#checks.length === 0, () => `${this.#checks.length} sections lie beyond the end of the body`);
-    return digests as BodyDigests;
+    return digests;
   }
 
   async digest(): Promise<Sha256> {
-    return (await this.digests()).sha256;
+    const { prefix, algorithm } = this.#scheme;
+    return `${prefix}${(await this.digests())[algorithm]}` as Sha256;
   }
 
   /** Releases the hash. Must be called after both success and failure; is idempotent. */

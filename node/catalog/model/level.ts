@@ -192,6 +192,8 @@ export const featureLevels = {
   createKeyAction: 7,
   /** A webhook's backlog takes some events above its limit, so that failing ones can be given up in their place. */
   backlogReserve: 7,
+  /** A part or an encrypted blob may have a CRC as its digest, which earlier releases would take for damage. */
+  crcDigests: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -104,6 +104,7 @@ export type Holder =
 export interface BlobInfo {
   readonly blobId: BlobId;
   readonly sizeBytes: number;
+  /** May hold a CRC for a part or an encrypted blob, so verify it only through `base/hash/blob-digest.ts`. */
   readonly sha256: Sha256;
 }
 

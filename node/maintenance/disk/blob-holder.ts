@@ -3,19 +3,19 @@
  * batches or by pulling them from a peer, always keeps `minFreeBytes` free, and serves verified reads.
  */
 
-import { createHash } from "node:crypto";
 import type { BufferAccount } from "../../base/buffer-pool.ts";
 import { totalLength } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
+import { crcScheme, DigestVerifier, schemeOf, sha256Scheme } from "../../base/hash/blob-digest.ts";
 import { hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { PeerClient } from "../../peers/types.ts";
-import { type CallerChecksum } from "../../storage/blobs/blob-format.ts";
+import { type CallerChecksum, schemeToVerify } from "../../storage/blobs/blob-format.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
 import type {
   BlobReader,
@@ -82,7 +82,8 @@ export class BlobHolder implements LocalDisk {
   ): Promise<BlobSink> {
     const reservation = this.#budget.reserve(expectedBytes);
     try {
-      const linkedWriter = spool && hasChecksum !== false ? await this.#stageFromSpool(blobId, spool) : undefined;
+      const linkedWriter =
+        spool && schemeToVerify(hasChecksum) === undefined ? await this.#stageFromSpool(blobId, spool) : undefined;
       const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
       return this.#createSink(writer, reservation);
     } catch (error) {
@@ -91,13 +92,14 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  async linkParts({ blobId, parts, hashes }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
+  async linkParts({ blobId, parts, hashes, usesCrc }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
     // Reserve nothing up front: only a part that cannot be linked takes space.
     const reservation = this.#budget.reserve(undefined);
     const writer = await this.#options.blobs.stageLinked(blobId);
     const sink = this.#createSink(writer, reservation);
     const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxBufferedBytes;
-    const hash = hashes ? (isLarge ? hashInWorker() : hashInline()) : undefined;
+    const scheme = usesCrc === true ? crcScheme(blobId) : sha256Scheme;
+    const hash = hashes ? (isLarge ? hashInWorker : hashInline)([], scheme) : undefined;
     const onChunk = async (chunk: Uint8Array, isCopied: boolean) => {
       signal.throwIfAborted();
       this.#requireOpen();
@@ -297,7 +299,7 @@ export class BlobHolder implements LocalDisk {
     read: () => Promise<AsyncIterable<Uint8Array>>,
     onBytes?: (bytes: number) => void,
   ): Promise<WriteSequence> {
-    const sink = await this.openSink(info.blobId, info.sizeBytes);
+    const sink = await this.openSink(info.blobId, info.sizeBytes, schemeOf(info.sha256));
     try {
       for await (const chunk of await read()) {
         this.#requireOpen();
@@ -359,12 +361,12 @@ export class BlobHolder implements LocalDisk {
       return undefined;
     }
     try {
-      const digest = createHash("sha256");
+      const digest = new DigestVerifier(schemeOf(sha256));
       for await (const chunk of reader.read({ start: 0, end: sizeBytes })) {
         this.#requireOpen();
         digest.update(chunk);
       }
-      if (digest.digest("hex") !== sha256) return undefined;
+      if (!digest.matches(sha256)) return undefined;
       // A concurrent request may be storing the blob, which is readable before it is durable.
       await this.#options.blobs.ensureDurable(info.blobId);
       return (await this.#isStillStored(info.blobId, writeSequence)) ? writeSequence : undefined;

@@ -6,6 +6,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Backoff, backoffMs } from "../../base/flow/backoff.ts";
+import { schemeOf } from "../../base/hash/blob-digest.ts";
 import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, ReplicaLane } from "../../catalog/model/types.ts";
@@ -237,7 +238,7 @@ export class RemotePulls {
 }
 
 /**
- * Streams one replica from a remote to this node's disk. Resolves once it has its SHA-256 and is synced.
+ * Streams one replica from a remote to this node's disk. Resolves once it has its digest and is synced.
  * @throws {DepositoError} like `readRemoteReplica`; `not-enough-space`, `digest-mismatch`
  */
 async function pullFromRemote(
@@ -247,7 +248,7 @@ async function pullFromRemote(
   onBytes?: (bytes: number) => void,
 ): Promise<WriteSequence> {
   const { blobId, sizeBytes, sha256 } = replica;
-  const sink = await options.holder.openSink(blobId, sizeBytes);
+  const sink = await options.holder.openSink(blobId, sizeBytes, schemeOf(sha256));
   try {
     for await (const chunk of readRemoteReplica(options, replica, { start: 0, end: sizeBytes }, signal)) {
       onBytes?.(chunk.length);

@@ -32,11 +32,11 @@ const checksumBytes = 4;
  */
 export async function linkParts(
   pool: ConnectionPool,
-  { blobId, parts, hashes }: LinkRequest,
+  { blobId, parts, hashes, usesCrc = false }: LinkRequest,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<LinkedParts> {
   const { peer, deadlines } = pool;
-  const exchange = await pool.startCall("own", "link", [blobId, parts.map(encodeBlobInfo), hashes]);
+  const exchange = await pool.startCall("own", "link", [blobId, parts.map(encodeBlobInfo), hashes, usesCrc]);
   // The commit waits for all holders, and another holder may need hours longer to read its parts.
   const stopKeepAlive = exchange.startKeepAlive();
   const abort = () => {
@@ -71,8 +71,13 @@ export async function linkParts(
 }
 
 export const serveLink: CallHandler = async ({ args, exchange, services }) => {
-  const [id, rows, hashes] = Array.isArray(args) ? (args as readonly unknown[]) : [];
-  const request = { blobId: decodeBlobId(id), parts: decodeList(rows, decodeBlobInfo), hashes: hashes === true };
+  const [id, rows, hashes, usesCrc] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  const request = {
+    blobId: decodeBlobId(id),
+    parts: decodeList(rows, decodeBlobInfo),
+    hashes: hashes === true,
+    usesCrc: usesCrc === true,
+  };
   const linked = await services.holder.linkParts(request, exchange.signal);
   try {
     const checksumField = Buffer.alloc(checksumBytes);

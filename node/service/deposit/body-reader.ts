@@ -3,9 +3,9 @@
  * and hashes the bytes, merges tiny chunks, and checks the size and digest that the client declared.
  */
 
-import { hash } from "node:crypto";
 import { largeChunkBytes } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { type DigestScheme, digestOf, sha256Scheme } from "../../base/hash/blob-digest.ts";
 import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -58,6 +58,7 @@ export class BodyReader {
   readonly #text: TextDetector | undefined;
   /** The running hash of a streamed body. A body that is read whole is hashed in one call instead. */
   #hash: BodyHash | undefined;
+  #scheme = sha256Scheme;
   #delegated: DelegatedDigests | undefined;
   /** Chunks that have been read but not yet returned. */
   #buffered: Uint8Array[] = [];
@@ -84,6 +85,11 @@ export class BodyReader {
   /** Makes reading fail with `error` once the body exceeds `bytes`. */
   limitTo(bytes: number, error: () => DepositoError): void {
     this.#limit = { bytes, error };
+  }
+
+  /** Computes the digest, and checks a declared one, by this scheme instead of SHA-256. Call it before `next`. */
+  digestBy(scheme: DigestScheme): void {
+    this.#scheme = scheme;
   }
 
   /** Runs `validate` once size and digest are known. If it throws, reading fails as it does for a wrong digest. */
@@ -127,7 +133,7 @@ export class BodyReader {
     const [only] = chunks;
     const bytes = chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks);
     if (bytes !== only) freeTransient(chunks);
-    this.#finish(hash("sha256", bytes) as Sha256);
+    this.#finish(digestOf(bytes, this.#scheme));
     this.#whole = bytes;
     return bytes;
   }
@@ -164,12 +170,12 @@ export class BodyReader {
     invariant(this.#unhashed.length === 0, () => `${this.#unhashed.length} pieces were not hashed`);
     const digests = await this.#hash.digests();
     this.#delegated?.verify(digests);
-    this.#finish(digests.sha256);
+    this.#finish(await this.#hash.digest());
     return this.info;
   }
 
   /** Returns the reader of the encrypted body, which takes this one's place. It ends only if this body is valid. */
-  sealedBy(sealer: PartSealer): BodyReader {
+  sealedBy(sealer: PartSealer, scheme: DigestScheme): BodyReader {
     const { declaredBytes } = this.#declared;
     let wantedBytes = (): number => pieceBytes.small;
     const body: Body = {
@@ -179,6 +185,7 @@ export class BodyReader {
     const sealedBytes = declaredBytes === undefined ? undefined : sealedSize(declaredBytes);
     const declared = { body, declaredBytes: sealedBytes, declaredSha256: undefined, metadata: { contentType: "" } };
     this.#sealed = new BodyReader(declared, sealedSize(this.#maxFileBytes));
+    this.#sealed.digestBy(scheme);
     return this.#sealed;
   }
 
@@ -225,7 +232,7 @@ export class BodyReader {
     const { body, declaredBytes = this.#maxFileBytes } = this.#declared;
     const isUnread = this.#sizeBytes === 0 && !this.#ended;
     if (isUnread) this.#delegated = body.delegateDigests?.((section, check) => this.#hash?.hashSection(section, check));
-    return (declaredBytes < minWorkerHashBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms);
+    return (declaredBytes < minWorkerHashBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms, this.#scheme);
   }
 
   async #readChunk(): Promise<void> {

@@ -16,8 +16,10 @@
  * orphaned blobs that no client can see. Stage 3 may be skipped if the file already has the same bytes. Retries are
  * recognised in `request/run-change.ts` and `replay-deposit.ts`.
  */
+
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileMetadata, pickMetadata } from "../../catalog/model/file-metadata.ts";
@@ -32,6 +34,7 @@ import { ReadConsistency, runChange } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { DepositResult } from "../types.ts";
 import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
+import { hasUnseenDigest, unseenScheme } from "./choose-digest.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
 import { copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
@@ -55,6 +58,9 @@ export async function deposit(options: DepositOptions, given: DepositRequest): P
     request,
     request.seal === undefined ? options.limits.maxFileBytes : Number.POSITIVE_INFINITY,
   );
+  // The digest of a sealed body comes from the blob that it copies, not from a client.
+  if (request.seal !== undefined && request.declaredSha256 !== undefined)
+    body.digestBy(schemeOf(request.declaredSha256));
   let attempts = 0;
   const attempt = (each: DepositRequest, consistency: ReadConsistency) =>
     attemptDeposit(options, each, body, consistency, attempts++ > 0);
@@ -133,10 +139,12 @@ async function attemptDeposit(
     request.sendContinue();
     bytes = body.isSmall || declaredBytes === undefined ? await body.readAll(maxBufferedBodyBytes) : undefined;
     if (bytes === undefined) {
+      const scheme = unseenScheme(options, blobId);
+      if (hasUnseenDigest(request)) body.digestBy(scheme);
       const sealer = encryption && new PartSealer(encryption, options.random);
       const durable = await (sealer === undefined
         ? streamCopies(options, plan, body, declaredBytes)
-        : streamCopies(options, plan, body.sealedBy(sealer), declaredBytes && sealedSize(declaredBytes)));
+        : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes)));
       pending.setBody(body.info, sealer);
       pending.detectType(body.isText);
       return await commitDeposit(options, { deposit: pending, plan, durable });

@@ -1,7 +1,7 @@
 /**
  * Creates the copies of a file that was uploaded in parts by linking the stored parts, without writing the bytes again.
  *
- *   each holder verifies and links its parts ──► one also computes the SHA-256 ──► all commit with that digest
+ *   each holder verifies and links its parts ──► one also computes the digest ──► all commit with that digest
  *
  * No holder hashes if the coordinator knows the SHA-256 already (`multipart/running-hashes.ts`). On commit, each holder
  * compares its own checksum with the first holder's.
@@ -10,12 +10,13 @@
 import type { NodeId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
+import type { BlobInfo, FileBlob, FileRecord } from "../../catalog/model/types.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { LinkedParts } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
+import { unseenScheme } from "./choose-digest.ts";
 import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
 
 /**
@@ -76,16 +77,18 @@ export async function linkReplicas(
 
 /** Links the parts on all nodes; with `hashes`, the first also hashes them. Returns undefined as soon as one fails. */
 async function linkOnAll(
-  { self, holder, peers, logger }: ServiceOptions,
+  options: ServiceOptions,
   { blobId }: CopyPlan,
   nodes: readonly NodeId[],
-  parts: readonly BlobInfo[],
+  parts: readonly FileBlob[],
   hashes: boolean,
 ): Promise<readonly LinkedParts[] | undefined> {
+  const { self, holder, peers, logger } = options;
+  const usesCrc = parts[0]?.seal !== undefined && unseenScheme(options, blobId).algorithm === "crc64nvme";
   const failure = new AbortController();
   const { signal } = failure;
   const { succeeded, failed } = await tryEach(nodes, async (node) => {
-    const request = { blobId, parts, hashes: hashes && node === nodes[0] };
+    const request = { blobId, parts, hashes: hashes && node === nodes[0], usesCrc };
     try {
       return await (node === self ? holder.linkParts(request, signal) : peers.linkParts(node, request, signal));
     } catch (error) {

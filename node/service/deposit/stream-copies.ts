@@ -54,7 +54,7 @@ export async function streamCopies(
   };
   try {
     await permit.acquire();
-    // Other holders verify a CRC (`hasChecksum`), and only this node computes the SHA-256.
+    // Other holders verify a CRC (`hasChecksum`), and only this node computes the digest.
     const openSink = (node: NodeId) =>
       node === options.self
         ? options.holder.openSink(blobId, expectedBytes, checksums, plan.spool)

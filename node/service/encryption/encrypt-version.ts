@@ -6,11 +6,11 @@
  * Until that command is decided the new copies are orphaned blobs, and the version is unchanged.
  */
 
-import { createHash } from "node:crypto";
 import { BufferAccount } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import type { ByteThrottle } from "../../base/flow/byte-throttle.ts";
+import { DigestVerifier, schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId } from "../../base/ids.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
 import { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "../../catalog/apply/decide-encrypt.ts";
@@ -24,6 +24,7 @@ import { openRange, PartSealer } from "../../encryption/sealed-file.ts";
 import type { FileEncryption } from "../../encryption/types.ts";
 import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import { BodyReader } from "../deposit/body-reader.ts";
+import { unseenScheme } from "../deposit/choose-digest.ts";
 import { type CopyPlan, type DurableCopies, discardCopies, tryEach } from "../deposit/copies.ts";
 import { streamCopies } from "../deposit/stream-copies.ts";
 import { chooseNodes, requireCandidates } from "../placement/choose-nodes.ts";
@@ -133,9 +134,11 @@ async function writeCopies(
   const { sizeBytes, sha256 } = file.blob;
   const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, metadata: { contentType: file.contentType } };
   const body = new BodyReader({ ...declared, body: readPaced(options, file) }, sizeBytes);
+  body.digestBy(schemeOf(sha256));
   const sealer = new PartSealer(encryption, options.random);
   try {
-    const durable = await streamCopies(options, plan, body.sealedBy(sealer), sealedSize(sizeBytes));
+    const sealed = body.sealedBy(sealer, unseenScheme(options, plan.blobId));
+    const durable = await streamCopies(options, plan, sealed, sealedSize(sizeBytes));
     return { ...durable, seal: sealer.sealFor(body.info) };
   } finally {
     body.close().catch((error: unknown) => options.logger.debug({ err: error }, "could not close a plain file"));
@@ -162,11 +165,11 @@ async function verifyCopy(
   const chunks = await (node === self
     ? holder.read(blobId, all, new BufferAccount("readers"))
     : peers.readBlob(node, blobId, all, signal));
-  const digest = createHash("sha256");
+  const digest = new DigestVerifier(schemeOf(plain.sha256));
   for await (const block of openRange(key, seal, { start: 0, end: plain.sizeBytes }, chunks)) {
     signal.throwIfAborted();
     digest.update(block);
   }
-  if (digest.digest("hex") !== plain.sha256)
+  if (!digest.matches(plain.sha256))
     throw new DepositoError("blob-damaged", `the encrypted copy on ${node} differs from the plain file`);
 }

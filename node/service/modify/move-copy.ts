@@ -7,6 +7,7 @@
  *
  * Until that command is decided the copies are orphaned blobs, so a failed move changes neither name.
  */
+import { schemeOf } from "../../base/hash/blob-digest.ts";
 import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
@@ -72,6 +73,7 @@ export async function makeCopy(
   const { sizeBytes, sha256 } = source.blob;
   const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, metadata: { contentType: source.contentType } };
   const body = new BodyReader({ ...declared, body: streamRecord(options, source, request) }, sizeBytes);
+  body.digestBy(schemeOf(sha256));
   try {
     return await streamCopies(options, plan, body, sizeBytes);
   } finally {

@@ -5,6 +5,7 @@
 
 import type { Loan } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { type DigestScheme, sha256Scheme } from "../../base/hash/blob-digest.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
 import { type BlobId, type Sha256, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -18,7 +19,7 @@ import type { BlobInfo } from "../../catalog/model/types.ts";
  *   0        128                         128 + size            128 + size + 4 × blocks
  *   ├ header ─┼ the payload, contiguous ─────┼ CRC-32 per block ─┤
  *
- *   header:  0  magic "deposito"           32  sha256 of the payload, 32 bytes
+ *   header:  0  magic "deposito"           32  digest of the payload, 32 bytes
  *            8  format version, u32        64  size of the payload, u64
  *           12  block size (65,536), u32   72  staging sequence number, u64
  *           16  blob id, 16 bytes          80  CRC-32 of the CRC table, u32
@@ -244,10 +245,16 @@ export function isIntact(record: Buffer, { blob, tableCrc }: BlobHeader): boolea
 
 /**
  * Whether the caller of a writer has hashed the bytes, and will pass their checksum to `commit`. The writer then skips
- * SHA-256. A caller in the same process may give its own table, to which it adds all bytes before it writes them. The
- * writer then skips the CRCs too.
+ * the digest. A caller in the same process may give its own table, to which it adds all bytes before it writes them. The
+ * writer then skips the CRCs too. A caller that has not hashed them gives the digest's scheme, or false for SHA-256.
  */
-export type CallerChecksum = boolean | BlockTable;
+export type CallerChecksum = boolean | BlockTable | DigestScheme;
+
+/** The scheme by which a writer must hash the bytes. Undefined if its caller has hashed them. */
+export function schemeToVerify(checksum: CallerChecksum): DigestScheme | undefined {
+  if (checksum === true || checksum instanceof BlockTable) return undefined;
+  return checksum === false ? sha256Scheme : checksum;
+}
 
 /** Builds the CRC table of a streamed blob. It takes 4 bytes per 64 KiB, so 640 KiB for a blob of 10 GiB. */
 export class BlockTable {

@@ -12,6 +12,7 @@ import { type Throttle, unthrottled } from "../../base/flow/background-throttle.
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import { Jobs } from "../../base/flow/job.ts";
+import { type DigestScheme, schemeOf } from "../../base/hash/blob-digest.ts";
 import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
@@ -221,7 +222,7 @@ export class BlobStoreOnDisk implements BlobStore {
       const { segments, maxSegmentBlobBytes, sequence } = this.#parts;
       await sequence.reserve();
       if (blobs.every(({ info }) => info.sizeBytes <= maxSegmentBlobBytes)) return await segments.store(blobs);
-      return await storeMixedSizes({ segments, maxSegmentBlobBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
+      return await storeMixedSizes({ segments, maxSegmentBlobBytes, stage: (...blob) => this.#stage(...blob) }, blobs);
     });
   }
 
@@ -461,7 +462,7 @@ interface MixedSizeOptions {
   readonly segments: Pick<SegmentStore, "store">;
   /** A blob larger than this gets a file of its own. */
   readonly maxSegmentBlobBytes: number;
-  readonly stage: (blobId: BlobId) => Promise<FileBlobWriter>;
+  readonly stage: (blobId: BlobId, scheme: DigestScheme) => Promise<FileBlobWriter>;
 }
 
 interface Sealed {
@@ -492,7 +493,7 @@ async function storeMixedSizes(store: MixedSizeOptions, blobs: readonly SmallBlo
 }
 
 async function seal({ stage }: MixedSizeOptions, { info, bytes }: SmallBlob): Promise<Sealed> {
-  const writer = await stage(info.blobId);
+  const writer = await stage(info.blobId, schemeOf(info.sha256));
   try {
     return { writer, result: await writer.seal(bytes, info) };
   } catch (error) {

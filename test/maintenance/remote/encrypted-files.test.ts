@@ -11,7 +11,8 @@ const customerKey = new FileKey(Buffer.alloc(32, 7));
 test("Encrypted files: they survive a repair, a remote as their only holder, and its drain", async (t) => {
   const far = await startWithRemote(t, { nodes: 3 });
   const { cluster, service, replication } = far;
-  const files = [100, 3 * partBytes].flatMap((sizeBytes) =>
+  // The last size is streamed from the remote, and the others are read into memory.
+  const files = [100, 3 * partBytes, 4 * 2 ** 20].flatMap((sizeBytes) =>
     [{ kind: "s3", key: testKey } as const, { kind: "customer", key: customerKey } as const].map((encryption) => ({
       name: `far/${encryption.kind}-${sizeBytes}`,
       bytes: someBytes(sizeBytes),

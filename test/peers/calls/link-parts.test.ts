@@ -52,3 +52,13 @@ for (const when of ["while it reads", "before the commit"])
     else await (await linking).abort();
     await dropped.promise;
   });
+
+test("linkParts: the peer learns which digest to compute", async (t) => {
+  const { coordinator, holder } = await pairWithParts();
+  const { mock } = t.mock.method(holder.holder, "linkParts");
+  for (const usesCrc of [true, false]) {
+    const request = { blobId: whole.blobId, parts, hashes: true, usesCrc };
+    await (await coordinator.client().linkParts(holder.id, request, neverAborted)).abort();
+    assert.deepEqual(mock.calls.at(-1)?.arguments[0], request);
+  }
+});

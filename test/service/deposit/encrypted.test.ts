@@ -6,6 +6,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import { shownAttributes, shownSha256 } from "../../../node/encryption/digests.ts";
 import { FileKey } from "../../../node/encryption/file-key.ts";
+import { hasDigest } from "../../support/encoded-replica.ts";
 import { collect, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 import { testKey, testKeys } from "../../support/test-keys.ts";
@@ -25,7 +26,7 @@ for (const sizeBytes of [0, 100, 65_536, 65_537, 2_500_000])
       const stored = await collect(
         (await retrievalOf(name)).readBlob({ start: 0, end: record.blob.sizeBytes }, signal),
       );
-      assert.equal(sha256Of(stored), record.blob.sha256);
+      assert.ok(hasDigest(stored, record.blob.sha256));
       assert.ok(sizeBytes === 0 || !stored.includes(bytes.subarray(0, 32)));
     });
   }

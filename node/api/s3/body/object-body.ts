@@ -83,7 +83,7 @@ export class ObjectBody implements Body {
 
   /**
    * The signed SHA-256 of the body. Undefined if the body is unsigned or signed in chunks. The consumer must verify it,
-   * since the service computes the SHA-256 of every file anyway.
+   * since the service then uses it as the digest of the blob.
    */
   get sha256(): Sha256 | undefined {
     return this.#declared.sha256;

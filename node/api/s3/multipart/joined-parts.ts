@@ -4,6 +4,7 @@ import { hash } from "node:crypto";
 import { type BodyHash, hashInline, hashInWorker } from "../../../base/hash/body-hash.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { copyTransient } from "../../../base/transient-buffers.ts";
+import { s3Tag } from "../../../catalog/model/preconditions.ts";
 import { contentOf, hasSameContent, joinSeals, sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord, Seal } from "../../../catalog/model/types.ts";
 import type { FileKey } from "../../../encryption/file-key.ts";
@@ -96,9 +97,17 @@ async function* concatBlobs({ uploads, parts, inspector }: Joining): AsyncGenera
 async function retrievePart({ service, context }: ClientUploads, part: FileRecord): Promise<Retrieval> {
   const retrieval = await service.retrieve(context.grant, part.name);
   const { blob } = retrieval.record;
-  if (blob.sha256 === part.blob.sha256) return retrieval;
+  const isResent = isSamePart(retrieval.record, part);
+  if (blob.sha256 === part.blob.sha256 || (isResent && blob.seal === undefined)) return retrieval;
   throw new S3Error(
-    hasSameContent(blob, part.blob) ? "ServiceUnavailable" : "InvalidPart",
+    isResent ? "ServiceUnavailable" : "InvalidPart",
     `part ${partNumberOf(part)} was replaced while the upload was being completed`,
   );
+}
+
+/** A CRC digest differs with each write. Such a part is compared by what the completion names: its ETag and checksum. */
+function isSamePart(one: FileRecord, other: FileRecord): boolean {
+  if (hasSameContent(one.blob, other.blob)) return true;
+  const haveSameChecksum = one.attributes?.checksum?.value === other.attributes?.checksum?.value;
+  return haveSameChecksum && s3Tag(one) === s3Tag(other) && sizeOf(one) === sizeOf(other);
 }

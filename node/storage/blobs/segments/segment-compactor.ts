@@ -3,10 +3,10 @@
  * segment to the current segment and then deleting the old file.
  */
 
-import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Job, Jobs } from "../../../base/flow/job.ts";
+import { matchesDigest } from "../../../base/hash/blob-digest.ts";
 import type { BlobId } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
@@ -411,7 +411,7 @@ export class SegmentCompactor {
   }
 
   /**
-   * Copies a record, rebuilding a damaged header if the payload matches its sha256. Returns false if both are damaged;
+   * Copies a record, rebuilding a damaged header if the payload matches its digest. Returns false if both are damaged;
    * the blob is then dropped from the index.
    */
   async #moveDamaged(row: SegmentRow): Promise<boolean> {
@@ -422,7 +422,7 @@ export class SegmentCompactor {
       return true;
     }
     const bytes = record.subarray(headerBytes, headerBytes + row.blob.sizeBytes);
-    const isIntactPayload = hash("sha256", bytes) === row.blob.sha256;
+    const isIntactPayload = matchesDigest(bytes, row.blob.sha256);
     if (!isIntactPayload) await appender.submit({ blobs: 0, bytes: 0, apply: (appendBatch) => appendBatch.drop(row) });
     else {
       const recordBytes = blobRecordBytes(bytes.length);

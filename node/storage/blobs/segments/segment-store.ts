@@ -3,12 +3,12 @@
  * the small-blob half of the blob store; it wires together the appender, the index, recovery and the compactor.
  */
 
-import { hash } from "node:crypto";
 import type { Loan } from "../../../base/buffer-pool.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Coalescer } from "../../../base/flow/coalescer.ts";
 import type { Jobs } from "../../../base/flow/job.ts";
+import { matchesDigest } from "../../../base/hash/blob-digest.ts";
 import { type BlobId, type WriteSequence, writeSequence } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
@@ -366,12 +366,12 @@ export class SegmentStore {
 
 /**
  * Returns the blob's checksums, or undefined if the bytes do not match its metadata. A matching `checksum` saves
- * hashing. A mismatch may be the sender's error, so the sha256 then decides.
+ * hashing. A mismatch may be the sender's error, so the digest then decides.
  */
 function verifiedChecksums({ info, bytes, checksum }: SmallBlob): Checksums | undefined {
   if (bytes.length !== info.sizeBytes) return undefined;
   const checksums = checksumsOf(info.blobId, bytes);
-  return checksums.tableCrc === checksum || hash("sha256", bytes) === info.sha256 ? checksums : undefined;
+  return checksums.tableCrc === checksum || matchesDigest(bytes, info.sha256) ? checksums : undefined;
 }
 
 /** @throws {DepositoError} `blob-damaged` */

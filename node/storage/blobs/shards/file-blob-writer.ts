@@ -3,17 +3,24 @@
  * file by renaming it into its shard directory.
  */
 
-import { createHash, type Hash } from "node:crypto";
 import type { BufferAccount, Loan } from "../../../base/buffer-pool.ts";
 import { totalLength } from "../../../base/chunks.ts";
 import { DepositoError } from "../../../base/errors.ts";
+import { DigestVerifier } from "../../../base/hash/blob-digest.ts";
 import type { BlobId, WriteSequence } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
 import type { BlobWriter, ExpectedContent } from "../../types.ts";
-import { BlockTable, type CallerChecksum, encodeHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
+import {
+  BlockTable,
+  type CallerChecksum,
+  encodeHeader,
+  headerBytes,
+  type StoredBlob,
+  schemeToVerify,
+} from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
 import type { Shard } from "./shard.ts";
 
@@ -55,7 +62,7 @@ export class FileBlobWriter implements BlobWriter {
   readonly blobId: BlobId;
   readonly #options: FileBlobWriterOptions;
   readonly #fd: number;
-  readonly #sha256: Hash | undefined;
+  readonly #digest: DigestVerifier | undefined;
   readonly #table: BlockTable;
   /** Holds the `#bufferedBytes` most recent bytes, which have not been written yet. */
   #buffer: Loan | undefined;
@@ -78,7 +85,8 @@ export class FileBlobWriter implements BlobWriter {
     this.blobId = options.blobId;
     this.#options = options;
     this.#fd = fd;
-    this.#sha256 = options.hasChecksum === false ? createHash("sha256") : undefined;
+    const scheme = schemeToVerify(options.hasChecksum);
+    this.#digest = scheme && new DigestVerifier(scheme);
     this.#table = options.hasChecksum instanceof BlockTable ? options.hasChecksum : new BlockTable(options.blobId);
   }
 
@@ -185,7 +193,7 @@ export class FileBlobWriter implements BlobWriter {
 
   /** Adds the next payload bytes to the hash, the CRC table and the size. */
   #add(bytes: Uint8Array): void {
-    this.#sha256?.update(bytes);
+    this.#digest?.update(bytes);
     if (this.#table !== this.#options.hasChecksum) this.#table.add(bytes);
     this.#sizeBytes += bytes.length;
   }
@@ -227,13 +235,13 @@ export class FileBlobWriter implements BlobWriter {
 
   /**
    * Checks the size and digest of the received bytes, and assigns the blob its staging sequence number. If only the
-   * coordinator hashed the bytes, a CRC is compared instead, and a mismatch is reported as a SHA-256 mismatch.
+   * coordinator hashed the bytes, a CRC is compared instead, and a mismatch is reported as a digest mismatch.
    */
   #verify(expected: ExpectedContent, hasSameChecksum = false): StoredBlob {
     if (this.#sizeBytes !== expected.sizeBytes)
       throw new DepositoError("size-mismatch", `expected ${expected.sizeBytes} bytes, received ${this.#sizeBytes}`);
     const { sha256 } = expected;
-    if (this.#sha256 === undefined ? !hasSameChecksum : this.#sha256.digest("hex") !== sha256)
+    if (!(this.#digest?.matches(sha256) ?? hasSameChecksum))
       throw new DepositoError("digest-mismatch", `the received bytes do not match sha256 ${sha256}`);
     return {
       blobId: this.blobId,
