@@ -8,6 +8,7 @@ import { BatchIdempotency } from "../../../node/service/request/batch-idempotenc
 import type { EditRequest } from "../../../node/service/request/file-requests.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
+import { testKey } from "../../support/test-keys.ts";
 
 const names = (from: string, to: string) => ({
   name: parseFileName(from),
@@ -102,9 +103,9 @@ test("Move of an S3 version: a node that does not know yet that versioning is en
 
 test("Move of an S3 version: the coordinator sends the bytes if the holders cannot copy them", async (t) => {
   const { cluster, move } = await start(t);
-  for (const size of [0, 200_000]) {
+  for (const [size, encryption] of [[0], [200_000], [200_000, { kind: "s3", key: testKey }]] as const) {
     const bytes = someBytes(size);
-    const { record } = await cluster.deposit(0, "b/a", bytes, { replicas: 1 });
+    const { record } = await cluster.deposit(0, "b/a", bytes, { replicas: 1, encryption });
     cluster.onCall = ({ type }) => {
       if (type === "copy") throw new DepositoError("not-enough-space", "the disk is full");
     };
