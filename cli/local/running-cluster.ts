@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, DepositoProblem } from "../../client/index.ts";
 import { readJsonFile } from "../../node/config/settings-file.ts";
 import { removedError } from "../../node/consensus/membership/member-list.ts";
-import { NodeProcess } from "../../node/server/server.ts";
+import { memoryLimitVariable, NodeProcess, readMemoryLimit, shareOfMemory } from "../../node/server/server.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 import { type Credentials, clusterStatus, readiness, registerClient } from "./cluster-api.ts";
@@ -37,12 +37,13 @@ export class RunningCluster {
     this.#members = plan.file.nodes;
     this.secretsFile = join(plan.dataDir, "secrets.env");
     this.secrets = loadOrCreateSecrets(this.secretsFile);
+    const memoryBytes = shareOfMemory(readMemoryLimit(process.env), plan.file.nodes.length);
     this.processes = plan.file.nodes.map(({ id }) =>
       NodeProcess.serve({
         id,
         configFile: plan.configFile,
         logFile: join(plan.dataDir, `${id}.log`),
-        environment: { ...this.secrets },
+        environment: { ...this.secrets, [memoryLimitVariable]: String(memoryBytes ?? "") },
       }),
     );
   }

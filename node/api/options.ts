@@ -7,12 +7,12 @@ import type { Server as TlsServer } from "node:tls";
 import type { Clock } from "../base/clock.ts";
 import { FairSharePool } from "../base/flow/fair-share-pool.ts";
 import type { NodeId } from "../base/ids.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import type { Limits } from "../base/settings.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
 import type { Address } from "../catalog/model/types.ts";
 import type { Replication } from "../consensus/types.ts";
-import { bufferMemoryBytes } from "../maintenance/client-traffic.ts";
 import type { SealedCursors } from "../service/access/sealed-cursors.ts";
 import type { Invitations } from "../service/cluster/invitations.ts";
 import type { NodeEndpoint } from "../service/cluster/node-endpoint.ts";
@@ -107,7 +107,7 @@ const authenticatedPerTick = 64;
 /** `memoryBudget` limits the memory of large requests; other parts of the node may share it. */
 export function createAdmissionControl(
   { limits, clock }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight"> },
-  memoryBudget = new FairSharePool(bufferMemoryBytes),
+  memoryBudget = new FairSharePool(memoryBudgets().clientBufferBytes),
 ): AdmissionControl {
   return {
     addresses: new FairSharePool(limits.requestsInFlight),
@@ -116,7 +116,11 @@ export function createAdmissionControl(
     requestStarts: new EventLoopThrottle(clock),
     transfers: new EventLoopThrottle(clock),
     authenticated: new EventLoopThrottle(clock, authenticatedPerTick),
-    largeRequests: new RequestQueue({ concurrency: memoryBudget, maxQueued: limits.requestsInFlight }),
+    largeRequests: new RequestQueue({
+      concurrency: memoryBudget,
+      maxQueued: limits.requestsInFlight,
+      maxSize: memoryBudgets().maxReservationBytes,
+    }),
   };
 }
 
@@ -141,6 +145,9 @@ export interface ApiConfig {
   readonly limits: Pick<Limits, "maxFileBytes" | "uploadIdleMs">;
 }
 
+/** Reserves file descriptors for the databases: if they cannot open a file, the node exits. */
+const maxSockets = Math.floor(maxOpenFiles() / 3);
+
 /** Rate limits per address, and limits for the whole node. */
 export type ApiLimits = Readonly<typeof defaultApiLimits>;
 
@@ -151,10 +158,13 @@ export const defaultApiLimits = {
   // Many people may share an address, and one page may load a hundred images.
   publicReadsPerMinute: 12_000,
   /** Open connections, idle or not. One address may use half of them. */
-  // Reserve file descriptors for the databases: if they cannot open a file, the node exits.
-  connections: Math.min(8192, Math.floor(maxOpenFiles() / 3)),
+  get connections() {
+    return Math.min(memoryBudgets().connections, maxSockets);
+  },
   /** One address, or one client, may use half of these slots. */
-  requestsInFlight: 2000,
+  get requestsInFlight() {
+    return memoryBudgets().requestsInFlight;
+  },
   /** Event streams opened by clients, on each port. One client may use half of them. */
   eventStreams: 256,
   /** The connection is reset if a client reads nothing of its response for this long. */

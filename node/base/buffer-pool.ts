@@ -9,14 +9,13 @@
  */
 
 import { FairSharePool } from "./flow/fair-share-pool.ts";
+import { memoryBudgets } from "./memory-budgets.ts";
 
 /** Smaller buffers are not worth the overhead. */
 export const minPooledBytes = 16 * 1024;
 /** The size of the chunks in which a large body travels, if there is memory for them. */
 export const largeChunkBytes = 1024 * 1024;
 const maxPooledBytes = 2 * largeChunkBytes;
-/** The most that the pool keeps while nobody uses it. */
-export const maxIdleBytes = 32 * 1024 * 1024;
 /** A buffer is this much larger than a power of two, so that a blob of such a size fits with its header and CRCs. */
 const spareBytes = 1024;
 
@@ -56,7 +55,7 @@ export function recycle(buffer: ArrayBuffer): void {
   const shelf = shelves.find(({ sizeBytes }) => sizeBytes + spareBytes === buffer.byteLength);
   if (shelf === undefined) return void buffer.transfer(0);
   shelf.idle.push(buffer.transfer());
-  while (idleBytes() > maxIdleBytes) {
+  while (idleBytes() > memoryBudgets().idleBufferBytes) {
     const fullest = shelves.reduce((one, other) => (bytesOn(other) > bytesOn(one) ? other : one));
     fullest.idle.shift()?.transfer(0);
   }

@@ -45,9 +45,6 @@ export interface GcSettings {
 
 export const defaultGcSettings: GcSettings = { collectEveryMs: 10 * 60_000, blobsPerPass: 100_000 };
 
-/** The size of the cache for small files that this node recently received from or sent to clients. */
-export const defaultBlobCacheBytes = 32 << 20;
-
 /** Free space reserved for LevelDB's compactions and for reclaiming the space of small blobs. */
 export const defaultMinFreeBytes = 256 << 20;
 

@@ -2,6 +2,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import type { RandomSource } from "../base/random-source.ts";
 import type { RaftSettings } from "../base/settings.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
@@ -102,11 +103,16 @@ export const defaultTuning: ReplicationTuning = {
   activePeerCatalogRatio: 4,
   awayPeerCatalogRatio: 0.25,
   maxUnappliedEntries: 65_536,
-  maxUnappliedBytes: 32 << 20,
+  get maxUnappliedBytes() {
+    return memoryBudgets().pendingEntryBytes;
+  },
   checkpointEntries,
   commandWindowEntries,
   snapshots: defaultChunkLimits,
   quorumTimeoutMs: 5000,
   maxProposalBatchBytes: 1 << 20,
-  core: { maxAppendBytes: 64 << 10, maxInflightAppends: 16, maxUncommittedBytes: 64 << 20, maxCachedBytes: 16 << 20 },
+  get core() {
+    const { backlogBytes: maxUncommittedBytes, entryCacheBytes: maxCachedBytes } = memoryBudgets();
+    return { maxAppendBytes: 64 << 10, maxInflightAppends: 16, maxUncommittedBytes, maxCachedBytes };
+  },
 };

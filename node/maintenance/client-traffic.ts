@@ -9,6 +9,7 @@ import { BackgroundThrottle, type Throttle } from "../base/flow/background-throt
 import { FairSharePool } from "../base/flow/fair-share-pool.ts";
 import { Semaphore } from "../base/flow/semaphore.ts";
 import { TickLimiter } from "../base/flow/tick-limiter.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import type { BlobSink, LocalHolder } from "../storage/local-holder.ts";
 import { RemoteReadSlots } from "./remote-read-slots.ts";
 
@@ -21,12 +22,6 @@ const crowdedRequests = 4;
  * After a start, background work is throttled this long, to leave the CPU to catch-up and to other starting processes.
  */
 const warmUpMs = 20_000;
-/** Budget for transfers that complete without waiting for a client. */
-const transferMemoryBytes = 32 << 20;
-/** Budget for buffers that a slow client can hold indefinitely. */
-export const bufferMemoryBytes = 64 << 20;
-/** One client gets half, which suits the ten concurrent parts of the AWS CLI. */
-const pieceMemoryBytes = 20 << 20;
 
 /** Client activity on this node, either as the coordinator of a request or as a holder of a deposit. */
 export class ClientTraffic {
@@ -48,9 +43,9 @@ export class ClientTraffic {
    * Memory whose lifetime the client controls: responses being read and request documents being sent. Lock order: a
    * request may wait for `transferMemory` while it holds this memory, but never the reverse.
    */
-  readonly bufferMemory = new FairSharePool(bufferMemoryBytes);
+  readonly bufferMemory = new FairSharePool(memoryBudgets().clientBufferBytes);
   /** For bodies that are forwarded in larger pieces. Each reserves one piece, and holds two unless its client pauses. */
-  readonly pieceMemory = new FairSharePool(pieceMemoryBytes);
+  readonly pieceMemory = new FairSharePool(memoryBudgets().pieceBytes);
   /** Buffers for the file content that clients read. */
   readonly buffers = new BufferAccount("readers", this.bufferMemory);
   /** Slots for the reads that a remote serves. */
@@ -62,7 +57,7 @@ export class ClientTraffic {
   constructor(clock: Clock) {
     this.#clock = clock;
     this.abortCleanups = new TickLimiter(clock);
-    this.transferMemory = new Semaphore(transferMemoryBytes, clock);
+    this.transferMemory = new Semaphore(memoryBudgets().transferBytes, clock);
     this.remoteReads = new RemoteReadSlots(clock, this.bufferMemory);
     const warmUpEndMs = clock.monotonicMs() + warmUpMs;
     const isIdle = () =>

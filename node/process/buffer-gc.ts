@@ -5,6 +5,7 @@
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { alignedDelay, type Clock } from "../base/clock.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 
 /**
  * Makes V8 count buffers and heap against one limit. By default V8 runs a full collection for every 64 MiB of new
@@ -15,11 +16,9 @@ export function countBuffersInHeapLimit(): void {
   setFlagsFromString("--external-memory-accounted-in-global-limit");
   // After an idle period V8 sets that limit only 30 % above current use, so a large file would reach it every few
   // megabytes.
-  setFlagsFromString("--heap-growing-percent=200");
+  setFlagsFromString(`--heap-growing-percent=${memoryBudgets().heapGrowthPercent}`);
 }
 
-/** Above this much buffer memory, collections start earlier. */
-const highWatermarkBytes = 160 << 20;
 /** Above the watermark, V8 starts a collection at this percentage of its usual allowance. */
 const earlyGcPercent = 30;
 const pollEveryMs = 250;
@@ -33,6 +32,7 @@ const steadyBytes = 256 << 10;
  * leadership. Returns a function that stops the monitor.
  */
 export function startBufferGcMonitor(clock: Clock): () => void {
+  const highWatermarkBytes = memoryBudgets().earlyGcBytes;
   let lastBytes = 0;
   let cancel = clock.after(pollEveryMs, poll);
   function poll(): void {

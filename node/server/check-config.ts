@@ -19,6 +19,7 @@ import { type RepeatListener, repeatWarning } from "../config/repeated-settings.
 import { fileSecrets } from "../config/settings-file.ts";
 import { labelText, OperatorKey } from "../encryption/operator-key.ts";
 import { readEncryptionSettings } from "./settings/encryption-variables.ts";
+import { readMemoryLimit } from "./settings/memory-limit.ts";
 import { readRootKey } from "./settings/root-key.ts";
 import { readVariables } from "./settings/variables.ts";
 
@@ -57,6 +58,7 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   attempt(() => createLogger({}, environment["DEPOSITO_LOG_LEVEL"]));
   const fromFile = attempt(() => fileSecrets(secrets, onRepeat)) ?? {};
   const variables = { ...fromFile, ...environment };
+  attempt(() => readMemoryLimit(variables));
   const read = attempt(() => readConfig(path, variables, readEncryptionSettings(variables), onRepeat));
   const rootKey = describeRootKey(variables, onRepeat);
   if (read !== undefined && "problems" in read) problems.push(...read.problems);

@@ -3,13 +3,16 @@
 import { flushCompileCache } from "node:module";
 import { systemClock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
+import { memoryBudgets, setMemoryLimit } from "../base/memory-budgets.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
 import { countBuffersInHeapLimit, startBufferGcMonitor } from "../process/buffer-gc.ts";
 import { exitCodes } from "../process/exit-codes.ts";
 import { onExitSignal } from "../process/exit-signals.ts";
 import { forceExit } from "../process/force-exit.ts";
+import { keepYoungHeapSmall } from "../process/release-memory.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { privateUmask } from "../storage/system/private-folder.ts";
+import { lowMemoryWarning } from "./settings/memory-limit.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
 /** How the command shows things to the person who started it. The log does not go through it. */
@@ -28,6 +31,7 @@ const secondSignalMs = 1000;
 export async function runNodeProcess(
   logger: Logger,
   terminal: Terminal,
+  memoryLimitBytes: number | undefined,
   run: (control: ProcessControl) => Promise<void>,
 ): Promise<void> {
   const stop = new AbortController();
@@ -35,16 +39,25 @@ export async function runNodeProcess(
     logger.info({ signal }, "stopping");
     stop.abort(new DepositoError("no-quorum", "this node is stopping"));
   });
-  await run(setUpNodeProcess(logger, terminal, stop.signal));
+  await run(setUpNodeProcess(logger, terminal, memoryLimitBytes, stop.signal));
   logger.info("stopped");
   forceExit(exitCodes.done.code);
 }
 
 /** What a process needs before a node runs in it. */
-export function setUpNodeProcess(logger: Logger, { print, fail }: Terminal, stop: AbortSignal): ProcessControl {
+export function setUpNodeProcess(
+  logger: Logger,
+  { print, fail }: Terminal,
+  memoryLimitBytes: number | undefined,
+  stop: AbortSignal,
+): ProcessControl {
   // Node.js saves the compile cache only on exit, and a node may be killed.
   flushCompileCache();
   process.umask(privateUmask);
+  setMemoryLimit(memoryLimitBytes);
+  const warning = lowMemoryWarning(memoryLimitBytes);
+  if (warning !== undefined) logger.warn(warning);
+  if (!memoryBudgets().canGrowYoungHeap) keepYoungHeapSmall();
   countBuffersInHeapLimit();
   startBufferGcMonitor(systemClock);
   const die = (error: unknown) => {

@@ -15,6 +15,7 @@ import { applyRootKey } from "./apply-root-key.ts";
 import { configuredJob, dropRoot } from "./root/drop-root.ts";
 import { runNodeProcess, type Terminal } from "./run-process.ts";
 import { readEncryptionSettings } from "./settings/encryption-variables.ts";
+import { readMemoryLimit } from "./settings/memory-limit.ts";
 import { readRootKey } from "./settings/root-key.ts";
 import { readVariables } from "./settings/variables.ts";
 
@@ -60,6 +61,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
   const { config, self } = loadNodeConfig(options, onRepeat);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
+  const memoryLimitBytes = readMemoryLimit(environmentWith(options.secrets));
   const files = [
     options.config,
     options.secrets,
@@ -69,7 +71,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
     config.otherEncryptionKeyFile,
   ];
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
-  await runNodeProcess(logger, terminal, async ({ stop, die }) => {
+  await runNodeProcess(logger, terminal, memoryLimitBytes, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
     const prepare = rootKeyPreparation(environmentWith(options.secrets), logger, onRepeat);
     await runUntilStopped({

@@ -16,6 +16,7 @@ export { refusal } from "./refusal.ts";
 export type { Terminal } from "./run-process.ts";
 export type { ServeOptions } from "./serve.ts";
 export { parseBindAddress } from "./settings/addresses.ts";
+export { memoryLimitVariable, readMemoryLimit, shareOfMemory } from "./settings/memory-limit.ts";
 export { readRootKey } from "./settings/root-key.ts";
 export type { ServerSettings } from "./settings/server-settings.ts";
 export { readVariables } from "./settings/variables.ts";

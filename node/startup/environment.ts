@@ -4,9 +4,10 @@
  */
 
 import { type Clock, systemClock } from "../base/clock.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import { type RandomSource, systemRandom } from "../base/random-source.ts";
 import { deriveKeys } from "../base/sealing.ts";
-import { defaultBlobCacheBytes, defaultGcSettings, type GcSettings } from "../base/settings.ts";
+import { defaultGcSettings, type GcSettings } from "../base/settings.ts";
 import { createProcessMetrics, type Metrics } from "../base/telemetry/metrics.ts";
 import { currentLevel } from "../catalog/model/level.ts";
 import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "../consensus/options.ts";
@@ -56,7 +57,9 @@ export const systemEnvironment: Environment = {
   tuning: defaultTuning,
   storage: {},
   gcSettings: defaultGcSettings,
-  blobCacheBytes: defaultBlobCacheBytes,
+  get blobCacheBytes() {
+    return memoryBudgets().blobCacheBytes;
+  },
   segments: segmentTuningFor,
   observer: undefined,
 };

@@ -5,6 +5,7 @@
 
 import { repeatEvery } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import { version } from "../base/version.ts";
 import type { MemberInfo, NodeTotals } from "../catalog/model/types.ts";
 import { readUsedInvitations } from "../catalog/tables/invitations.ts";
@@ -35,7 +36,6 @@ import { StoreMeetings } from "./store-meetings.ts";
 const statusEveryMs = 1000;
 /** Bounds the rate of early statuses, and is longer than `GossipTable` caches one. */
 const earlyStatusMs = 50;
-const maxQueuedFrameBytes = 64 << 20;
 
 /** The components through which this node takes part in the cluster. */
 export interface ClusterParticipation {
@@ -152,7 +152,7 @@ export async function joinCluster(
     random: random.random,
     logger,
     metrics,
-    maxQueuedBytes: maxQueuedFrameBytes,
+    maxQueuedBytes: memoryBudgets().backlogBytes,
     events: {
       frame: (from, frame) => {
         if (frame.type === "status") return receiveStatus(from, frame.status);

@@ -7,6 +7,7 @@ import { DepositoError } from "../base/errors.ts";
 import type { BackupId, ClusterId, Incarnation, NodeId } from "../base/ids.ts";
 import { logIndex, term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { CatalogView, Founding, Write } from "../catalog/model/types.ts";
 import type { LogPosition } from "../raft/types.ts";
@@ -15,7 +16,7 @@ import { listDirectory } from "./disk/directories.ts";
 import { FailStop } from "./disk/fail-stop.ts";
 import { classifyName, layoutOf } from "./disk/layout.ts";
 import { lockDirectory } from "./disk/lock-directory.ts";
-import { defaultTuning, type StorageContext, type StorageTuning } from "./disk/storage-context.ts";
+import type { StorageContext, StorageTuning } from "./disk/storage-context.ts";
 import type { DiskLock, StorageDisk } from "./disk/storage-disk.ts";
 import { newLogBase } from "./log/entry-codec.ts";
 import { createHardState, type HardStateFile, type HardStateWrites, loadHardState } from "./log/hard-state-file.ts";
@@ -68,7 +69,7 @@ export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId
     disk: options.disk,
     failStop: new FailStop(),
     logger: options.logger,
-    tuning: { ...defaultTuning, ...options.tuning },
+    tuning: { ...memoryBudgets().databases, ...options.tuning },
     openDatabases: new Set(),
   };
 }

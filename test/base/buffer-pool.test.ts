@@ -6,11 +6,11 @@ import {
   freeIdleBuffers,
   idleBytes,
   largeChunkBytes,
-  maxIdleBytes,
   recycle,
   takeBuffer,
 } from "../../node/base/buffer-pool.ts";
 import { FairSharePool } from "../../node/base/flow/fair-share-pool.ts";
+import { memoryBudgets } from "../../node/base/memory-budgets.ts";
 import { allocateTransient, freeBuffer } from "../../node/base/transient-buffers.ts";
 
 const blockBytes = 64 * 1024;
@@ -35,6 +35,7 @@ test("a buffer that a socket may still hold keeps its bytes, and is never lent a
 });
 
 test("a full pool makes room for another size, and never keeps more than its limit", () => {
+  const maxIdleBytes = memoryBudgets().idleBufferBytes;
   const taken = Array.from({ length: maxIdleBytes / largeChunkBytes + 3 }, () => takeBuffer(largeChunkBytes));
   for (const { buffer } of taken) recycle(buffer);
   assert.equal(idleBytes(), maxIdleBytes);

@@ -17,6 +17,8 @@ export interface RequestQueueOptions {
   /** The maximum number of concurrent requests, or a shared budget from which each request takes its `size`. */
   readonly concurrency: number | FairSharePool;
   readonly maxQueued: number;
+  /** A larger request counts as this size, so that it fits in the budget. */
+  readonly maxSize?: number;
 }
 
 /** The memory that a large response and its compression need until it has been sent. */
@@ -34,9 +36,11 @@ export const largeResponseBytes = 4 << 20;
 export class RequestQueue {
   readonly #slots: FairSharePool;
   readonly #queueSlots: FairSharePool;
+  readonly #maxSize: number;
   readonly #waiters = new Set<Waiter>();
 
-  constructor({ concurrency, maxQueued }: RequestQueueOptions) {
+  constructor({ concurrency, maxQueued, maxSize = Number.POSITIVE_INFINITY }: RequestQueueOptions) {
+    this.#maxSize = maxSize;
     this.#slots = typeof concurrency === "number" ? new FairSharePool(concurrency) : concurrency;
     this.#queueSlots = new FairSharePool(maxQueued);
     this.#slots.onRelease(() => this.#admit());
@@ -46,7 +50,8 @@ export class RequestQueue {
    * Resolves when the request has a slot. The slot is released when the response has been sent.
    * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has disconnected.
    */
-  async acquire(owner: string, response: ServerResponse, size = 1): Promise<void> {
+  async acquire(owner: string, response: ServerResponse, wantedSize = 1): Promise<void> {
+    const size = Math.min(wantedSize, this.#maxSize);
     if (response.destroyed) throw clientDisconnected();
     if (this.#waiters.size === 0 && this.#slots.tryAcquire(owner, size)) this.#releaseOnClose(owner, response, size);
     else await this.#wait(owner, response, size);

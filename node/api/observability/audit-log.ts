@@ -5,12 +5,11 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { appendText } from "../../storage/system/append-text.ts";
 
-/** If the disk falls this far behind, further lines are dropped and counted as lost. */
-const maxBufferedCharacters = 16 << 20;
 /** A hung disk must not block shutdown. */
 const closeTimeoutMs = 2000;
 
@@ -58,7 +57,7 @@ export class AuditLog {
   append(fields: Readonly<Record<string, unknown>>): void {
     const { clock, node } = this.#options;
     const line = `${JSON.stringify({ time: new Date(clock.wallMs()).toISOString(), node, ...fields })}\n`;
-    if (this.#bufferedCharacters + line.length > maxBufferedCharacters) {
+    if (this.#bufferedCharacters + line.length > memoryBudgets().auditBacklogBytes) {
       this.#noteLost(1);
       return;
     }

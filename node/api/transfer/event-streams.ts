@@ -4,13 +4,14 @@ import type { ServerResponse } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { abortAtExpiry } from "../admission/client-access.ts";
 import { releaseSlots } from "../admission/request-pipeline.ts";
 import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
 
-/** What clients may leave unread beyond the socket buffers. One apply can yield thousands of events at once. */
-const maxUnreadBytes = { each: 8 << 20, together: 64 << 20 };
+/** What a client may leave unread beyond the socket buffers. One apply can yield thousands of events at once. */
+const maxUnreadBytes = 8 << 20;
 /** How often the clients' credentials are checked again. */
 const recheckIntervalMs = 1000;
 
@@ -88,7 +89,7 @@ export class EventStreams {
 
   #write(response: ServerResponse, text: string): void {
     if (response.writableEnded || response.destroyed) return;
-    const { each, together } = maxUnreadBytes;
+    const [each, together] = [maxUnreadBytes, memoryBudgets().backlogBytes];
     if (response.writableLength > Math.min(each, together / this.#open.size)) response.destroy();
     else response.write(text);
   }

@@ -6,6 +6,7 @@ import { largeChunkBytes, recycle } from "../buffer-pool.ts";
 import { splitChunks, totalLength } from "../chunks.ts";
 import { systemClock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
+import { memoryBudgets } from "../memory-budgets.ts";
 import { allocateTransient, freeTransient, isTransient } from "../transient-buffers.ts";
 import type { DigestAlgorithm, Digests, Section } from "./digests.ts";
 
@@ -39,7 +40,8 @@ type SectionListener = (digests: readonly string[]) => void;
  * One event loop cannot receive bytes faster than four threads hash them. It needs a core itself, and a thread without
  * a core would only keep apart bodies that are cheaper to hash together.
  */
-const maxThreads = Math.max(1, Math.min(availableParallelism() - 1, 4));
+const maxThreads = () => Math.min(spareCores, memoryBudgets().hashThreads);
+const spareCores = Math.max(1, availableParallelism() - 1);
 /** A thread takes about 15 MiB, so it ends after this long without work. */
 const idleThreadMs = 60_000;
 /** How many chunks, of about 1 MiB at most, a thread may have at once: enough to fill the lanes of MD5. */
@@ -173,7 +175,7 @@ const threads = new Set<HashThread>();
 /** Starts hashing a body on the thread that has the fewest. `onSections` gets the digests of its sections, in order. */
 export function startHashJob(algorithms: readonly DigestAlgorithm[], onSections: SectionListener): HashJob {
   let [thread] = [...threads].sort((one, other) => one.jobCount - other.jobCount);
-  if (thread === undefined || (thread.jobCount > 0 && threads.size < maxThreads)) {
+  if (thread === undefined || (thread.jobCount > 0 && threads.size < maxThreads())) {
     thread = new HashThread();
     threads.add(thread);
   }

@@ -8,8 +8,10 @@
  *
  * All steps that run during one sync share the next sync (group commit).
  */
+
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { ConsensusCore, Effects, Entry, Envelope, Input, Leadership, LogPosition } from "../../raft/types.ts";
 import type { LogStore } from "../../storage/types.ts";
 import type { QueueDepth } from "../queue-depth.ts";
@@ -51,9 +53,6 @@ export interface DriverOptions {
 export type Refusals = Pick<Effects, "refusedProposals" | "refusedMembership">;
 const unwrittenLimitRefusal: Refusals = { refusedProposals: "too-many-uncommitted", refusedMembership: undefined };
 const notLeading: Refusals = { refusedProposals: "not-leader", refusedMembership: "not-leader" };
-
-/** Proposals are refused while this many bytes wait for the local disk, even if the followers' disks keep up. */
-const maxUnwrittenBytes = 64 << 20;
 
 /** The commit index is written with the next entries, or by itself after this delay. */
 const maxCommitDelayMs = 1000;
@@ -111,7 +110,9 @@ export class ConsensusDriver {
   /** Feeds one input to the core and carries out the effects. Does nothing once the driver has stopped. */
   step(input: Input): Refusals {
     if (this.#stopped) return notLeading;
-    if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= maxUnwrittenBytes) return unwrittenLimitRefusal;
+    // The local disk may fall behind even if the followers' disks keep up.
+    if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= memoryBudgets().backlogBytes)
+      return unwrittenLimitRefusal;
     try {
       const effects = this.#core.step(this.#options.clock.monotonicMs(), input);
       this.#handleEffects(effects);

@@ -3,6 +3,7 @@
  * to the `Proposer` and the `ReadBarrier`.
  */
 
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { AppliedBatch } from "../log/applier.ts";
 import type { DriverEvents } from "../log/driver.ts";
 import type { QueueDepth } from "../queue-depth.ts";
@@ -20,7 +21,6 @@ export interface PendingRequestsOptions
 }
 
 const maxPositionsPerBoot = 2 ** 30;
-const maxPendingBytes = 32 << 20;
 const maxWaitingReads = 65_536;
 
 export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "readsRefused"> {
@@ -29,7 +29,7 @@ export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "r
 
   constructor(options: PendingRequestsOptions) {
     const { boots } = options;
-    this.#proposer = new Proposer({ ...options, maxPendingBytes });
+    this.#proposer = new Proposer({ ...options, maxPendingBytes: memoryBudgets().pendingEntryBytes });
     this.#reads = new ReadBarrier({
       ...options,
       maxWaiting: maxWaitingReads,

@@ -12,6 +12,7 @@ import { crcScheme, DigestVerifier, schemeOf, sha256Scheme } from "../../base/ha
 import { hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { PeerClient } from "../../peers/types.ts";
@@ -48,7 +49,6 @@ export interface BlobHolderOptions {
 
 /** Pulled blobs up to this size are buffered in memory and batched, because one call for each blob costs more. */
 const maxBufferedBytes = 2 * 1024 * 1024;
-const maxWaitingBytes = 64 * 1024 * 1024;
 /** Long enough for a peer to restart. */
 const maxReconnectWaitMs = 60_000;
 const retryMs = 500;
@@ -121,7 +121,7 @@ export class BlobHolder implements LocalDisk {
   async storeSmall(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     let bytes = 0;
     for (const blob of blobs) bytes += blob.bytes.length;
-    if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > maxWaitingBytes)
+    if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > memoryBudgets().backlogBytes)
       throw new DepositoError(
         "too-many-requests",
         `${this.#waitingBytes} bytes are already queued for this node's disk; retry the request`,

@@ -51,7 +51,9 @@ export async function runDiskNode(path: string, terminal: Terminal): Promise<voi
   process.on("message", (message: ToDisk, socket) => node.receive(message, socket as Socket | undefined));
   const settings = await node.settings;
   const logger = serverLogger(settings).child({ directory: path });
-  await runNodeProcess(logger, terminal, (control) => node.run(settings, logger, control).catch(reportAndExit));
+  await runNodeProcess(logger, terminal, settings.memoryLimitBytes, (control) =>
+    node.run(settings, logger, control).catch(reportAndExit),
+  );
 }
 
 function send(message: FromDisk): Promise<unknown> {

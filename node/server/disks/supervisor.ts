@@ -19,6 +19,7 @@ import { type MachineNetwork, probeNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
 import { onStopSignal, serverLogger, setUpNodeProcess, type Terminal } from "../run-process.ts";
 import { serverConfig } from "../server-config.ts";
+import { shareOfMemory } from "../settings/memory-limit.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import type { DiskProcess } from "./disk-process.ts";
 import { findRefusal, manifestOf } from "./disk-rules.ts";
@@ -41,11 +42,12 @@ const exitTimeoutMs = 17_000;
  * @throws {DepositoError} `not-a-member` if every disk was removed from the cluster; any other code if none can run.
  */
 export async function runDisks(
-  settings: ServerSettings,
+  given: ServerSettings,
   directories: readonly string[],
   terminal: Terminal,
   importer: Importer,
 ): Promise<void> {
+  const settings = { ...given, memoryLimitBytes: shareOfMemory(given.memoryLimitBytes, directories.length) };
   const logger = serverLogger(settings);
   const stop = new AbortController();
   onStopSignal(exitCodes.failed.code, (signal) => {
@@ -74,7 +76,11 @@ export async function runDisks(
   const minio = new AbortController();
   let isClean = await supervise(AbortSignal.any([stop.signal, minio.signal]), () => minio.abort());
   if (!stop.signal.aborted)
-    await importer.importMinio(settings, logger, setUpNodeProcess(logger, terminal, stop.signal));
+    await importer.importMinio(
+      settings,
+      logger,
+      setUpNodeProcess(logger, terminal, settings.memoryLimitBytes, stop.signal),
+    );
   if (!stop.signal.aborted) isClean = await supervise(stop.signal);
   process.exit(isClean ? exitCodes.done.code : exitCodes.failed.code);
 }

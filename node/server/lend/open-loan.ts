@@ -11,6 +11,7 @@ import { probeNetwork } from "../machine-network.ts";
 import { type OpenServer, openServer } from "../open-server.ts";
 import { refusal } from "../refusal.ts";
 import { serverConfig } from "../server-config.ts";
+import { memoryLimitVariable } from "../settings/memory-limit.ts";
 import { readServerSettings, type ServerSettings } from "../settings/server-settings.ts";
 import { keyVariables, lentBucket, loanOf } from "./loan.ts";
 
@@ -23,7 +24,10 @@ const loopback = "127.0.0.1";
  */
 export function readLendSettings(directory: string, flags: LendFlags, environment: NodeJS.ProcessEnv): ServerSettings {
   const { address = lendAddresses.address, consoleAddress = lendAddresses.consoleAddress } = flags;
-  const variables = { DEPOSITO_LOG_LEVEL: environment["DEPOSITO_LOG_LEVEL"] ?? "" };
+  const variables = {
+    DEPOSITO_LOG_LEVEL: environment["DEPOSITO_LOG_LEVEL"] ?? "",
+    [memoryLimitVariable]: environment[memoryLimitVariable] ?? "",
+  };
   if (directory === "") throw refusal("name the directory to lend, as in: deposito lend /data --quota 100GiB");
   const settings = readServerSettings([directory], { ...flags, address, consoleAddress }, variables);
   return { ...settings, node: { values: { defaultReplicas: 1, console: false }, file: undefined } };

@@ -12,6 +12,7 @@ import { refusal } from "../refusal.ts";
 import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from "./addresses.ts";
 import { readBucketList, type WantedBucket } from "./bucket-list.ts";
 import { readEncryptionSettings } from "./encryption-variables.ts";
+import { readMemoryLimit } from "./memory-limit.ts";
 import { translateMinioVariables } from "./minio-variables.ts";
 import { mergeSettings, type NodeSettings, readNodeSettings, type SettingValues } from "./node-settings.ts";
 import { openidWarnings, readOpenidSettings } from "./openid-variables.ts";
@@ -62,6 +63,8 @@ export interface ServerSettings {
   readonly isAnonymous: boolean;
   readonly repeatedSettings: readonly RepeatedSetting[];
   /** What was given but has no effect. */
+  /** Undefined if there is none. The process of one of several disks is given its share. */
+  readonly memoryLimitBytes: number | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -123,6 +126,7 @@ export function readServerSettings(
     fromVariables: minio.values,
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
+    memoryLimitBytes: readMemoryLimit(variables),
     isAnonymous: flags.anonymous === true,
     repeatedSettings,
     warnings: [...warnings, ...tls.warnings, ...minio.warnings, ...openidWarnings(variables, values)],

@@ -15,6 +15,7 @@ import { Jobs } from "../../base/flow/job.ts";
 import { type DigestScheme, schemeOf } from "../../base/hash/blob-digest.ts";
 import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -78,7 +79,6 @@ export interface BlobStoreOptions {
   readonly memory?: FairSharePool | undefined;
 }
 
-const defaultMemoryBytes = 64 << 20;
 const parallelHeaderReads = 8;
 const saltBytes = 16;
 
@@ -96,7 +96,7 @@ const saltBytes = 16;
  */
 export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStoreOnDisk> {
   const { dataDir, boots, disk, logger, clock, random = systemRandom, throttle = unthrottled } = options;
-  const memory = options.memory ?? new FairSharePool(defaultMemoryBytes);
+  const memory = options.memory ?? new FairSharePool(memoryBudgets().clientBufferBytes);
   const [writeBuffers, buffers] = [new BufferAccount("writers", memory), new BufferAccount("readers", memory)];
   const jobs = options.jobs ?? new Jobs({ clock: clock ?? systemClock, logger, onFatal: options.onFatal });
   const failStop = new FailStop();

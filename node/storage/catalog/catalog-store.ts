@@ -4,6 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { CommandIndex } from "../../catalog/journal/command-index.ts";
 import { commandRing } from "../../catalog/journal/ring.ts";
 import type { CatalogReader, Write } from "../../catalog/model/types.ts";
@@ -187,8 +188,6 @@ export class CatalogStoreOnDisk implements CatalogStore {
 // An approximate LRU cache of catalog rows, which the catalog store keeps in front of LevelDB. It uses two maps: when
 // the young map is full, it replaces the old one, and a hit in the old map promotes the row.
 
-/** The capacity of each of the two maps. */
-const rowsPerGeneration = 16_384;
 /** A larger value counts as several rows, which bounds the cache's memory. */
 const bytesPerRow = 4096;
 /** Larger values are read from LevelDB each time. The row of a bucket with the largest policy is read for every file. */
@@ -214,7 +213,7 @@ export class RowCache {
 
   set(key: string, value: Uint8Array): void {
     if (value.byteLength > maxValueBytes) return;
-    if (this.#young.size + this.#extraRows >= rowsPerGeneration) {
+    if (this.#young.size + this.#extraRows >= memoryBudgets().cachedRows / 2) {
       this.#old = this.#young;
       this.#young = new Map();
       this.#extraRows = 0;

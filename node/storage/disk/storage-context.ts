@@ -3,6 +3,7 @@
  * settings for the LevelDBs of the log and the catalog.
  */
 
+import type { MemoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { FailStop } from "./fail-stop.ts";
 import type { Layout } from "./layout.ts";
@@ -13,16 +14,7 @@ import type { StorageDisk } from "./storage-disk.ts";
  * LevelDB's memory budgets. A write buffer also limits how much is replayed at startup, and two may be in memory at
  * once.
  */
-export type StorageTuning = Readonly<typeof defaultTuning>;
-
-export const defaultTuning = {
-  logWriteBufferBytes: 16 << 20,
-  logCacheBytes: 8 << 20,
-  catalogWriteBufferBytes: 8 << 20,
-  catalogCacheBytes: 64 << 20,
-  /** Used while installing a whole catalog, where a larger buffer means less compaction. */
-  installWriteBufferBytes: 32 << 20,
-};
+export type StorageTuning = Readonly<MemoryBudgets["databases"]>;
 
 export interface StorageContext {
   readonly layout: Layout;

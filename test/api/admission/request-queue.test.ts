@@ -3,9 +3,12 @@ import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { RequestQueue } from "../../../node/api/admission/request-queue.ts";
+import { createAdmissionControl, defaultApiLimits } from "../../../node/api/options.ts";
+import { systemClock } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
 import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
 import { newClientId } from "../../../node/base/ids.ts";
+import { setMemoryLimit } from "../../../node/base/memory-budgets.ts";
 
 const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 
@@ -92,4 +95,20 @@ describe("RequestQueue", () => {
     await waiting();
     assert.deepEqual(outcomes, ["a1", "a4: refused", "b1: gone"]);
   });
+});
+
+test("RequestQueue: under a memory limit, requests that are larger than the whole budget run in turn", async (t) => {
+  setMemoryLimit(256 << 20);
+  t.after(() => setMemoryLimit(undefined));
+  const { largeRequests } = createAdmissionControl({ clock: systemClock, limits: defaultApiLimits });
+  const responses = [0, 1].map(() => new ServerResponse(new IncomingMessage(new Socket())));
+  let started = 0;
+
+  for (const response of responses) void largeRequests.acquire(ann, response, 21 << 20).then(() => started++);
+
+  await settled();
+  assert.equal(started, 1);
+  responses[0]?.emit("close");
+  await settled();
+  assert.equal(started, 2);
 });

@@ -7,6 +7,7 @@ import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../base/errors.ts";
 import { type BlobId, type Sha256, writeSequence } from "../../../base/ids.ts";
+import { memoryBudgets } from "../../../base/memory-budgets.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { Write } from "../../../catalog/model/types.ts";
 import { listDirectory } from "../../disk/directories.ts";
@@ -53,7 +54,6 @@ export interface SegmentIndexOptions {
   readonly onDamage: () => void;
 }
 
-const memory = { writeBufferBytes: 8 << 20, cacheBytes: 32 << 20 };
 /** Backpressure: writes wait while more than this many rows are not yet in LevelDB. */
 const maxPendingRows = 8192;
 /** Rows are written to LevelDB once this many are pending. Fewer can stay in memory, since a replay restores them. */
@@ -106,7 +106,13 @@ export class SegmentIndex {
   /** Opens the index. An unusable one is replaced by an empty one with checkpoint 0. */
   static async open(options: SegmentIndexOptions): Promise<SegmentIndex> {
     const { layout, disk, failStop, logger } = options;
-    const dbOptions: LevelDbOptions = { path: layout.segmentIndex, memory, disk, failStop, openDatabases: new Set() };
+    const dbOptions: LevelDbOptions = {
+      path: layout.segmentIndex,
+      memory: memoryBudgets().segmentIndex,
+      disk,
+      failStop,
+      openDatabases: new Set(),
+    };
     const names = await failStop.guard("looking for the segment index", () => listDirectory(disk, layout.root));
     if (names.includes(basename(dbOptions.path))) {
       const found = await openExisting(dbOptions);

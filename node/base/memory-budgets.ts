@@ -1,0 +1,75 @@
+/**
+ * Derives the size of every cache, pool and queue of a node, and the growth of its heap, from one memory limit. Like
+ * the heap and the buffer pool, the limit belongs to the process: it is set once, before a node starts. So read a budget
+ * where it is used, and not while a module loads.
+ */
+
+const mebibyte = 1 << 20;
+/** From this limit on, every budget has its full size. */
+const ampleBytes = 1024 * mebibyte;
+/** What no budget covers: code, the heap's live objects, a hash thread, and what the allocator keeps. */
+const fixedBytes = 160 * mebibyte;
+const minShare = 1 / 16;
+
+export type MemoryBudgets = Readonly<ReturnType<typeof budgetsFor>>;
+
+/** The budgets of a node that may use `limitBytes`. They shrink in proportion, each down to what it needs to work. */
+export function budgetsFor(limitBytes = ampleBytes) {
+  const share = Math.min(1, Math.max(minShare, (limitBytes - fixedBytes) / (ampleBytes - fixedBytes)));
+  const count = (full: number, least = 1) => Math.max(least, Math.round(full * share));
+  const mebibytes = (full: number, least = 1) => count(full, least) * mebibyte;
+  return {
+    /** Open connections on one port. */
+    connections: count(8192, 2048),
+    requestsInFlight: count(2000, 1000),
+    /** For transfers that complete without waiting for a client. */
+    transferBytes: mebibytes(32, 4),
+    /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
+    clientBufferBytes: mebibytes(64, 16),
+    /** The most that one request reserves of that. A request that asked for more than all would wait forever. */
+    maxReservationBytes: mebibytes(24, 6),
+    /** For large pieces of bodies. One client gets half, which at full size suits the ten parts of the AWS CLI. */
+    pieceBytes: mebibytes(20, 2),
+    /** What the buffer pool keeps while nobody uses it. */
+    idleBufferBytes: mebibytes(32),
+    /** For each queue in front of a disk, a peer or the readers of events. They fill only while those fall behind. */
+    backlogBytes: mebibytes(64, 16),
+    /** For proposals that wait for their commit, and again for entries that wait to be applied. */
+    pendingEntryBytes: mebibytes(32, 8),
+    auditBacklogBytes: mebibytes(16, 4),
+    hashThreads: count(4),
+
+    /** For small files that this node recently received from or sent to clients. */
+    blobCacheBytes: mebibytes(32),
+    entryCacheBytes: mebibytes(16),
+    cachedRows: count(32_768),
+    segmentIndex: { writeBufferBytes: mebibytes(8), cacheBytes: mebibytes(32) },
+    databases: {
+      logWriteBufferBytes: mebibytes(16),
+      logCacheBytes: mebibytes(8),
+      catalogWriteBufferBytes: mebibytes(8),
+      catalogCacheBytes: mebibytes(64),
+      /** Used while installing a whole catalog, where a larger buffer means less compaction. */
+      installWriteBufferBytes: mebibytes(32),
+    },
+
+    /** By how much the heap and the buffers may grow between two full collections. */
+    heapGrowthPercent: count(200, 30),
+    /** Above this much buffer memory, collections start earlier. */
+    earlyGcBytes: mebibytes(160, 48),
+    /** A running V8 accepts no new size for its young generation, but it can be kept from growing. */
+    canGrowYoungHeap: share >= 1 / 2,
+  };
+}
+
+let budgets: MemoryBudgets = budgetsFor();
+
+/** The budgets of each node in this process. */
+export function memoryBudgets(): MemoryBudgets {
+  return budgets;
+}
+
+/** Call it before a node starts. Undefined means no limit. */
+export function setMemoryLimit(limitBytes: number | undefined): void {
+  budgets = budgetsFor(limitBytes);
+}
