@@ -7,6 +7,7 @@ import type { IncomingMessage, OutgoingHttpHeader, OutgoingHttpHeaders, ServerRe
 import { constants } from "node:zlib";
 import compression from "compression";
 import type { Clock } from "../base/clock.ts";
+import { freeBuffer } from "../base/transient-buffers.ts";
 import type { ApiResponse, Exchange } from "./exchange.ts";
 
 export interface Payload {
@@ -146,7 +147,11 @@ function drain({ request, clock }: ResponseTarget, onDrained: () => void): void 
     onDrained();
   };
   const cancel = clock.after(maxDrainMs, end);
-  request.on("end", end).on("close", end).resume();
+  // In an overload, refused bodies arrive faster than the garbage collector frees them.
+  const discard = (chunk: Uint8Array): void => {
+    if (request.listenerCount("data") === 1) freeBuffer(chunk);
+  };
+  request.prependListener("data", discard).on("end", end).on("close", end).resume();
 }
 
 function lengthOf(body: Payload["body"]): OutgoingHttpHeaders {

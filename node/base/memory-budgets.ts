@@ -19,9 +19,9 @@ export function budgetsFor(limitBytes = ampleBytes) {
   const count = (full: number, least = 1) => Math.max(least, Math.round(full * share));
   const mebibytes = (full: number, least = 1) => count(full, least) * mebibyte;
   return {
-    /** Open connections on one port. */
-    connections: count(8192, 2048),
-    requestsInFlight: count(2000, 1000),
+    /** Open connections on one port. Each may hold one read of 64 KiB before its request is admitted or refused. */
+    connections: count(8192),
+    requestsInFlight: count(2000, 512),
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
     /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
@@ -56,7 +56,7 @@ export function budgetsFor(limitBytes = ampleBytes) {
     /** By how much the heap and the buffers may grow between two full collections. */
     heapGrowthPercent: count(200, 30),
     /** Above this much buffer memory, collections start earlier. */
-    earlyGcBytes: mebibytes(160, 48),
+    earlyGcBytes: mebibytes(160, 32),
     /** A running V8 accepts no new size for its young generation, but it can be kept from growing. */
     canGrowYoungHeap: share >= 1 / 2,
   };
