@@ -102,7 +102,7 @@ export interface OptimisticGrant {
 export interface RemoveRequest extends Preconditions, RequestContext {
   /** See `allowsMissing` in the `remove` command. */
   readonly needsNoFile?: true | undefined;
-  /** As in `DepositRequest`, for the delete marker. */
+  /** As `version.imported` of a deposit, for the delete marker. */
   readonly imported?: Imported | undefined;
 }
 

@@ -5,7 +5,7 @@ import { copyTransient } from "../../base/transient-buffers.ts";
 import { recordAttributes } from "../../catalog/model/attributes.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { storedHeaders } from "../../s3-format/object/attributes.ts";
-import type { DepositRequest } from "../../service/request/file-requests.ts";
+import type { DepositRequest, IncomingBody } from "../../service/request/file-requests.ts";
 import type { Retrieval } from "../../service/types.ts";
 import type { ApiResponse } from "../exchange.ts";
 import { delayForRemote } from "./slow-response.ts";
@@ -29,13 +29,10 @@ export function copiedAttributes({ attributes }: Pick<FileRecord, "attributes">)
 export function copyDepositFields(
   response: ApiResponse,
   source: Retrieval,
-): Pick<
-  DepositRequest,
-  "copySource" | "seal" | "body" | "declaredBytes" | "declaredSha256" | "expectsContinue" | "sendContinue"
-> {
+): IncomingBody & Pick<DepositRequest, "reusable" | "seal"> {
   const { blob } = source.record;
   return {
-    copySource: source.record,
+    reusable: { copySource: source.record },
     seal: blob.seal,
     body: readSource(response, { read: source.readBlob }, { start: 0, end: blob.sizeBytes }),
     declaredBytes: blob.sizeBytes,

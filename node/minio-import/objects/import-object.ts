@@ -93,9 +93,10 @@ async function store(
 ): Promise<Cause | undefined> {
   const { service, grant, signal } = context;
   signal.throwIfAborted();
-  const request = { grant, imported, isAborted: () => signal.aborted };
+  const request = { grant, isAborted: () => signal.aborted };
   try {
-    if (metadata === undefined) await service.remove(name, { ...request, ...unconditional, needsNoFile: true });
+    if (metadata === undefined)
+      await service.remove(name, { ...request, ...unconditional, imported, needsNoFile: true });
     else
       await service.deposit({
         ...request,
@@ -106,7 +107,7 @@ async function store(
         declaredBytes: version.sizeBytes,
         declaredSha256: undefined,
         preconditions: unconditional,
-        isNewVersion: true,
+        version: { isNew: true, imported },
         expectsContinue: false,
         sendContinue: () => undefined,
       });

@@ -37,9 +37,10 @@ export function encryptionOf(
 
 /** Holders may copy or link stored bytes only if those are the body itself, and the body is stored as it is. */
 export function mayReuseBlobs(
-  { seal, copySource, parts }: Pick<DepositRequest, "seal" | "copySource" | "parts">,
+  { seal, reusable }: Pick<DepositRequest, "seal" | "reusable">,
   encryption: FileEncryption | undefined,
 ): boolean {
+  const { copySource, parts } = reusable ?? {};
   const isSealed = (file: FileRecord | undefined) => file?.blob.seal !== undefined;
   return seal !== undefined || !(encryption !== undefined || isSealed(copySource) || parts?.some(isSealed) === true);
 }

@@ -101,9 +101,9 @@ export async function commitIdentical(
   existing: FileRecord,
 ): Promise<DepositResult | undefined> {
   const { ledger, replication } = options;
-  const { grant, isAborted, copySource } = deposit.request;
+  const { grant, isAborted, reusable } = deposit.request;
   // A client's bytes are not dropped on the word of a remote. A copy of a file onto itself has no bytes to lose.
-  const isReadable = copySource?.blob.blobId === existing.blob.blobId ? hasReadableReplica : isReadableOnNode;
+  const isReadable = reusable?.copySource?.blob.blobId === existing.blob.blobId ? hasReadableReplica : isReadableOnNode;
   if (!(await isReadable(options, existing))) return undefined;
   if (isAborted?.() === true) throw clientAborted();
   const { sha256, sizeBytes, seal } = existing.blob;

@@ -29,7 +29,7 @@ import type { ServiceOptions } from "../options.ts";
 import { chooseNodes } from "../placement/choose-nodes.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
 import { reserveRefusal } from "../placement/undo-reserve.ts";
-import type { DepositRequest } from "../request/file-requests.ts";
+import type { DepositHead, DepositRequest } from "../request/file-requests.ts";
 import { ReadConsistency, runChange } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { DepositResult } from "../types.ts";
@@ -39,7 +39,7 @@ import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
 import { copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
 import { linkReplicas } from "./linked-copies.ts";
-import { type DepositHead, PendingDeposit } from "./pending-deposit.ts";
+import { PendingDeposit } from "./pending-deposit.ts";
 import { findEarlierDeposit, identifyByBytes, replayDeposit, restoringRequest } from "./replay-deposit.ts";
 import { streamCopies } from "./stream-copies.ts";
 
@@ -53,7 +53,7 @@ type DepositOptions = ServiceOptions & { readonly ledger: SpaceLedger; readonly 
  */
 export async function deposit(options: DepositOptions, given: DepositRequest): Promise<DepositResult> {
   const isPublic = given.metadata.attributes?.isPublic === true;
-  const request = isPublic ? { ...given, aclAsOf: options.replication.applied } : given;
+  const request = isPublic ? { ...given, version: { ...given.version, aclAsOf: options.replication.applied } } : given;
   const body = new BodyReader(
     request,
     request.seal === undefined ? options.limits.maxFileBytes : Number.POSITIVE_INFINITY,
@@ -108,7 +108,7 @@ async function attemptDeposit(
   const { declaredBytes, declaredSha256 } = request;
   const pending = new PendingDeposit(options, request, consistency);
   const { existing, encryption } = pending;
-  const { copySource: source, parts } = pending.request;
+  const { copySource: source, parts, partsSha256 } = pending.request.reusable ?? {};
   const loss = refuseUndecryptableSource(options, source, existing);
   if (loss?.type === "refused") throw refusalError(loss);
   // If the client sends the body anyway, the body is verified first, because the declared digest may be wrong.
@@ -121,7 +121,7 @@ async function attemptDeposit(
   let blobId = (isRepeated && encryption !== undefined ? undefined : request.blobId) ?? newBlobId(options.random);
   if (parts !== undefined) {
     const plan = pending.plan(blobId, 0);
-    const durable = await linkReplicas(options, plan, parts, request.partsSha256);
+    const durable = await linkReplicas(options, plan, parts, partsSha256);
     if (durable !== undefined) return await commitDeposit(options, { deposit: pending, plan, durable });
   }
   if (source !== undefined) {

@@ -27,9 +27,10 @@ import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooF
 export function planForUpload(
   options: ServiceOptions,
   plan: CopyPlan,
-  { grant, completes, spool }: Pick<DepositRequest, "grant" | "completes" | "spool">,
+  { grant, completes, reusable }: Pick<DepositRequest, "grant" | "completes" | "reusable">,
 ): CopyPlan {
   const { replication } = options;
+  const spool = reusable?.spool;
   if (spool !== undefined) return mayLink(options) ? { ...plan, spool } : plan;
   const upload = completes && readFile(replication.catalog, grant.clientId, completes.name);
   if (upload === undefined) return plan;

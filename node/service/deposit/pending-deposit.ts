@@ -27,16 +27,13 @@ import type { ServiceOptions } from "../options.ts";
 import { type ChosenNodes, chooseNodesFor, requireCandidates, requireReserve } from "../placement/choose-nodes.ts";
 import { precheckQuota } from "../placement/quota.ts";
 import { parseFileCount } from "../placement/replica-count.ts";
-import type { DepositRequest } from "../request/file-requests.ts";
+import type { DepositHead } from "../request/file-requests.ts";
 import { mustStartAnew } from "../request/permissions.ts";
 import { isUnconditional, type ReadConsistency } from "../request/run-change.ts";
 import { type BodyInfo, tooLarge } from "./body-reader.ts";
 import { encryptionFor, mayReuseBlobs } from "./choose-encryption.ts";
 import type { CopyPlan } from "./copies.ts";
 import { planForUpload } from "./linked-copies.ts";
-
-/** A deposit request without its body. */
-export type DepositHead = Omit<DepositRequest, "body" | "expectsContinue" | "sendContinue" | "declaredSha256">;
 
 /** The command fields that describe the blob and its copies. */
 type BytesFields = Pick<
@@ -75,9 +72,7 @@ export class PendingDeposit {
     this.#options = options;
     this.#seal = seal;
     this.encryption = seal === undefined ? (request.encryption ?? encryptionFor(options, grant, name)) : undefined;
-    this.request = mayReuseBlobs(request, this.encryption)
-      ? request
-      : { ...request, copySource: undefined, parts: undefined, spool: undefined };
+    this.request = mayReuseBlobs(request, this.encryption) ? request : { ...request, reusable: undefined };
     this.consistency = consistency;
     this.count = parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name });
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
@@ -188,9 +183,8 @@ export class PendingDeposit {
 
   /** Builds the `deposit` command. `catalog/commands/command-types.ts` explains each field. */
   command(bytes: BytesFields): CommandOf<"deposit"> {
-    const { grant, name, metadata, computedAttributes, isNewVersion, completes, keepsNoncurrent, isRevert } =
-      this.request;
-    const { aclAsOf, aclOf, imported, via } = this.request;
+    const { grant, name, metadata, computedAttributes, completes, keepsNoncurrent, version } = this.request;
+    const { isNew, isRevert, via, imported, aclOf, aclAsOf } = version ?? {};
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
     const contentType = metadata.contentType ?? this.#typeToSet();
@@ -212,7 +206,7 @@ export class PendingDeposit {
       attributes: startsAnew ? { ...this.#attributes, tags: this.#attributes?.tags ?? {} } : this.#attributes,
       preconditions: this.#preconditions(contentType),
       at: this.#options.clock.wallMs(),
-      isNewVersion: startsAnew || isNewVersion,
+      isNewVersion: startsAnew || isNew,
       completes,
       keepsNoncurrent: mayOnlyAdd || keepsNoncurrent,
       isLimited: grant.sessionLimits && true,
@@ -230,7 +224,7 @@ export class PendingDeposit {
     const { encryption } = this;
     if (encryption === undefined || attributes === undefined) return attributes;
     const { s3Tag } = attributes;
-    const isNew = s3Tag && this.request.imported === undefined;
+    const isNew = s3Tag && this.request.version?.imported === undefined;
     const shown = isNew ? { ...attributes, s3Tag: newS3Tag(encryption, s3Tag) } : attributes;
     return hideDigests(encryption, shown);
   }

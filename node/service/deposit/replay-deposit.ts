@@ -102,9 +102,8 @@ export function restoringRequest(
     metadata: {},
     encryption: request.seal === undefined ? encryptionOf(options, lost.blob, request) : undefined,
     computedAttributes: undefined,
-    parts: undefined,
-    isNewVersion: undefined,
-    isRevert: undefined,
+    reusable: { ...request.reusable, parts: undefined },
+    version: { ...request.version, isNew: undefined, isRevert: undefined },
     isAddOnly: undefined,
     preconditions,
   };

@@ -268,7 +268,7 @@ export async function writePart(
   uploads: ClientUploads,
   target: { readonly id: string; readonly part: number; readonly upload: Upload },
   request: Pick<DepositRequest, "body" | "declaredBytes" | "computedAttributes" | "sendContinue"> &
-    Partial<Pick<DepositRequest, "declaredSha256" | "copySource" | "encryption">>,
+    Partial<Pick<DepositRequest, "declaredSha256" | "reusable" | "encryption">>,
 ): Promise<FileRecord> {
   try {
     // With `completes`, the catalog refuses the part if the upload is gone. Nothing would ever remove such a part.
@@ -338,7 +338,7 @@ async function depositHidden(
         | "metadata"
         | "computedAttributes"
         | "declaredSha256"
-        | "copySource"
+        | "reusable"
         | "sendContinue"
         | "completes"
         | "encryption"
@@ -357,7 +357,7 @@ async function depositHidden(
     body: Symbol.asyncIterator in request.body ? request.body : toAsyncIterable(request.body),
     preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
     expectsContinue: false,
-    isNewVersion: true,
+    version: { isNew: true },
     ...context,
   });
   return record;

@@ -46,13 +46,30 @@ export interface DepositLimits {
   readonly keepsNoncurrent?: true | undefined;
 }
 
-/** A `PUT /v1/files/{name}`, or any other way to store a file, as the API passes it to the service. */
-export interface DepositRequest extends RequestContext, DepositLimits {
-  readonly name: FileName;
+/** The body of a deposit, and what its sender has declared about it. `deposit.ts` and `BodyReader` read it. */
+export interface IncomingBody {
   /** Throws `upload-aborted` if the client disconnects, and `upload-timeout` if it sends nothing for too long. */
   readonly body: Body;
   /** `Content-Length`; undefined for a chunked body. */
   readonly declaredBytes: number | undefined;
+  /** `Repr-Digest`. */
+  readonly declaredSha256: Sha256 | undefined;
+  /** Gets each byte that is read from the body once, in order and unencrypted. A piece is valid until the call resolves. */
+  readonly onPiece?: ((piece: readonly Uint8Array[]) => Promise<void>) | undefined;
+  /** The client waits before sending the body (`Expect: 100-continue`), so identical bytes need not be sent. */
+  readonly expectsContinue: boolean;
+  /**
+   * Tells the client to send the body, with `100 Continue` if it waits for that. May be called twice. A body that is
+   * not needed is never read.
+   */
+  sendContinue(): void;
+}
+
+/**
+ * Where nodes already have the body's bytes, so that they need not be sent or written again. The stage that makes the
+ * copies reads it, unless `mayReuseBlobs` forbids that.
+ */
+interface ReusableBytes {
   /** A file with the same bytes. Its holders copy their replicas locally; the body is read only as a fallback. */
   readonly copySource?: FileRecord | undefined;
   /**
@@ -62,10 +79,35 @@ export interface DepositRequest extends RequestContext, DepositLimits {
   readonly parts?: readonly FileRecord[] | undefined;
   /** The SHA-256 of the blobs of `parts`, if this node has computed it. No holder then hashes them. */
   readonly partsSha256?: Sha256 | undefined;
-  /** Gets each byte that is read from the body once, in order and unencrypted. A piece is valid until the call resolves. */
-  readonly onPiece?: ((piece: readonly Uint8Array[]) => Promise<void>) | undefined;
   /** The local file extent that already holds the first bytes of the body. */
   readonly spool?: FileExtent | undefined;
+}
+
+/** How the deposited version comes about. `PendingDeposit.command` passes it on to the catalog. */
+interface VersionOrigin {
+  /** Creates a new version with a new time even if the bytes are identical, and replaces all attributes. */
+  readonly isNew?: true | undefined;
+  /** The deposit copies an old version back. It always creates a new version and destroys none. */
+  readonly isRevert?: true | undefined;
+  /** How the bytes came, if not as the body of a request. It names the event. */
+  readonly via?: "copy" | "form" | undefined;
+  /** See `imported` in the `deposit` command. Only the importer sets it: a client must not choose a version's time. */
+  readonly imported?: Imported | undefined;
+  /** The version from which a copy inherits its public ACL, if the request itself does not ask for one. */
+  readonly aclOf?: BlobId | undefined;
+  /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */
+  readonly aclAsOf?: LogIndex | undefined;
+}
+
+/** A deposit request without its body: all that `PendingDeposit` needs to check it, plan it and build its command. */
+export interface DepositHead extends RequestContext, DepositLimits, Pick<IncomingBody, "declaredBytes"> {
+  readonly name: FileName;
+  readonly preconditions: Preconditions;
+  readonly metadata: FileMetadata;
+  /** Attributes that are known only after the whole body was read. Called when the deposit is proposed. */
+  readonly computedAttributes?: (() => FileAttributes) | undefined;
+  readonly version?: VersionOrigin | undefined;
+  readonly reusable?: ReusableBytes | undefined;
   /** How to encrypt the body. If omitted, the folder's rule or the store's setting decides. */
   readonly encryption?: FileEncryption | undefined;
   /**
@@ -73,38 +115,16 @@ export interface DepositRequest extends RequestContext, DepositLimits {
    * describe the sealed bytes, and the digests among the attributes must be hidden.
    */
   readonly seal?: Seal | undefined;
-  /** `Repr-Digest`. */
-  readonly declaredSha256: Sha256 | undefined;
-  readonly metadata: FileMetadata;
-  /** Attributes that are known only after the whole body was read. Called when the deposit is proposed. */
-  readonly computedAttributes?: (() => FileAttributes) | undefined;
-  /** Creates a new version with a new time even if the bytes are identical, and replaces all attributes. */
-  readonly isNewVersion?: true | undefined;
-  /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
-  readonly completes?: CompletedUpload | undefined;
-  readonly preconditions: Preconditions;
-  /** How the bytes came, if not as the body of a request. It names the event. */
-  readonly via?: "copy" | "form" | undefined;
-  /** The deposit copies an old version back. It always creates a new version and destroys none. */
-  readonly isRevert?: true | undefined;
-  /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */
-  readonly aclAsOf?: LogIndex | undefined;
-  /** The version from which a copy inherits its public ACL, if the request itself does not ask for one. */
-  readonly aclOf?: BlobId | undefined;
-  /** See `imported` in the `deposit` command. Only the importer sets it: a client must not choose a version's time. */
-  readonly imported?: Imported | undefined;
-  /** The deposit only restores the lost bytes of its own earlier attempt, which even an add-only key may do. */
-  readonly restoresLostBytes?: boolean;
-  /** The client waits before sending the body (`Expect: 100-continue`), so identical bytes need not be sent. */
-  readonly expectsContinue: boolean;
   /** The id for the new blob, which must never be reused. Default: a random id. */
   readonly blobId?: BlobId;
-  /**
-   * Tells the client to send the body, with `100 Continue` if it waits for that. May be called twice. A body that is
-   * not needed is never read.
-   */
-  sendContinue(): void;
+  /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
+  readonly completes?: CompletedUpload | undefined;
+  /** The deposit only restores the lost bytes of its own earlier attempt, which even an add-only key may do. */
+  readonly restoresLostBytes?: boolean;
 }
+
+/** A `PUT /v1/files/{name}`, or any other way to store a file, as the API passes it to the service. */
+export interface DepositRequest extends DepositHead, IncomingBody {}
 
 /** A `PATCH /v1/records/{name}`, as the API passes it to the service. */
 export interface EditRequest extends RequestContext {

@@ -72,9 +72,9 @@ export async function depositAsAllowed(
   request: DepositRequest,
   deposit: (allowed: DepositRequest) => Promise<DepositResult>,
 ): Promise<DepositResult> {
-  const { grant, name, metadata, aclOf } = request;
+  const { grant, name, metadata, version } = request;
   requireDeposit(grant, name);
-  requireAttributes(grant, "add", name, metadata.attributes, aclOf !== undefined);
+  requireAttributes(grant, "add", name, metadata.attributes, version?.aclOf !== undefined);
   const limited = { ...request, ...depositLimits(grant, request) };
   if (risksDeniedBucket(options, grant, name)) await checkNewBucket(options, grant, name);
   const redact = (error: unknown): never => {
@@ -85,7 +85,7 @@ export async function depositAsAllowed(
     ? {
         ...limited,
         metadata: { ...metadata, attributes: { ...attributes, tags: attributes?.tags ?? {} } },
-        isNewVersion: true,
+        version: { ...version, isNew: true },
       }
     : limited;
   const result = await deposit(allowed).catch(redact);

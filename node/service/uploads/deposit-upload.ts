@@ -101,7 +101,7 @@ export async function depositUpload(
       declaredSha256: facts.sha256,
       blobId,
       body: readAll(file, last, signal),
-      spool: file.extent,
+      reusable: { spool: file.extent },
       encryption: seal && { kind: seal.kind, key: clusterKeys.current() },
       expectsContinue: isKnown,
       isAborted: hasNoClient,

@@ -24,7 +24,7 @@ async function copy(from: string, name: string, replicas: number): Promise<Depos
   cluster.calls.length = 0;
   return await cluster.deposit(1, name, Buffer.alloc(0), {
     replicas,
-    copySource: record,
+    reusable: { copySource: record },
     body: copied(),
     declaredBytes: record.blob.sizeBytes,
     declaredSha256: record.blob.sha256,

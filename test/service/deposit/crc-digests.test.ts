@@ -18,7 +18,7 @@ await cluster.deposit(0, "unused", Buffer.from("{}"), { name: upload });
 const asPart: TestDeposit = {
   name: partName(upload, 1),
   completes: { name: upload, partsBytes: 0 },
-  isNewVersion: true,
+  version: { isNew: true },
 };
 const store = async (bytes: Buffer, request: TestDeposit) =>
   (await cluster.deposit(0, "a", bytes, request)).record.blob;

@@ -70,7 +70,7 @@ test("Encrypted deposit: a wrong declared digest stores nothing", async () => {
 test("Encrypted deposit: holders do not copy a plain source", async () => {
   const bytes = someBytes(300_000);
   const { record: copySource } = await cluster.deposit(0, "plain", bytes);
-  const { record } = await cluster.deposit(0, "copy", bytes, { encryption, copySource });
+  const { record } = await cluster.deposit(0, "copy", bytes, { encryption, reusable: { copySource } });
   assert.notEqual(record.blob.sha256, copySource.blob.sha256);
   assert.ok((await cluster.retrieve(2, "copy")).equals(bytes));
 });

@@ -44,7 +44,10 @@ test("Machines: a copy with fewer replicas than its source is on both machines",
   for (let file = 0; file < 40; file++) {
     const bytes = someBytes(100);
     const { record: copySource } = await cluster.deposit(0, "source", bytes, { replicas: 3 });
-    const { record } = await cluster.deposit(file % 5, `copies/${file}`, bytes, { replicas: 2, copySource });
+    const { record } = await cluster.deposit(file % 5, `copies/${file}`, bytes, {
+      replicas: 2,
+      reusable: { copySource },
+    });
     assert.equal(machinesOf(record), "a,b");
   }
 });

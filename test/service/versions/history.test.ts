@@ -29,7 +29,7 @@ async function start(t: TestContext, level?: number) {
     grant,
     now: () => clock.wallMs(),
     put: (name: string, text = name) =>
-      later(() => cluster.deposit(0, name, Buffer.from(text), { isNewVersion: true })),
+      later(() => cluster.deposit(0, name, Buffer.from(text), { version: { isNew: true } })),
     move: (from: string, to: string) =>
       later(() => service.edit({ ...requestFor(from), metadata: {}, newName: parseFileName(to) })),
     remove: (name: string) => later(() => service.remove(parseFileName(name), { grant, ...noPreconditions })),

@@ -11,7 +11,7 @@ const yearMs = 365 * 86_400_000;
 const cluster = await InProcessCluster.start({ nodes: 3 });
 
 function put(name: string, content: string, attributes: FileAttributes = {}, grant = cluster.grant) {
-  return cluster.deposit(0, name, Buffer.from(content), { grant, attributes, isNewVersion: true });
+  return cluster.deposit(0, name, Buffer.from(content), { grant, attributes, version: { isNew: true } });
 }
 
 test("Locks: a node whose clock is years ahead does not expire a lock", async (t) => {

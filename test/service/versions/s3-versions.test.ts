@@ -22,7 +22,7 @@ async function deleted(file: string): Promise<VersionId> {
 }
 
 async function put(file: string, content: string) {
-  return (await cluster.deposit(0, file, Buffer.from(content), { isNewVersion: true })).record;
+  return (await cluster.deposit(0, file, Buffer.from(content), { version: { isNew: true } })).record;
 }
 async function switchTo(folder: string, s3Versions: S3Versions, keepFormerMs: number | null = 1e12): Promise<void> {
   await cluster.node(0).service.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });

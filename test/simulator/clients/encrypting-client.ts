@@ -198,7 +198,7 @@ export class EncryptingClient {
       name,
       seal,
       encryption: asks ? { kind: "s3", key: service.clusterKeys.current() } : undefined,
-      copySource: source,
+      reusable: { copySource: source },
       body: body(),
       declaredBytes: sizeBytes,
       declaredSha256: sha256,

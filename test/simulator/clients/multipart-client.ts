@@ -57,7 +57,7 @@ async function join(
   const body = { isWanted: false };
   const request = {
     name: parseFileName(name),
-    parts,
+    reusable: { parts },
     declaredBytes: content.length,
     declaredSha256: undefined,
     metadata: { contentType: "text/plain", replicas: parts[0]?.replicas },

@@ -301,7 +301,7 @@ async function assembleObject(
       return encryption === undefined ? shown : hideDigests(encryption, shown);
     },
     preconditions: { ifMatch: ifMatch ?? initial?.ifMatch, ifNoneMatch: ifNoneMatch ?? initial?.ifNoneMatch },
-    isNewVersion: true,
+    version: { isNew: true },
     blobId,
     completes,
     expectsContinue: false,

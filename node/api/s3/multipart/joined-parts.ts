@@ -32,7 +32,7 @@ export interface Joining {
 /** Holders link the parts' blobs, encrypted ones too. The body is read only if they cannot. */
 export async function joinParts(
   joining: Joining,
-): Promise<Pick<DepositRequest, "body" | "parts" | "partsSha256" | "declaredBytes" | "seal">> {
+): Promise<Pick<DepositRequest, "body" | "reusable" | "declaredBytes" | "seal">> {
   const [first, ...others] = joining.parts.flatMap(({ blob }) => blob.seal ?? []);
   const seal = first && joinSeals([first, ...others], await maskedDigest(joining, first));
   // Plain parts are inspected on their way through this node, so they are then not linked.
@@ -40,7 +40,7 @@ export async function joinParts(
   const declaredBytes = joining.parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
   const parts = inspector === undefined && declaredBytes >= minLinkedBytes ? joining.parts : undefined;
   const partsSha256 = seal === undefined ? joining.sha256 : undefined;
-  return { body: concatBlobs({ ...joining, inspector }), parts, partsSha256, declaredBytes, seal };
+  return { body: concatBlobs({ ...joining, inspector }), reusable: { parts, partsSha256 }, declaredBytes, seal };
 }
 
 /** No holder can hash or inspect an encrypted object, so this node reads it if either is still to be done. */

@@ -103,7 +103,7 @@ async function copy(
   return await service.deposit({
     ...context,
     ...copyDepositFields(response, source),
-    via: "copy",
+    version: { via: "copy" },
     metadata: {
       // If the source has a default replica count, the copy gets the default of its own folder.
       replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : Math.min(replicas, total)),

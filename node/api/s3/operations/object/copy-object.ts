@@ -278,10 +278,12 @@ async function copyBytes(options: S3Options, exchange: S3Exchange, copy: Copy): 
         isPublic,
       },
     },
-    aclOf: metadata.attributes?.isPublic === undefined ? source.record.blob.blobId : undefined,
     preconditions,
-    isNewVersion: true,
-    via: "copy",
+    version: {
+      isNew: true,
+      via: "copy",
+      aclOf: metadata.attributes?.isPublic === undefined ? source.record.blob.blobId : undefined,
+    },
     blobId,
     ...idempotentContext(exchange, { name, operation: "deposit" }),
   });

@@ -43,7 +43,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
       encryption,
       computedAttributes: () => body.computedAttributes,
       preconditions: await writeConditions(options, exchange),
-      isNewVersion: true,
+      version: { isNew: true },
       expectsContinue: false,
       ...context,
       sendContinue: () => requestBody.sendContinue(),
