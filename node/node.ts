@@ -465,7 +465,7 @@ async function openApis(
     logger,
     openid: config.openid,
     defaultReplicas: config.defaultReplicas,
-    keepFormerMs: config.keepVersionsDays * 86_400_000,
+    newClientTrashMs: config.keepVersionsDays * 86_400_000,
     limits: config.limits,
     repair: config.repair,
     gc: gcSettings,

@@ -143,7 +143,7 @@ class ServerStart {
     const lacksTrash =
       clientId === undefined
         ? directory.manifest.joined === undefined && config.keepVersionsDays === 0
-        : (rulesOf(catalog, { clientId, name: "" as FileName }).keepUndoMs ?? 0) === 0;
+        : (rulesOf(catalog, { clientId, name: "" as FileName }).trashMs ?? 0) === 0;
     this.#readiness = { lacksTrash };
   }
 

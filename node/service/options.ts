@@ -15,7 +15,7 @@ export interface ServiceOptions extends MaintenanceOptions {
   /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
   readonly defaultReplicas: number;
   /** How long the folders of new clients keep noncurrent versions, until a rule overrides it. Default: 0. */
-  readonly keepFormerMs?: number;
+  readonly newClientTrashMs?: number;
   /** The size of the in-memory cache of small blobs that this node recently received or sent. 0 disables it. */
   readonly blobCacheBytes: number;
   /** Free bytes of this node's disk, as last measured. */

@@ -38,7 +38,7 @@ test("Pins: a bucket's lifecycle configuration", () => {
   const read = parseConfiguration({ lifecycle });
   assert.deepEqual([read?.leastSize, read?.remoteFolders], ["all_storage_classes_128K", ["b/logs/"]]);
   assert.deepEqual(read?.rules, JSON.parse(JSON.stringify(rules)));
-  assert.equal(read?.rules[0]?.asks?.keepFormerMs, 7 * dayMs);
+  assert.equal(read?.rules[0]?.effect?.s3VersionsMs, 7 * dayMs);
 });
 
 test("Pins: the file of an unfinished multipart upload", async () => {

@@ -408,7 +408,7 @@ export class InProcessCluster implements TestNetwork {
       random: systemRandom,
       logger,
       defaultReplicas: this.#options.defaultReplicas ?? 2,
-      keepFormerMs: this.#options.keepFormerMs ?? 0,
+      newClientTrashMs: this.#options.newClientTrashMs ?? 0,
       limits: {
         maxFileBytes: 1024 ** 3,
         uploadIdleMs: 30_000,
@@ -471,7 +471,7 @@ export interface InProcessClusterOptions {
   /** The default version retention of new clients. */
   /** Default: `testKeys` on every node. */
   readonly clusterKeys?: (node: NodeId) => ClusterKeys;
-  readonly keepFormerMs?: number;
+  readonly newClientTrashMs?: number;
   /** Default: no cache, so every read comes from a disk. */
   readonly blobCacheBytes?: number;
   readonly nodes: number;

@@ -4,7 +4,6 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
-import type { OrNull } from "../codec/optional-fields.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
@@ -24,7 +23,14 @@ import { areBucketsCounted } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
 import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
-import { type Rules, type RulesChange, rulesDigest, storedChange, withVersionsKept } from "../tables/rules.ts";
+import {
+  type RowPatch,
+  type Rules,
+  type RulesChange,
+  rulesDigest,
+  storedChange,
+  withVersionsKept,
+} from "../tables/rules.ts";
 import { refuseByClient } from "./access/decide-client.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
 import { migrateBucket } from "./migrate.ts";
@@ -121,7 +127,7 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
 }
 
 /** What the command stores in its folder's row. */
-function changeOf(draft: Draft, command: CommandOf<"set-rules">): OrNull<Rules> {
+function changeOf(draft: Draft, command: CommandOf<"set-rules">): RowPatch {
   const { type: _, clientId, folder, provenBy: __, storesResponse: ___, ...fields } = command;
   const { at: ____, acceptsEarlierExpiry: _____, ...change } = fields;
   const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => readFolder(draft, clientId, prefix)?.rules);

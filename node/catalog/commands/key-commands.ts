@@ -17,7 +17,7 @@ export interface SetRootKeyCommand
   /** The id, secret hash and undo history of the client. They are used only if there is no root key yet. */
   readonly clientId: ClientId;
   readonly clientSecretHash: Sha256;
-  readonly keepFormerMs: number;
+  readonly newClientTrashMs: number;
   readonly at: WallMs;
 }
 
@@ -32,7 +32,7 @@ export const setRootKeyLayout = {
     replaces: optional(id),
     clientId: id,
     clientSecretHash: sha256,
-    keepFormerMs: integer,
+    newClientTrashMs: integer,
     at: integer,
   },
   extras: {

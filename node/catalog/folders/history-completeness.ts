@@ -14,8 +14,8 @@ const trashRetention: Retention = (folder) => folder?.rules && trashPeriodMs(fol
 
 /** The trash's period does not apply to the versions of a bucket that has S3 versioning. */
 function retentionIn(bucket: Folder | undefined): Retention {
-  if (bucket?.rules?.s3Versions !== undefined) return (folder) => folder?.rules?.keepFormerMs;
-  return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.keepFormerMs : trashRetention(folder));
+  if (bucket?.rules?.s3Versions !== undefined) return (folder) => folder?.rules?.s3VersionsMs;
+  return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.s3VersionsMs : trashRetention(folder));
 }
 
 /** The time after which the folder's filtered rules may delete some versions. */

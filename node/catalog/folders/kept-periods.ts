@@ -55,7 +55,7 @@ export function encodeKeptPeriods(kept: readonly KeptPeriod[]): Uint8Array | und
 
 /** Whether the folder sets the period of this part itself. The kept periods of enclosing folders then stop at it. */
 export function setsPeriod(rules: Rules | undefined, part: HistoryPart): boolean {
-  return rules !== undefined && (part === "undo" ? trashPeriodMs(rules) : rules.keepFormerMs) !== undefined;
+  return rules !== undefined && (part === "undo" ? trashPeriodMs(rules) : rules.s3VersionsMs) !== undefined;
 }
 
 /** The kept periods that reach a name. `ruledFolder` is the innermost enclosing folder for which `setsPeriod` holds. */

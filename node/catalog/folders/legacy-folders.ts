@@ -5,6 +5,7 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import { decodeFields, integerOf, listOf } from "../codec/fields.ts";
+import { decodeLifecycleRule, type StoredLifecycleRule } from "../codec/released-names.ts";
 import { hasFolderAndVersionRows } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
 import { compareNames } from "../model/names.ts";
@@ -43,11 +44,11 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
   for (const { folder, ...rules } of folderRules) add(folder, { rules });
   // Level 3 has no `expiresLoneMarkers` rule, because it removes delete markers together with their versions. Derive
   // the rule from the lifecycle configuration.
-  for (const { asks, told } of folderRules
+  for (const { effect, s3Rule } of folderRules
     .filter(({ lifecycle }) => lifecycle?.includes("DeleteMarker"))
     .flatMap(lifecycleOf))
-    if (asks !== undefined && told?.Expiration?.ExpiredObjectDeleteMarker?.trim() === "true")
-      add(asks.folder, { rules: { ...found.get(asks.folder)?.rules, expiresLoneMarkers: true } });
+    if (effect !== undefined && s3Rule?.Expiration?.ExpiredObjectDeleteMarker?.trim() === "true")
+      add(effect.folder, { rules: { ...found.get(effect.folder)?.rules, expiresLoneMarkers: true } });
   for (const { folder, blocks: _, ...publication } of publications) add(folder, { publication });
   for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
     const fromMarker = bucketFromMarkerFile(view, clientId, prefix);
@@ -62,16 +63,20 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
   return [...found.values()].toSorted((one, other) => compareNames(one.prefix, other.prefix));
 }
 
-/** A lifecycle rule as level 3 stores it in JSON. */
-interface StoredLifecycleRule {
+/** What level 3 reads of a lifecycle rule. */
+interface LegacyLifecycleRule {
   /** The folder rules that the lifecycle rule translates to; omitted if it is disabled. */
-  readonly asks?: FolderRules;
+  readonly effect?: FolderRules;
   /** The rule as the client sent it, with S3's field names. */
-  readonly told?: { readonly Expiration?: { readonly ExpiredObjectDeleteMarker?: string } };
+  readonly s3Rule?: { readonly Expiration?: { readonly ExpiredObjectDeleteMarker?: string } };
 }
 
 /** Parses the stored lifecycle configuration. The log accepts any text there, so invalid JSON yields no rules. */
-export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycleRule[] {
+export function lifecycleOf({ lifecycle }: Rules = {}): readonly LegacyLifecycleRule[] {
+  return storedRulesIn(lifecycle).map(decodeLifecycleRule) as readonly LegacyLifecycleRule[];
+}
+
+function storedRulesIn(lifecycle: string | undefined): readonly StoredLifecycleRule[] {
   if (lifecycle === undefined) return [];
   try {
     const { rules } = JSON.parse(lifecycle) as { readonly rules?: readonly StoredLifecycleRule[] };

@@ -13,12 +13,11 @@
  * with the new one (`service/folders/move-rules.ts`).
  */
 import type { LogIndex } from "../../base/ids.ts";
-import type { OrNull } from "../codec/optional-fields.ts";
 import { maxProposalBytes } from "../model/limits.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { Refusal } from "../model/types.ts";
 import type { FilteredRule } from "../tables/filtered-rules.ts";
-import { type FileRules, type FolderRules, inheritRules, type Rules } from "../tables/rules.ts";
+import { type FileRules, type FolderRules, inheritRules, type RowPatch, type Rules } from "../tables/rules.ts";
 import {
   encodeKeptPeriods,
   type HistoryPart,
@@ -53,7 +52,7 @@ export interface RulesTransition extends RulesChanged {
 }
 
 /** A request that changes the rules of one folder names the periods that it stores; see `storedChange`. */
-export function requestOfChange(folder: string, change: OrNull<Rules>, acceptsEarlierExpiry?: true): PeriodRequest {
+export function requestOfChange(folder: string, change: RowPatch, acceptsEarlierExpiry?: true): PeriodRequest {
   return {
     names(after, period) {
       const kind = period === "undo" && after.trashMs !== undefined ? "trashMs" : ruleKindOf(period);
@@ -124,7 +123,7 @@ function compareFiltered(before: FileRules, after: FileRules, { namesFiltered }:
   const oldMs = new Map(before.filtered?.map((rule) => [keyOf(rule), rule.afterMs]));
   const rules = namesFiltered === true ? [] : (after.filtered ?? []);
   const lost = rules.map((rule) => {
-    const periodMs = Math.min(oldMs.get(keyOf(rule)) ?? Number.POSITIVE_INFINITY, before.keepFormerMs ?? 0);
+    const periodMs = Math.min(oldMs.get(keyOf(rule)) ?? Number.POSITIVE_INFINITY, before.s3VersionsMs ?? 0);
     return rule.deletes === "versions" && rule.afterMs < periodMs ? periodMs : 0;
   });
   const deletesFiles = rules.find((rule) => rule.deletes === "files" && !oldMs.has(keyOf(rule)));
@@ -162,12 +161,12 @@ function earlierKinds({ before, after, isNamed }: FolderComparison): readonly Ag
 /** Where files, unfinished uploads or new S3 versions would expire earlier through a change that names no period. */
 export function* earlierExpiries(
   transition: RulesChanged,
-): Generator<{ readonly folder: string; readonly kind: AgeKind | "keepFormerMs" }, void> {
+): Generator<{ readonly folder: string; readonly kind: AgeKind | "s3VersionsMs" }, void> {
   for (const comparison of compareFolders(transition, requestOfReplacement({}))) {
     const { prefix: folder, before, after } = comparison;
     for (const kind of earlierKinds(comparison)) yield { folder, kind };
-    if ((after.keepFormerMs ?? Number.POSITIVE_INFINITY) < (before.keepFormerMs ?? 0))
-      yield { folder, kind: "keepFormerMs" };
+    if ((after.s3VersionsMs ?? Number.POSITIVE_INFINITY) < (before.s3VersionsMs ?? 0))
+      yield { folder, kind: "s3VersionsMs" };
   }
 }
 
@@ -197,7 +196,7 @@ function refuseVersioningWithoutVersions(
   { prefix, before, after }: FolderComparison,
   { enablesVersioning = false }: PeriodRequest,
 ): Refusal | undefined {
-  const keepsNothing = ({ s3Versions, keepFormerMs }: Rules) => s3Versions === "enabled" && keepFormerMs === 0;
+  const keepsNothing = ({ s3Versions, s3VersionsMs }: Rules) => s3Versions === "enabled" && s3VersionsMs === 0;
   if (!keepsNothing(after) || (keepsNothing(before) && !enablesVersioning)) return undefined;
   return refuse(
     "precondition-failed",
@@ -213,7 +212,7 @@ function periodsToKeep(
 ): readonly KeptPeriod[] {
   // A bucket has S3 versions only while it has a versioning state.
   if (part === "s3" && (before.s3Versions === undefined || after.s3Versions === undefined)) return [];
-  const periodOf = (rules: FileRules) => (part === "undo" ? rules.keepUndoMs : rules.keepFormerMs) ?? 0;
+  const periodOf = (rules: FileRules) => (part === "undo" ? rules.trashMs : rules.s3VersionsMs) ?? 0;
   const ruled = ruledFolder[part] ?? "";
   const isNewlyRuled = ruled !== prefix && setsPeriod(row, part);
   // A copy for a subfolder would outlast the next request that sets the period of the enclosing folder.
@@ -240,6 +239,6 @@ function withoutCovered(kept: readonly KeptPeriod[]): readonly KeptPeriod[] {
     });
 }
 
-function ruleKindOf(period: Period): AgeKind | "keepFormerMs" {
-  return period === "undo" || period === "s3" ? "keepFormerMs" : period;
+function ruleKindOf(period: Period): AgeKind | "s3VersionsMs" {
+  return period === "undo" || period === "s3" ? "s3VersionsMs" : period;
 }

@@ -1,6 +1,6 @@
 /**
  * Folder rules: the default replica count, expiry, versioning and retention for the files in a folder. This file
- * encodes the rules and resolves those that apply to a name.
+ * encodes the rules and resolves those that apply to a name. `docs/periods.md` explains the periods and their names.
  *
  * Where the rules are stored depends on the cluster's feature level (`model/level.ts`). From feature level 4 on, they
  * are part of each folder's row (`folders/folder.ts`). Before that, one row in table 28 holds all rules of a client:
@@ -38,11 +38,11 @@ export interface Rules {
   readonly later?: AgedReplicaCount | undefined;
   /** Files are deleted at this age; 0 means never. */
   readonly removeAfterMs?: number | undefined;
-  /** How long S3's noncurrent versions are kept; 0 means not at all. Before level 6 it was the trash's period too. */
-  readonly keepFormerMs?: number | undefined;
+  /** How long noncurrent S3 versions are kept; 0 means not at all. See also `sharedPeriodMs`. */
+  readonly s3VersionsMs?: number | undefined;
   /**
-   * How long the trash (the undo history) keeps a replaced or deleted file; `inherited` in a row that sets only
-   * `keepFormerMs`. Read it with `trashPeriodMs`.
+   * How long the trash keeps a replaced or deleted file. `inherited` says that the folder sets no such period, and
+   * that `s3VersionsMs` is not a shared period. Read it with `trashPeriodMs`.
    */
   readonly trashMs?: number | "inherited" | undefined;
   /**
@@ -74,17 +74,14 @@ export interface Rules {
   readonly own?: OwnRules | undefined;
 }
 /** The kinds of rule that both a folder and its bucket's lifecycle configuration can set. */
-export const lifecycleKinds = ["removeAfterMs", "keepFormerMs", "endUploadsMs", "later"] as const;
+export const lifecycleKinds = ["removeAfterMs", "s3VersionsMs", "endUploadsMs", "later"] as const;
 export type OwnRules = OrNull<Pick<Rules, (typeof lifecycleKinds)[number]>>;
 const s3Versions = ["enabled", "suspended"] as const;
 export type S3Versions = (typeof s3Versions)[number];
 /** The effective rules for one file. */
 export interface FileRules extends Omit<Rules, "own" | "trashMs"> {
-  /**
-   * How long the undo history (the versions that S3 does not list) is kept; `keepFormerMs` is the period of the others.
-   * Versioning does not change it, and a lifecycle configuration can only lengthen it.
-   */
-  readonly keepUndoMs?: number | undefined;
+  /** The trash's period. Versioning does not change it, and a lifecycle configuration can only lengthen it. */
+  readonly trashMs?: number | undefined;
 }
 export interface DefaultRetention extends Pick<Retention, "mode"> {
   readonly forMs: number;
@@ -97,9 +94,16 @@ export interface AgedReplicaCount {
 export interface FolderRules extends Rules {
   readonly folder: string;
 }
-/** In a request, `keepFormerMs` is the period of replaced and deleted files. `storedChange` says what it sets. */
+/** What a request changes in one folder. `storedChange` translates it into a `RowPatch`. */
 export type RulesChange = OrNull<RequestedRules>;
-type RequestedRules = Omit<Rules, "own" | "trashMs" | "filtered">;
+interface RequestedRules extends CommonRules {
+  /** How long a file that is replaced or deleted now can be restored, be it from the trash or as an S3 version. */
+  readonly restorableMs?: number | undefined;
+}
+/** The rules that mean the same in a request and in a row. */
+type CommonRules = Omit<Rules, "own" | "trashMs" | "s3VersionsMs" | "filtered">;
+/** A change of a folder's row. The `never` keeps an untranslated request out, whose period would be lost. */
+export type RowPatch = OrNull<Rules> & { readonly restorableMs?: never };
 
 /** A hundred years: the longest period, and that of S3 versions to which no rule gives one. */
 export const foreverMs = 36_500 * 86_400_000;
@@ -108,11 +112,11 @@ export const maxLifecycleLength = 65_536;
 
 const level = featureLevels.folderRules;
 const count = verbatim(replicaCountOf);
-const definitions: Definitions<RequestedRules> = {
+const periodField = { number: 4, level, ...integer };
+const definitions: Definitions<CommonRules> = {
   replicas: { number: 1, level, ...count },
   later: { number: 2, level, ...rowOf<AgedReplicaCount>({ afterMs: integer, replicas: count }) },
   removeAfterMs: { number: 3, level, ...integer },
-  keepFormerMs: { number: 4, level, ...integer },
   s3Versions: { number: 5, level, ...choice(s3Versions) },
   hasLocks: { number: 6, level, ...verbatim(flagOf) },
   retention: { number: 7, level, ...rowOf<DefaultRetention>({ mode: choice(retentionModes), forMs: integer }) },
@@ -123,12 +127,14 @@ const definitions: Definitions<RequestedRules> = {
   encryption: { number: 19, level: featureLevels.encryption, ...choice(serverSealKinds) },
 };
 /** The fields in a command, where each may also be null. */
-export const ruleChangeFields = orNull(definitions);
+export const ruleChangeFields = orNull<RequestedRules>({ ...definitions, restorableMs: periodField });
+const patchFields = orNull<CommonRules & Pick<Rules, "s3VersionsMs">>({ ...definitions, s3VersionsMs: periodField });
 const ownFields = new OptionalFields(
-  Object.fromEntries(lifecycleKinds.map((kind) => [kind, ruleChangeFields[kind]])) as Definitions<OwnRules>,
+  Object.fromEntries(lifecycleKinds.map((kind) => [kind, patchFields[kind]])) as Definitions<OwnRules>,
 );
 export const ruleFields = new OptionalFields<Rules>({
   ...definitions,
+  s3VersionsMs: periodField,
   own: {
     number: 15,
     level: featureLevels.guardedPeriods,
@@ -163,17 +169,25 @@ export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRu
 /** The effective rules in a folder, given those of the folder that contains it. */
 export function inheritRules(outer: FileRules, row: FolderRules | undefined): FileRules {
   if (row === undefined) return outer;
-  const { folder: _, own: __, trashMs, ...inForce } = row;
-  const undoMs = trashPeriodMs(row) ?? outer.keepUndoMs;
-  const { keepFormerMs } = row;
-  const isSeparate = trashMs !== undefined || keepFormerMs === undefined || keepsVersionsForever(row);
-  const keepUndoMs = isSeparate ? undoMs : Math.max(keepFormerMs, undoMs ?? 0);
+  const { folder: _, own: __, trashMs: rowTrashMs, ...inForce } = row;
   // Enabling versioning must not shorten the time for which the files of a folder with a trash can be restored.
-  const outlasts = typeof trashMs === "number" && trashMs > (outer.keepFormerMs ?? trashMs);
-  const inherited = outlasts ? { ...outer, keepFormerMs: trashMs } : outer;
-  const rules = keepUndoMs === undefined ? { ...inherited, ...inForce } : { ...inherited, ...inForce, keepUndoMs };
+  const trashOutlastsVersions = typeof rowTrashMs === "number" && rowTrashMs > (outer.s3VersionsMs ?? rowTrashMs);
+  const inherited = trashOutlastsVersions ? { ...outer, s3VersionsMs: rowTrashMs } : outer;
+  const trashMs = effectiveTrashMs(outer, row);
+  const rules = trashMs === undefined ? { ...inherited, ...inForce } : { ...inherited, ...inForce, trashMs };
   if (outer.filtered === undefined) return rules;
   return { ...rules, filtered: [...inheritFiltered(outer.filtered, row), ...(row.filtered ?? [])] };
+}
+
+/** Where a row does not store the two periods apart, a lifecycle rule for S3 versions also lengthens the trash. */
+function effectiveTrashMs(outer: FileRules, row: Rules): number | undefined {
+  const trashMs = trashPeriodMs(row) ?? outer.trashMs;
+  if (row.s3VersionsMs === undefined || hasSeparatePeriods(row)) return trashMs;
+  return Math.max(row.s3VersionsMs, trashMs ?? 0);
+}
+
+function hasSeparatePeriods(row: Rules): boolean {
+  return row.trashMs !== undefined || keepsVersionsForever(row);
 }
 
 /**
@@ -182,72 +196,86 @@ export function inheritRules(outer: FileRules, row: FolderRules | undefined): Fi
  */
 function inheritFiltered(outer: readonly FilteredRule[], row: Rules): readonly FilteredRule[] {
   const { removeAfterMs = row.removeAfterMs ?? null } = row.own ?? {};
-  const hasOwn = { files: removeAfterMs !== null, versions: ownPeriodMs(row) !== undefined };
+  const hasOwn = { files: removeAfterMs !== null, versions: ownS3VersionsMs(row) !== undefined };
   const trashMs = typeof row.trashMs === "number" ? row.trashMs : 0;
   return outer
     .filter(({ deletes }) => !hasOwn[deletes])
     .map((rule) => (rule.deletes === "versions" && rule.afterMs < trashMs ? { ...rule, afterMs: trashMs } : rule));
 }
 
-/** The period that the folder gives its trash. A row from before level 6 has one period for both kinds of version. */
+/** The one period for both the trash and S3 versions that a folder got below level 6, if it still has it. */
+function sharedPeriodMs(row: Rules): number | undefined {
+  return row.trashMs === undefined ? ownS3VersionsMs(row) : undefined;
+}
+
+/** The period that the folder gives its trash. */
 export function trashPeriodMs(rules: Rules): number | undefined {
-  return rules.trashMs === "inherited" ? undefined : (rules.trashMs ?? ownPeriodMs(rules));
+  return rules.trashMs === "inherited" ? undefined : (rules.trashMs ?? sharedPeriodMs(rules));
 }
 
 /** The period that the folder gives its S3 versions. `inForce` is its effective rules. */
-export function versionsPeriodMs(rules: Rules, inForce: FileRules): number | undefined {
+export function s3VersionsPeriodMs(rules: Rules, inForce: FileRules): number | undefined {
   if (inForce.s3Versions === undefined) return undefined;
-  return rules.keepFormerMs ?? (rules.trashMs === inForce.keepFormerMs ? inForce.keepFormerMs : undefined);
+  return rules.s3VersionsMs ?? (rules.trashMs === inForce.s3VersionsMs ? inForce.s3VersionsMs : undefined);
 }
 
 /** The period that the folder gives a file that is replaced or deleted now: `keepVersionsDays` in the HTTP API. */
-export function restorableMs(rules: Rules, inForce: FileRules): number | undefined {
-  if (inForce.s3Versions === "enabled") return versionsPeriodMs(rules, inForce);
-  const isSeparate = rules.trashMs !== undefined || keepsVersionsForever(rules);
-  return isSeparate ? trashPeriodMs(rules) : rules.keepFormerMs;
+export function restorablePeriodMs(rules: Rules, inForce: FileRules): number | undefined {
+  if (inForce.s3Versions === "enabled") return s3VersionsPeriodMs(rules, inForce);
+  return hasSeparatePeriods(rules) ? trashPeriodMs(rules) : rules.s3VersionsMs;
 }
 
-/** The `keepFormerMs` that was set for the folder itself, and not by S3's versioning or lifecycle. */
-export function ownPeriodMs(rules: Rules): number | undefined {
-  if (rules.own?.keepFormerMs !== undefined) return rules.own.keepFormerMs ?? undefined;
-  return keepsVersionsForever(rules) ? undefined : rules.keepFormerMs;
+/** The `s3VersionsMs` that was set for the folder itself, and not by S3's versioning or lifecycle. */
+export function ownS3VersionsMs(rules: Rules): number | undefined {
+  if (rules.own?.s3VersionsMs !== undefined) return rules.own.s3VersionsMs ?? undefined;
+  return keepsVersionsForever(rules) ? undefined : rules.s3VersionsMs;
 }
 
 /** Whether a versioned bucket has the period that it gets by default. Only `own` tells whether a request set it. */
-export function keepsVersionsForever({ s3Versions, keepFormerMs }: Rules): boolean {
-  return s3Versions !== undefined && keepFormerMs === foreverMs;
+export function keepsVersionsForever({ s3Versions, s3VersionsMs }: Rules): boolean {
+  return s3Versions !== undefined && s3VersionsMs === foreverMs;
 }
 
 /**
- * What a request's change does to a folder's row at this level. `bucket` is the rules of its bucket. A request sets the
- * period that `restorableMs` reports, and removes both.
+ * What a request's change does to a folder's row at this level. `bucket` is the rules of its bucket. The first line
+ * that applies says what `restorableMs` does:
+ *
+ *   below level 6, or the row has a shared period    sets or removes the shared period
+ *   null                                             removes both periods
+ *   versioning is not enabled                        sets `trashMs`
+ *   versioning is enabled                            sets `s3VersionsMs`
  */
 export function storedChange(
   clusterLevel: number,
   before: Rules | undefined,
   change: RulesChange,
   bucket: Rules | undefined,
-): OrNull<Rules> {
-  if (!hasFeature(clusterLevel, "guardedPeriods")) return change;
-  const { keepFormerMs: periodMs, ...others } = change;
-  const stored = withOwnRules(before, change, bucket);
-  const hasOneForBoth = before?.trashMs === undefined && ownPeriodMs(before ?? {}) !== undefined;
-  if (periodMs === undefined || hasOneForBoth || !hasFeature(clusterLevel, "separatePeriods")) return stored;
-  if (periodMs === null) return { ...stored, trashMs: null };
+): RowPatch {
+  if (!hasFeature(clusterLevel, "guardedPeriods")) return asRowPatch(change);
+  const { restorableMs, ...others } = change;
+  const patch = withOwnRules(before, asRowPatch(change), bucket);
+  const isShared = !hasFeature(clusterLevel, "separatePeriods") || sharedPeriodMs(before ?? {}) !== undefined;
+  if (restorableMs === undefined || isShared) return patch;
+  if (restorableMs === null) return { ...patch, trashMs: null };
   if ((change.s3Versions ?? bucket?.s3Versions) !== "enabled")
-    return { ...withOwnRules(before, others, bucket), trashMs: periodMs };
-  return before?.trashMs === undefined ? { ...stored, trashMs: "inherited" } : stored;
+    return { ...withOwnRules(before, others, bucket), trashMs: restorableMs };
+  return before?.trashMs === undefined ? { ...patch, trashMs: "inherited" } : patch;
+}
+
+/** Puts the request's period into `s3VersionsMs`, which is also where a row holds a shared period. */
+export function asRowPatch({ restorableMs, ...others }: RulesChange): RowPatch {
+  return restorableMs === undefined ? others : { ...others, s3VersionsMs: restorableMs };
 }
 
 /** Extends a change of a folder's own rules by what it means for `Rules.own`. `bucket` is the rules of its bucket. */
-export function withOwnRules(before: Rules | undefined, change: RulesChange, bucket: Rules | undefined): OrNull<Rules> {
+export function withOwnRules(before: Rules | undefined, change: RowPatch, bucket: Rules | undefined): RowPatch {
   const own: Record<string, unknown> = { ...before?.own };
   for (const kind of lifecycleKinds) {
     if (change[kind] === null) delete own[kind];
     else if (change[kind] !== undefined && (kind in own || bucket?.lifecycle !== undefined)) own[kind] = change[kind];
   }
-  const periodMs = change.keepFormerMs === undefined ? ownPeriodMs(before ?? {}) : change.keepFormerMs;
-  if (periodMs === foreverMs && (change.s3Versions ?? before?.s3Versions) !== undefined) own["keepFormerMs"] = periodMs;
+  const periodMs = change.s3VersionsMs === undefined ? ownS3VersionsMs(before ?? {}) : change.s3VersionsMs;
+  if (periodMs === foreverMs && (change.s3Versions ?? before?.s3Versions) !== undefined) own["s3VersionsMs"] = periodMs;
   return { ...change, own: Object.keys(own).length === 0 ? null : own };
 }
 
@@ -266,20 +294,16 @@ export function defaultReplicaCount(
 }
 
 /** Applies a change to one folder's rules and returns the new list. */
-export function patchRules(
-  ruleList: readonly FolderRules[],
-  folder: string,
-  change: OrNull<Rules>,
-): readonly FolderRules[] {
+export function patchRules(ruleList: readonly FolderRules[], folder: string, change: RowPatch): readonly FolderRules[] {
   const changed = patchFolderList(ruleList, folder, change, ({ folder: _, ...rules }) => Object.keys(rules).length > 0);
   return changed.map(withVersionsKept);
 }
 
 /** Makes a versioned folder keep its S3 versions forever, unless it sets its own duration. */
 export function withVersionsKept<T extends Rules>(rules: T): T {
-  return rules.s3Versions === undefined || rules.keepFormerMs !== undefined
+  return rules.s3Versions === undefined || rules.s3VersionsMs !== undefined
     ? rules
-    : { ...rules, keepFormerMs: foreverMs };
+    : { ...rules, s3VersionsMs: foreverMs };
 }
 
 /** Encodes all rules of a client, in a row or in a command. */

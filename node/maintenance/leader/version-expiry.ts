@@ -265,13 +265,13 @@ class ClientScan {
 /** The shortest time for which any folder keeps entries. */
 function shortestRetentionMs(rules: readonly FolderRules[]): number {
   if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
-  const atRoot = rulesFor(rules, "").keepUndoMs ?? 0;
+  const atRoot = rulesFor(rules, "").trashMs ?? 0;
   // The rules that count versions are applied by `surplus-versions.ts`.
   const byAge = rules.flatMap(({ filtered = [] }) =>
     shortestVersionPeriodMs(filtered.filter(({ keepsNewest }) => keepsNewest === undefined)),
   );
   return rules.reduce(
-    (min, row) => Math.min(min, row.keepFormerMs ?? min, trashPeriodMs(row) ?? min, row.removeAfterMs || min),
+    (min, row) => Math.min(min, row.s3VersionsMs ?? min, trashPeriodMs(row) ?? min, row.removeAfterMs || min),
     Math.min(atRoot, ...byAge),
   );
 }

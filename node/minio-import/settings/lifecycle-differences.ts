@@ -47,11 +47,11 @@ export function withoutMinimumSizes(
   bucket: string,
   report: ReportProblem,
 ): LifecycleConfiguration | undefined {
-  const rules = (lifecycle?.rules ?? []).filter(({ told, asks }) => {
-    if (asks?.filtered?.some(({ largerThanBytes }) => largerThanBytes !== undefined) !== true) return true;
+  const rules = (lifecycle?.rules ?? []).filter(({ s3Rule, effect }) => {
+    if (effect?.filtered?.some(({ largerThanBytes }) => largerThanBytes !== undefined) !== true) return true;
     const reason =
       "MinIO compares ObjectSizeGreaterThan with the compressed size, so deposito would delete more objects";
-    report({ kind: "lifecycle", subject: `lifecycle rule ${told.ID} of bucket ${bucket}`, reason });
+    report({ kind: "lifecycle", subject: `lifecycle rule ${s3Rule.ID} of bucket ${bucket}`, reason });
     return false;
   });
   return rules.length === 0 ? undefined : { ...lifecycle, rules };

@@ -22,7 +22,7 @@ type NamedRule = RuleElement & { readonly ID: string };
 type Deletion = Pick<FilteredRule, "deletes" | "afterMs" | "onDate" | "keepsNewest">;
 
 /** A deletion that depends only on prefix and age is the folder's period. */
-const periodKinds = { files: "removeAfterMs", versions: "keepFormerMs" } as const;
+const periodKinds = { files: "removeAfterMs", versions: "s3VersionsMs" } as const;
 
 const maxDays = foreverMs / dayMs;
 
@@ -61,10 +61,13 @@ export function parseLifecycleRules(
     const isOn = isEnabled(rule);
     if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isInvalidDate(action?.Date)))
       throw invalid("'Date' must be at midnight GMT");
-    const told = { ...(isOn ? withOneFilter(rule) : rule), ID: rule.ID || unusedRuleId(ids, index + 1, rules.length) };
-    return { told, asks: isOn ? toFolderRules(told, bucket, settings) : undefined };
+    const s3Rule = {
+      ...(isOn ? withOneFilter(rule) : rule),
+      ID: rule.ID || unusedRuleId(ids, index + 1, rules.length),
+    };
+    return { s3Rule, effect: isOn ? toFolderRules(s3Rule, bucket, settings) : undefined };
   });
-  requireOneTransition(parsed.flatMap(({ asks }) => asks ?? []));
+  requireOneTransition(parsed.flatMap(({ effect }) => effect ?? []));
   return parsed;
 }
 

@@ -39,7 +39,7 @@ const secretBytes = 32;
 
 /** Registers a new client. Its secret is returned only to the caller. */
 export async function registerClient(
-  { replication, clock, random, signers, keepFormerMs = 0 }: ServiceOptions & { readonly signers: Signers },
+  { replication, clock, random, signers, newClientTrashMs = 0 }: ServiceOptions & { readonly signers: Signers },
   label: string | undefined,
   { credentials, isAborted }: RegisterClientContext = {},
 ): Promise<{ readonly client: ClientRecord; readonly secret: string }> {
@@ -61,10 +61,10 @@ export async function registerClient(
   const client = readClient(replication.catalog, clientId);
   // On a retry the id is already taken, so compare the secret instead of checking the outcome.
   if (client?.secretHash === secretHash) {
-    const rules = { type: "set-rules", clientId, folder: "", keepFormerMs } as const;
+    const rules = { type: "set-rules", clientId, folder: "", restorableMs: newClientTrashMs } as const;
     const isSupported = levelOfCommand(rules) <= readLevel(replication.catalog);
     const hasSettings = client.hasRules === true || client.folders !== undefined;
-    if (keepFormerMs > 0 && isSupported && !hasSettings)
+    if (newClientTrashMs > 0 && isSupported && !hasSettings)
       await replication.propose({ ...rules, requester: { isAborted } });
     return { client, secret };
   }

@@ -53,7 +53,7 @@ export async function ensureRootKey(
   wanted: RootCredentials | undefined,
   onChange?: ChangeListener,
 ): Promise<RootKey> {
-  const { replication, random, clock, logger, keepFormerMs = 0 } = options;
+  const { replication, random, clock, logger, newClientTrashMs = 0 } = options;
   const { catalog } = replication;
   const name = checkChosen(wanted ?? {});
   const onReplaced: ChangeListener = (change, isCertain) => {
@@ -87,7 +87,7 @@ export async function ensureRootKey(
       replaces: previous?.keyId,
       // Nobody learns the client's own secret. An operator can issue one with `deposito client new-secret`.
       clientSecretHash: hashSecret(newSecret(random)),
-      keepFormerMs,
+      newClientTrashMs,
       at: clock.wallMs(),
     });
     if (outcome.type !== "refused") {

@@ -210,13 +210,13 @@ async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: s
   for (;;) {
     const all = readRules(replication.catalog, readClient(replication.catalog, grant.clientId));
     const before = all.filter(({ folder }) => folder.startsWith(bucket));
-    const s3Rules = lifecycleOf(before.find(({ folder }) => folder === bucket)).flatMap(({ asks }) => asks ?? []);
+    const s3Rules = lifecycleOf(before.find(({ folder }) => folder === bucket)).flatMap(({ effect }) => effect ?? []);
     const after = before.flatMap((each) => {
-      const { folder, keepFormerMs } = each;
+      const { folder, s3VersionsMs } = each;
       const isSetByS3 =
-        s3Rules.some((rule) => rule.folder === folder && rule.keepFormerMs !== undefined) &&
-        s3Rules.some((rule) => folder.startsWith(rule.folder) && rule.keepFormerMs === keepFormerMs);
-      return keepFormerMs === undefined || isSetByS3 || keepsVersionsForever(each) ? [] : { folder, keepFormerMs };
+        s3Rules.some((rule) => rule.folder === folder && rule.s3VersionsMs !== undefined) &&
+        s3Rules.some((rule) => folder.startsWith(rule.folder) && rule.s3VersionsMs === s3VersionsMs);
+      return s3VersionsMs === undefined || isSetByS3 || keepsVersionsForever(each) ? [] : { folder, s3VersionsMs };
     });
     if (isDeepStrictEqual(after, before)) return;
     requireConfigure(grant, bucket, "change the rules of folders");

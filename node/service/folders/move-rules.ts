@@ -21,10 +21,10 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
   keepsVersionsForever,
-  ownPeriodMs,
+  ownS3VersionsMs,
   patchRules,
   type Rules,
-  restorableMs,
+  restorablePeriodMs,
   rulesFor,
   trashPeriodMs,
 } from "../../catalog/tables/rules.ts";
@@ -143,7 +143,7 @@ async function moveRows(
   if (!keepsPeriods) return { outcome: "copied", reason: "old-level" };
   const others = source.filter((row) => !isSetByS3(row) && !configured.has(row.folder));
   // S3 versions stay under the old name and need quota. Without the rule, the bucket would keep them for good.
-  const leaving = others.filter((row) => row.keepFormerMs === undefined || !rulesFor(all, row.folder).s3Versions);
+  const leaving = others.filter((row) => row.s3VersionsMs === undefined || !rulesFor(all, row.folder).s3Versions);
   if (leaving.length > 0 && (await hasFiles(options, grant, { folders: [from] })))
     return { outcome: "copied", reason: "source-has-files" };
   // A rule that was changed meanwhile has not been copied, and stays.
@@ -178,9 +178,9 @@ function rulesAtNewName(
   // The trash then takes the place of the S3 versions, and keeps files for as long as they could be restored.
   const withTrash = (row: FolderRules): FolderRules => {
     const old = inForce.get(row.folder) ?? row;
-    if ((trashPeriodMs(row) ?? ownPeriodMs(row)) === undefined) return row;
-    const oldMs = restorableMs(old, rulesFor(all, from + row.folder.slice(to.length)));
-    const isDefault = keepsVersionsForever(old) && ownPeriodMs(old) === undefined;
+    if ((trashPeriodMs(row) ?? ownS3VersionsMs(row)) === undefined) return row;
+    const oldMs = restorablePeriodMs(old, rulesFor(all, from + row.folder.slice(to.length)));
+    const isDefault = keepsVersionsForever(old) && ownS3VersionsMs(old) === undefined;
     const periods = [trashPeriodMs(row), isDefault ? undefined : oldMs].filter((ms) => ms !== undefined);
     return periods.length === 0 ? row : { ...row, trashMs: Math.max(...periods) };
   };
@@ -188,15 +188,15 @@ function rulesAtNewName(
   // The period of all files does not reach S3 versions.
   const enclosing = all
     .filter(({ folder }) => to.startsWith(folder) && folder !== to)
-    .map((row) => (row.folder === "" && areVersioned ? { ...row, keepFormerMs: undefined } : row));
+    .map((row) => (row.folder === "" && areVersioned ? { ...row, s3VersionsMs: undefined } : row));
   const transition = { before: [...enclosing, ...inForce.values()], after: [...enclosing, ...moving] };
   return earlierExpiries(transition).reduce((rules, { folder, kind }) => {
     const old = inForce.get(folder);
     if (old?.[kind] === undefined) return rules;
-    if (kind !== "keepFormerMs") return patchRules(rules, folder, { [kind]: old[kind] });
+    if (kind !== "s3VersionsMs") return patchRules(rules, folder, { [kind]: old[kind] });
     if (hasOnlyTrash || keepsVersionsForever(old)) return rules;
     const trashMs = rules.find((row) => row.folder === folder)?.trashMs ?? "inherited";
-    return portableRules(view, patchRules(rules, folder, { keepFormerMs: old.keepFormerMs, trashMs }), true);
+    return portableRules(view, patchRules(rules, folder, { s3VersionsMs: old.s3VersionsMs, trashMs }), true);
   }, moving);
 }
 
@@ -208,13 +208,13 @@ function portableRules(view: CatalogView, rows: readonly FolderRules[], hasVersi
   const isSeparate = hasFeature(readLevel(view), "separatePeriods");
   return rows.flatMap((row) => {
     const { folder, replicas, later, removeAfterMs, endUploadsMs, encryption } = row;
-    const keepFormerMs = hasVersions || !isSeparate ? ownPeriodMs(row) : undefined;
+    const s3VersionsMs = hasVersions || !isSeparate ? ownS3VersionsMs(row) : undefined;
     const trashMs: Rules["trashMs"] = isSeparate
-      ? (trashPeriodMs(row) ?? (keepFormerMs === undefined ? undefined : "inherited"))
+      ? (trashPeriodMs(row) ?? (s3VersionsMs === undefined ? undefined : "inherited"))
       : undefined;
     // No new rule may name a remote that is being removed.
     const remote: Rules["remote"] = row.remote && (remoteByRule(view, row) === undefined ? "none" : row.remote);
-    const rules = { replicas, later, removeAfterMs, keepFormerMs, trashMs, endUploadsMs, remote, encryption };
+    const rules = { replicas, later, removeAfterMs, s3VersionsMs, trashMs, endUploadsMs, remote, encryption };
     return patchRules([], folder, rules);
   });
 }
@@ -222,8 +222,8 @@ function portableRules(view: CatalogView, rows: readonly FolderRules[], hasVersi
 /** Whether the row would land in the source folder, or override the S3 versioning of the destination's bucket. */
 function conflicts(all: readonly FolderRules[], row: FolderRules, { from, to }: RulesMoveRequest): boolean {
   if (row.folder.startsWith(from)) return true;
-  if (row.keepFormerMs === undefined || rulesFor(all, to).s3Versions === undefined) return false;
-  return row.keepFormerMs === 0 || row.folder === bucketOf(to);
+  if (row.s3VersionsMs === undefined || rulesFor(all, to).s3Versions === undefined) return false;
+  return row.s3VersionsMs === 0 || row.folder === bucketOf(to);
 }
 
 function withRows(rules: readonly FolderRules[], rows: readonly FolderRules[]): readonly FolderRules[] {

@@ -56,7 +56,7 @@ import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
-import { trashMsOf, withSeparateTrash, withTrash } from "./trash.ts";
+import { restorableMsOf, withSeparateTrash, withTrash } from "./trash.ts";
 
 export interface RulesContext extends SettingContext {
   /** Another rule may take over and delete files or unfinished uploads earlier. */
@@ -139,15 +139,15 @@ export function ruleOperations(options: FolderOptions) {
     replace: (grant: Grant, bucket: string, change: BucketRulesChange, context: ReplacementContext = {}) =>
       replaceRules(options, grant, bucket, change, context),
     /**
-     * Makes the bucket keep replaced and deleted files for at least `trashMs`. It never shortens a period.
+     * Makes the bucket keep replaced and deleted files for at least `atLeastMs`. It never shortens a period.
      * @throws the same errors as `set`
      */
-    async lengthenTrash(grant: Grant, bucket: FileName, trashMs: number, context: SettingContext): Promise<void> {
+    async lengthenTrash(grant: Grant, bucket: FileName, atLeastMs: number, context: SettingContext): Promise<void> {
       const { catalog } = options.replication;
       const inForce = () => rulesOf(catalog, { clientId: grant.clientId, name: bucket });
       const change: BucketRulesChange = (rules) =>
-        withTrash(readLevel(catalog), rules, bucket, { inForce: inForce(), trashMs });
-      if (trashMsOf(inForce()) < trashMs) await replaceRules(options, grant, bucket, change, context);
+        withTrash(readLevel(catalog), rules, bucket, { inForce: inForce(), atLeastMs });
+      if (restorableMsOf(inForce()) < atLeastMs) await replaceRules(options, grant, bucket, change, context);
     },
     /**
      * Takes a renamed folder's rules along; see `move-rules.ts`. A restricted key is told that they stay.
@@ -243,7 +243,7 @@ async function checkChange(
   const members = options.replication.members();
   const bucket = bucketOf(folder);
   const enclosing = [...new Set(["", bucket])].flatMap((each) => bucketRules(options, grant, each));
-  const remote = remoteByRule(catalog, rulesFor(patchRules(enclosing, folder, change), folder));
+  const remote = remoteByRule(catalog, rulesFor(patchRules(enclosing, folder, { remote: change.remote }), folder));
   if (typeof change.remote === "number" && remote === undefined)
     throw new DepositoError("precondition-failed", "the remote is being removed: name another one");
   if (change.remote === "none" && isLegacyLevel(options))
@@ -259,7 +259,7 @@ async function checkChange(
     acceptsEarlierExpiry,
   );
   const patch: BucketRulesChange = (rules) => withChange(options, rules, folder, change);
-  if (change.keepFormerMs !== undefined)
+  if (change.restorableMs !== undefined)
     checkTrashPeriod(grant, folder, rulesFor(enclosing, folder), rulesFor(patch(enclosing), folder));
   return (await buildRulesCommand(options, grant, bucket, patch, request)).kept;
 }
@@ -323,7 +323,7 @@ async function requireNothingToKeep(
   );
   for (const { prefix, part } of kept) {
     const periodMs = (rules: readonly FolderRules[], name: string) =>
-      rulesFor(rules, name)[part === "s3" ? "keepFormerMs" : "keepUndoMs"] ?? 0;
+      rulesFor(rules, name)[part === "s3" ? "s3VersionsMs" : "trashMs"] ?? 0;
     const reader = new HistoryReader(historySourceOf(options), {
       clientId,
       of: { prefix },

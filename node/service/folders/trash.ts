@@ -5,38 +5,38 @@ import {
   type FileRules,
   type FolderRules,
   inheritRules,
-  ownPeriodMs,
+  ownS3VersionsMs,
   patchRules,
   withOwnRules,
 } from "../../catalog/tables/rules.ts";
 import { configuredActions, dayMs } from "./lifecycle/folder-rules.ts";
 
 /** How long a file that is replaced or deleted now can be restored. With versioning, it becomes an S3 version. */
-export function trashMsOf({ s3Versions, keepFormerMs = 0, keepUndoMs = 0 }: FileRules): number {
-  return s3Versions === "enabled" ? keepFormerMs : keepUndoMs;
+export function restorableMsOf({ s3Versions, s3VersionsMs = 0, trashMs = 0 }: FileRules): number {
+  return s3Versions === "enabled" ? s3VersionsMs : trashMs;
 }
 
 /**
- * Returns the bucket's rules with a trash of at least `trashMs`. `inForce` includes the inherited rules.
+ * Returns the bucket's rules with a trash of at least `atLeastMs`. `inForce` includes the inherited rules.
  * @throws {DepositoError} `precondition-failed` below level 6, if the one period for both would shorten that of others
  */
 export function withTrash(
   level: number,
   rules: readonly FolderRules[],
   bucket: string,
-  { inForce, trashMs }: { readonly inForce: FileRules; readonly trashMs: number },
+  { inForce, atLeastMs }: { readonly inForce: FileRules; readonly atLeastMs: number },
 ): readonly FolderRules[] {
-  if (trashMsOf(inForce) >= trashMs) return rules;
+  if (restorableMsOf(inForce) >= atLeastMs) return rules;
   const own = rules.find((row) => row.folder === bucket);
-  const ofVersions = withOwnRules(own, { keepFormerMs: trashMs }, own);
-  const { keepFormerMs = 0, keepUndoMs = 0, s3Versions } = inForce;
+  const ofVersions = withOwnRules(own, { s3VersionsMs: atLeastMs }, own);
+  const { s3VersionsMs = 0, trashMs = 0, s3Versions } = inForce;
   if (hasFeature(level, "separatePeriods"))
     return patchRules(rules, bucket, {
       ...(s3Versions === "enabled" && ofVersions),
-      trashMs: Math.max(trashMs, keepUndoMs),
+      trashMs: Math.max(atLeastMs, trashMs),
     });
-  const longestMs = Math.max(keepFormerMs, keepUndoMs);
-  if (longestMs > trashMs)
+  const longestMs = Math.max(s3VersionsMs, trashMs);
+  if (longestMs > atLeastMs)
     throw new DepositoError(
       "precondition-failed",
       `it keeps other versions for ${longestMs / dayMs} days, which this would shorten: choose one period for all with deposito rule set`,
@@ -57,11 +57,11 @@ export function withSeparateTrash(
   if (isVersioned || !hasFeature(level, "separatePeriods")) return rules;
   const configured = configuredActions(rules, bucket);
   return rules.map((row) => {
-    if (!row.folder.startsWith(bucket) || ownPeriodMs(row) === undefined) return row;
-    const { keepFormerMs, own: { keepFormerMs: _, ...own } = {}, ...others } = row;
-    const separated = { ...others, trashMs: row.trashMs ?? inheritRules({}, row).keepUndoMs };
-    if (configured.get(row.folder)?.keepFormerMs !== undefined)
-      return { ...separated, keepFormerMs, own: { ...own, keepFormerMs: null } };
+    if (!row.folder.startsWith(bucket) || ownS3VersionsMs(row) === undefined) return row;
+    const { s3VersionsMs, own: { s3VersionsMs: _, ...own } = {}, ...others } = row;
+    const separated = { ...others, trashMs: row.trashMs ?? inheritRules({}, row).trashMs };
+    if (configured.get(row.folder)?.s3VersionsMs !== undefined)
+      return { ...separated, s3VersionsMs, own: { ...own, s3VersionsMs: null } };
     return Object.keys(own).length === 0 ? separated : { ...separated, own };
   });
 }

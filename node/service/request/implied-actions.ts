@@ -12,7 +12,7 @@ import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { matchingRules } from "../../catalog/tables/filtered-rules.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";
-import { trashMsOf } from "../folders/trash.ts";
+import { restorableMsOf } from "../folders/trash.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
@@ -65,10 +65,10 @@ export function losesGuardedTrash(catalog: CatalogView, grant: Grant, file: File
   const before = rulesOf(catalog, { clientId: file.clientId, name });
   const after = rulesOf(catalog, { clientId: file.clientId, name: newName });
   const isAsSafe =
-    trashMsOf(after) >= trashMsOf(before) &&
+    restorableMsOf(after) >= restorableMsOf(before) &&
     (after.s3Versions !== "enabled" || matchingRules(after.filtered, "versions", file).length === 0) &&
     grant.access.denial(destroy, newName) !== undefined;
-  return trashMsOf(before) > 0 && !isAsSafe;
+  return restorableMsOf(before) > 0 && !isAsSafe;
 }
 
 /** @throws {DepositoError} `forbidden` if the move `losesGuardedTrash` */
@@ -79,7 +79,7 @@ export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: Fil
 
 /** For a new period of a folder's trash. The rules are those in force. @throws {DepositoError} `forbidden` */
 export function checkTrashPeriod(grant: Grant, folder: string, before: FileRules, after: FileRules): void {
-  if (trashMsOf(after) < trashMsOf(before))
+  if (restorableMsOf(after) < restorableMsOf(before))
     refuseIfDenied(grant, destroy, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
 }
 

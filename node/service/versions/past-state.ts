@@ -137,7 +137,7 @@ export async function completeSinceOf(
   const nowMs = clock.wallMs();
   const client = readClient(replication.catalog, grant.clientId);
   const ruled = below
-    .filter(({ rules }) => (rules?.keepFormerMs ?? rules?.trashMs ?? rules?.filtered) !== undefined)
+    .filter(({ rules }) => (rules?.s3VersionsMs ?? rules?.trashMs ?? rules?.filtered) !== undefined)
     .map((each) => historyCompleteSince(all, each.prefix, nowMs));
   const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
   const suspended = [...prefixes, ...buckets.map((each) => each.prefix)]

@@ -124,7 +124,7 @@ function stateOf(catalog: TestCatalog): unknown {
 test("Batch: the stored response is readable after deleting a noncurrent version of a maximum-length name", () => {
   const catalog = new TestCatalog();
   const name = parseFileName("n".repeat(maxNameBytes));
-  catalog.apply({ type: "set-rules", clientId: ann, folder: "", keepFormerMs: 7 });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "", restorableMs: 7 });
   const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
   catalog.deposited(deposit("two", 2, [n1], { name }));
   const removal = { ...(remove() as FileCommand), name: noncurrentName(name, record.version) };

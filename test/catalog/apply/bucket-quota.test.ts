@@ -23,7 +23,7 @@ function nearlyFull(rules: RulesChange = {}): TestCatalog {
 }
 
 test("Bucket quota: it limits deposits, moves into the bucket and restores, and no other bucket", () => {
-  const catalog = nearlyFull({ keepFormerMs: 1e9 });
+  const catalog = nearlyFull({ restorableMs: 1e9 });
   assert.equal(refusal(put(catalog, "b/d/new", "xx", 2)), "bucket-full");
   assert.equal(put(catalog, "bb/a", "xx", 3).type, "deposited");
   assert.equal(refusal(catalog.apply(move("bb/a", "b/moved"))), "bucket-full");

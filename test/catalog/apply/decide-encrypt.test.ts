@@ -42,7 +42,7 @@ const versionOf = (catalog: TestCatalog, blob: number) => readVersionByBlob(cata
 
 /** `in/a` has the plain versions 1 and 2, and is in a folder that encrypts. */
 function withPlainVersions(rules: Parameters<typeof setRules>[2] = {}): TestCatalog {
-  const catalog = setRules(new TestCatalog(founding([n1, n2, n3]), [ann]), "", { keepFormerMs: 1e9, ...rules });
+  const catalog = setRules(new TestCatalog(founding([n1, n2, n3]), [ann]), "", { restorableMs: 1e9, ...rules });
   for (const blob of [1, 2]) put(catalog, "in/a", `content ${blob}`, blob);
   return setRules(catalog, "in/", { encryption: "s3" });
 }

@@ -28,7 +28,7 @@ function scanned(catalog: TestCatalog): Command {
 test("Buckets: deleting one removes its folders' settings and its empty marker file, and frees its public name", () => {
   const catalog = new TestCatalog();
   applyAll(catalog, { ...create, listedAs: name });
-  put(setRules(catalog, "b/d/", { keepFormerMs: 7 }), "b/", "", 1);
+  put(setRules(catalog, "b/d/", { restorableMs: 7 }), "b/", "", 1);
   const finish = scanned(catalog);
   const other = { ...create, folder: "c/", listedAs: name };
   assert.equal(outcomesOf(catalog, other, finish, finish, other), "precondition-failed done done done");
@@ -39,7 +39,7 @@ test("Buckets: deleting one removes its folders' settings and its empty marker f
 test("Buckets: a file or a setting that arrives during the scan keeps the bucket, even if a new deletion begins", () => {
   for (const arrive of [
     (catalog: TestCatalog) => put(catalog, "b/a", "x", 1),
-    (catalog: TestCatalog) => setRules(catalog, "b/d/", { keepFormerMs: 7 }),
+    (catalog: TestCatalog) => setRules(catalog, "b/d/", { restorableMs: 7 }),
   ]) {
     const catalog = new TestCatalog();
     applyAll(catalog, create);

@@ -129,7 +129,7 @@ describe("raise-counts", () => {
 
   test("a capped count survives edits, moves, new bytes and becoming noncurrent, and needs no quota", () => {
     const catalog = new Growing();
-    catalog.rule("", { keepFormerMs: 1e9 });
+    catalog.rule("", { restorableMs: 1e9 });
     for (const name of ["edited", "old-name", "replaced", "replaced"]) catalog.put(name);
     catalog.apply(edit({ name: "edited", contentType: "text/plain" }));
     catalog.apply(edit({ name: "old-name", newName: parseFileName("moved") }));

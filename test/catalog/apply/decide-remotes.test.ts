@@ -120,7 +120,7 @@ test("Remotes: a rule names only an active remote, which allows one replica more
   assert.equal(refusal(put(catalog, "other", "x", 1, { replicas: count(4) })), "replicas-out-of-range");
   applyAll(catalog, { type: "set-remote", remoteId: remote, state: "draining" });
   assert.match(detailOf(catalog, rule("e/", { remote })), /is being removed/);
-  applyAll(catalog, rule("b/", { keepFormerMs: 7 }));
+  applyAll(catalog, rule("b/", { restorableMs: 7 }));
 });
 
 test("Remotes: a scan stays due if a rule changes while it runs", () => {
@@ -128,7 +128,7 @@ test("Remotes: a scan stays due if a rule changes while it runs", () => {
   setRules(catalog, "b/", { remote: withRemote(catalog) });
   const dueSince = catalog.meta.applied.index;
   assert.equal(readRemoteScanDue(catalog), dueSince);
-  setRules(catalog, "b/", { keepFormerMs: 7 });
+  setRules(catalog, "b/", { restorableMs: 7 });
   assert.equal(readRemoteScanDue(catalog), dueSince, "other rules need no scan");
   setRules(catalog, "b/c/", { remote: "none" });
   const later = catalog.meta.applied.index;

@@ -13,7 +13,7 @@ import { checkCatalog } from "../support/invariant-checker.ts";
 const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ranking: [n1, n2, n3], defaultReplicas: count(2), ...fields });
 const withQuota = (quotaBytes: number) => {
-  const catalog = setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes });
   return catalog;
 };
@@ -21,7 +21,7 @@ const vault = (catalog = new TestCatalog()) =>
   setRules(catalog, "vault/", { s3Versions: "enabled", hasLocks: true, retention: { mode: "compliance", forMs: 1e6 } });
 
 test("Make current: the default retention applies to deposits, moves and restores alike", () => {
-  const catalog = setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
   put(catalog, "vault/restored", "old", 1);
   catalog.apply(remove({ name: "vault/restored" }));
   put(catalog, "outside", "moved", 2);
@@ -83,7 +83,7 @@ test("Make current: the undo history may be evicted for the client's own secret,
 });
 
 test("Destruction: only the undo history is evicted", () => {
-  const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: 1e9 }), "b/", { s3Versions: "enabled" });
+  const catalog = setRules(setRules(new TestCatalog(), "", { restorableMs: 1e9 }), "b/", { s3Versions: "enabled" });
   for (const [at, name] of ["b/a", "b/a", "c", "c"].entries()) put(catalog, name, `${at}`, at + 1);
   const outcomes = ["b/a", "c"].flatMap((name) =>
     entriesOf(catalog, name).flatMap((entry) => {
@@ -146,7 +146,7 @@ test("Visibility: a version keeps its own ACL when it becomes current again by a
     [{}, publicAcl],
     [publicAcl, {}],
   ] as const) {
-    const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: 1e9 }), "b/", { s3Versions: "enabled" });
+    const catalog = setRules(setRules(new TestCatalog(), "", { restorableMs: 1e9 }), "b/", { s3Versions: "enabled" });
     for (const [at, name] of ["b/a", "c/a"].entries()) {
       publishAcls(catalog, name.slice(0, 2));
       put(catalog, name, "below", 2 * at + 1, below);
@@ -184,7 +184,7 @@ function beginUpload(catalog: TestCatalog, part: string, blob: number) {
 }
 
 test("Visibility: unpublishing a subfolder ends the ACLs of its versions and of its unfinished uploads", () => {
-  const catalog = setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
   publishAcls(catalog, "b/");
   put(catalog, "b/staff/trashed", "x", 1, publicAcl);
   catalog.apply(remove({ name: "b/staff/trashed" }));
@@ -201,7 +201,7 @@ test("Visibility: unpublishing a subfolder ends the ACLs of its versions and of 
 });
 
 test("Visibility: no move, restore or earlier upload brings a public ACL past BlockPublicAcls", () => {
-  const catalog = setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
   for (const folder of ["b/", "c/"]) publishAcls(catalog, folder);
   for (const [at, name] of ["b/stays", "b/trashed", "c/moves"].entries()) put(catalog, name, "x", at + 1, publicAcl);
   catalog.apply(remove({ name: "b/trashed" }));

@@ -21,7 +21,7 @@ function migrate(catalog: TestCatalog, ...buckets: string[]): Command {
 }
 
 test("Migration: rules, publications and the settings in marker files read the same afterwards", () => {
-  const catalog = setRules(atLevel3(), "b/d/", { keepFormerMs: 7 });
+  const catalog = setRules(atLevel3(), "b/d/", { restorableMs: 7 });
   const publication = { name: "site" as PublicName, lists: [""] };
   applyAll(catalog, { type: "set-publication", clientId: ann, folder: "b/", ...publication });
   const metadata = {
@@ -32,7 +32,7 @@ test("Migration: rules, publications and the settings in marker files read the s
   const folders = () => ["b/", "c/"].flatMap((bucket) => foldersIn(catalog, ann, bucket));
   const expected = [
     { prefix: "b/", publication },
-    { prefix: "b/d/", rules: { keepFormerMs: 7 } },
+    { prefix: "b/d/", rules: { s3VersionsMs: 7 } },
     { prefix: "c/", createdAt: 1001, settings: { ownership: "BucketOwnerEnforced", blocks: ["BlockPublicAcls"] } },
   ];
   assert.deepEqual(folders(), expected);

@@ -92,7 +92,7 @@ test("Policies: from level 6 a built-in one can be redefined, for those who have
 
 test("Users: a command that was proposed before a policy was detached or a password changed is refused", () => {
   const { results } = withUser();
-  const rule = { type: "set-rules", clientId: ann, folder: "docs/", keepFormerMs: 1, at: 1, ...asUser } as const;
+  const rule = { type: "set-rules", clientId: ann, folder: "docs/", restorableMs: 1, at: 1, ...asUser } as const;
   assert.deepEqual(results(rule, edit({ detach: ["docs"] }), rule), ["done", "done", "unauthenticated"]);
   const change = edit({ secretHash: sha("next"), ...asUser });
   assert.deepEqual(results(change, change, endSessions(user, asUser)), ["done", "unauthenticated", "unauthenticated"]);

@@ -45,7 +45,7 @@ function events(catalog: TestCatalog, command: Command): string {
 }
 
 /** A catalog in which `name` has the blob 1. */
-function withFile(rules: Parameters<typeof setRules>[2] = { keepFormerMs: 1e9 }): TestCatalog {
+function withFile(rules: Parameters<typeof setRules>[2] = { restorableMs: 1e9 }): TestCatalog {
   const catalog = setRules(new TestCatalog(), "b/", rules);
   catalog.apply(put("one", 1));
   return catalog;

@@ -30,33 +30,33 @@ function replace(catalog: TestCatalog, rules: FolderRules[], fields: Partial<Com
 }
 
 test("Periods: versions keep their period when its rule is removed, and later ones get the inherited one", () => {
-  const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: 7 }), "b/", { keepFormerMs: 90 });
-  trash(setRules(trash(catalog, "b/a"), "b/", { keepFormerMs: null }), "b/a");
+  const catalog = setRules(setRules(new TestCatalog(), "", { restorableMs: 7 }), "b/", { restorableMs: 90 });
+  trash(setRules(trash(catalog, "b/a"), "b/", { restorableMs: null }), "b/a");
   assert.deepEqual(periodsOf(catalog, "b/a"), [7, 90]);
-  setRules(catalog, "", { keepFormerMs: 1 });
+  setRules(catalog, "", { restorableMs: 1 });
   assert.deepEqual(periodsOf(catalog, "b/a"), [1, 90], "the rule of an enclosing folder does not shorten it");
-  setRules(setRules(catalog, "", { keepFormerMs: 100 }), "", { keepFormerMs: null });
+  setRules(setRules(catalog, "", { restorableMs: 100 }), "", { restorableMs: null });
   assert.deepEqual(periodsOf(catalog, "b/a"), [100, 100]);
-  setRules(catalog, "b/", { keepFormerMs: 0 });
+  setRules(catalog, "b/", { restorableMs: 0 });
   assert.deepEqual(periodsOf(catalog, "b/a"), [0, 0], "a request that names a period for the folder changes it");
 });
 
 test("Periods: a kept period does not reach a subfolder that has a rule of its own", () => {
-  const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: 90 }), "b/tmp/", { keepFormerMs: 1 });
-  setRules(trash(trash(catalog, "b/tmp/a"), "b/a"), "", { keepFormerMs: null });
+  const catalog = setRules(setRules(new TestCatalog(), "", { restorableMs: 90 }), "b/tmp/", { restorableMs: 1 });
+  setRules(trash(trash(catalog, "b/tmp/a"), "b/a"), "", { restorableMs: null });
   assert.deepEqual([periodsOf(catalog, "b/tmp/a"), periodsOf(catalog, "b/a")], [[1], [90]]);
 });
 
 test("Periods: a rule that a folder gets without a request naming it shortens nothing in its trash", () => {
-  const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 90 }), "b/a");
-  replace(setRules(catalog, "", { keepFormerMs: null }), [{ folder: "b/", keepFormerMs: 1 }]);
+  const catalog = trash(setRules(new TestCatalog(), "", { restorableMs: 90 }), "b/a");
+  replace(setRules(catalog, "", { restorableMs: null }), [{ folder: "b/", s3VersionsMs: 1 }]);
   assert.deepEqual(periodsOf(catalog, "b/a"), [90]);
 });
 
 test("Periods: deleting a bucket leaves its trash, also one that level 4 wrote", () => {
   for (const level of [4, 5]) {
     const catalog = trash(
-      setRules(new TestCatalog({ ...founding([n1, n2, n3]), level }), "b/", { keepFormerMs: 90 }),
+      setRules(new TestCatalog({ ...founding([n1, n2, n3]), level }), "b/", { restorableMs: 90 }),
       "b/a",
     );
     catalog.apply({ type: "raise-level", level: 5 });
@@ -68,13 +68,13 @@ test("Periods: deleting a bucket leaves its trash, also one that level 4 wrote",
 });
 
 test("Periods: 36,500 days are a period like any other, before and after versioning is enabled", () => {
-  const [forever, enabled] = [{ keepFormerMs: foreverMs }, { s3Versions: "enabled" }] as const;
+  const [forever, enabled] = [{ restorableMs: foreverMs }, { s3Versions: "enabled" }] as const;
   for (const [changes, expected] of [
     [[forever, enabled], foreverMs],
     [[enabled, { s3Versions: "suspended" }, forever], foreverMs],
     [[enabled], 7],
   ] as const) {
-    const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 7 }), "b/a");
+    const catalog = trash(setRules(new TestCatalog(), "", { restorableMs: 7 }), "b/a");
     for (const change of changes) setRules(catalog, "b/", change);
     assert.deepEqual([periodsOf(catalog, "b/a"), readKeptPeriods(catalog, ann)], [[expected], []]);
   }
@@ -84,42 +84,42 @@ test("Periods: versioning and a period of 0 for its versions are refused in eith
   for (const folder of ["b/", "b/tmp/"]) {
     const enabled = { s3Versions: "enabled" } as const;
     assert.equal(
-      trySet(setRules(new TestCatalog(), "b/", enabled), folder, { keepFormerMs: 0 }),
+      trySet(setRules(new TestCatalog(), "b/", enabled), folder, { restorableMs: 0 }),
       "precondition-failed",
     );
     const suspended = setRules(new TestCatalog({ ...founding([n1, n2, n3]), level: 5 }), "b/", {
       s3Versions: "suspended",
     });
-    setRules(suspended, folder, { keepFormerMs: 0 }).apply({ type: "raise-level", level: 6 });
+    setRules(suspended, folder, { restorableMs: 0 }).apply({ type: "raise-level", level: 6 });
     assert.equal(trySet(suspended, "b/", enabled), "precondition-failed");
-    setRules(setRules(suspended, folder, { keepFormerMs: 1 }), "b/", enabled);
+    setRules(setRules(suspended, folder, { restorableMs: 1 }), "b/", enabled);
   }
 });
 
 test("Periods: a request sets the period of S3 versions while versioning is enabled, and otherwise the trash's", () => {
   for (const folder of ["b/", "b/d/"]) {
-    const catalog = trash(setRules(new TestCatalog(), folder, { keepFormerMs: 30 }), "b/d/a");
+    const catalog = trash(setRules(new TestCatalog(), folder, { restorableMs: 30 }), "b/d/a");
     trash(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/d/a");
     assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 30]);
-    setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), folder, { keepFormerMs: 20 });
+    setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), folder, { restorableMs: 20 });
     assert.deepEqual(periodsOf(catalog, "b/d/a"), [foreverMs, 20]);
-    setRules(setRules(catalog, "b/", { s3Versions: "enabled" }), folder, { keepFormerMs: 7 });
+    setRules(setRules(catalog, "b/", { s3Versions: "enabled" }), folder, { restorableMs: 7 });
     assert.deepEqual(periodsOf(catalog, "b/d/a"), [7, 20]);
   }
 });
 
 test("Periods: setting one period leaves the other alone, whether that is inherited or kept", () => {
-  const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 30 }), "b/d/a");
-  setRules(setRules(catalog, "b/", { s3Versions: "enabled", keepFormerMs: 1 }), "b/d/", { keepFormerMs: 90 });
-  setRules(trash(catalog, "b/d/a"), "b/d/", { keepFormerMs: null });
+  const catalog = trash(setRules(new TestCatalog(), "", { restorableMs: 30 }), "b/d/a");
+  setRules(setRules(catalog, "b/", { s3Versions: "enabled", restorableMs: 1 }), "b/d/", { restorableMs: 90 });
+  setRules(trash(catalog, "b/d/a"), "b/d/", { restorableMs: null });
   assert.deepEqual(periodsOf(catalog, "b/d/a"), [90, 30]);
-  setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/d/", { keepFormerMs: 2 });
+  setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/d/", { restorableMs: 2 });
   assert.deepEqual(periodsOf(catalog, "b/d/a"), [90, 2]);
 });
 
 test("Periods: a folder's S3 versions inherit no period that is shorter than its trash's", () => {
-  const catalog = setRules(new TestCatalog(), "b/keep/", { keepFormerMs: 365 });
-  setRules(catalog, "b/", { s3Versions: "enabled", keepFormerMs: 1 });
+  const catalog = setRules(new TestCatalog(), "b/keep/", { restorableMs: 365 });
+  setRules(catalog, "b/", { s3Versions: "enabled", restorableMs: 1 });
   assert.deepEqual(
     ["b/keep/a", "b/a"].map((name) => periodsOf(trash(catalog, name), name)),
     [[365], [1]],
@@ -127,17 +127,17 @@ test("Periods: a folder's S3 versions inherit no period that is shorter than its
 });
 
 test("Periods: the history from before versioning is complete only as far back as the trash reaches", () => {
-  const catalog = setRules(new TestCatalog(), "b/", { keepFormerMs: 30 });
+  const catalog = setRules(new TestCatalog(), "b/", { restorableMs: 30 });
   catalog.apply({ type: "set-rules", clientId: ann, folder: "b/", s3Versions: "enabled", at: 1000 });
   const sinceAt = (nowMs: number) => historyCompleteSince(foldersIn(catalog, ann, "b/"), "b/a", nowMs);
   assert.deepEqual([1000, 1020, 5000].map(sinceAt), [970, 990, 1000]);
 });
 
 test("Periods: a lifecycle configuration sets the period of S3's versions, and does not shorten the undo history", () => {
-  const catalog = trash(setRules(new TestCatalog(), "b/", { keepFormerMs: 90 }), "b/a");
+  const catalog = trash(setRules(new TestCatalog(), "b/", { restorableMs: 90 }), "b/a");
   trash(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/a");
-  const own = { keepFormerMs: 90 };
-  replace(catalog, [{ folder: "b/", s3Versions: "enabled", keepFormerMs: 1, own }], { isLifecycle: true });
+  const own = { s3VersionsMs: 90 };
+  replace(catalog, [{ folder: "b/", s3Versions: "enabled", s3VersionsMs: 1, own }], { isLifecycle: true });
   assert.deepEqual(periodsOf(catalog, "b/a"), [1, 90]);
 });
 
@@ -153,17 +153,17 @@ test("Periods: removing a rule is refused if an inherited one would expire files
 });
 
 test("Periods: an expiry that was proposed before the period was lengthened is refused", () => {
-  const catalog = trash(setRules(new TestCatalog(), "", { keepFormerMs: 1 }), "a");
+  const catalog = trash(setRules(new TestCatalog(), "", { restorableMs: 1 }), "a");
   const expiry = remove({ name: versionsOf(catalog, "a")[0]?.name ?? "", isExpiry: true, at: 1e6 });
-  assert.equal(refusal(setRules(catalog, "", { keepFormerMs: 1e9 }).apply(expiry)), "precondition-failed");
-  assert.equal(setRules(catalog, "", { keepFormerMs: 1 }).apply(expiry).type, "done");
+  assert.equal(refusal(setRules(catalog, "", { restorableMs: 1e9 }).apply(expiry)), "precondition-failed");
+  assert.equal(setRules(catalog, "", { restorableMs: 1 }).apply(expiry).type, "done");
 });
 
 test("Periods: a noncurrent `null` version that is displaced keeps the period of its removed rule", () => {
-  const catalog = setRules(new TestCatalog(), "b/", { keepFormerMs: 90 });
+  const catalog = setRules(new TestCatalog(), "b/", { restorableMs: 90 });
   put(catalog, "b/a", "null", ++blobs);
   put(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/a", "own", ++blobs);
-  setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/", { keepFormerMs: null });
+  setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/", { restorableMs: null });
   put(catalog, "b/a", "another null", ++blobs);
   const displaced = versionsOf(catalog, "b/a").filter(({ s3Version }) => s3Version === "displaced");
   assert.deepEqual(

@@ -182,7 +182,7 @@ test("Remote rule: raising the count of a cold file assigns nodes, up to one rep
 });
 
 test("Remote rule: new bytes on a cold file start with the default count, and the cold version can be restored", () => {
-  const { catalog } = startCold({ keepFormerMs: 1e9 });
+  const { catalog } = startCold({ restorableMs: 1e9 });
   put(catalog, "b/a", "y", 2);
   assert.deepEqual([placeOf(catalog, 1), placeOf(catalog, 2)], ["1: 0 far", "2: 2 far?"]);
   applyAll(catalog, restore("b/a", 1));

@@ -20,7 +20,7 @@ import { withRemote } from "../support/remote-fixture.ts";
 function newCatalog(): TestCatalog {
   const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
   withRemote(catalog, "other");
-  return setRules(catalog, "", { remote: withRemote(catalog), keepFormerMs: 7 });
+  return setRules(catalog, "", { remote: withRemote(catalog), restorableMs: 7 });
 }
 
 /** The coverage that the tests assert holds for these seeds. */

@@ -97,7 +97,7 @@ const rulesStep = fc
   .record({
     clientId: anyClient,
     folder: fc.constantFrom("", "b/"),
-    keepFormerMs: fc.constantFrom(null, 0, 7),
+    restorableMs: fc.constantFrom(null, 0, 7),
     s3Versions: fc.constantFrom(null, "enabled" as const, "suspended" as const),
     replicas: fc.constantFrom(null, count(1), count(3)),
   })

@@ -42,14 +42,14 @@ function rulesOf(catalog: TestCatalog): readonly FolderRules[] {
 test("Rules: a change keeps the rules that it omits, and null removes a rule", () => {
   const catalog = new TestCatalog();
   catalog.apply(rules("logs/", { replicas: count(3), removeAfterMs: 5 }));
-  catalog.apply(rules("", { keepFormerMs: 7 }));
+  catalog.apply(rules("", { restorableMs: 7 }));
   catalog.apply(rules("logs/", { replicas: null, later: { afterMs: 2, replicas: count(1) } }));
   assert.deepEqual(rulesOf(catalog), [
     { folder: "", trashMs: 7 },
     { folder: "logs/", removeAfterMs: 5, later: { afterMs: 2, replicas: 1 } },
   ]);
   catalog.apply(rules("logs/", { removeAfterMs: null, later: null }));
-  catalog.apply(rules("", { keepFormerMs: null }));
+  catalog.apply(rules("", { restorableMs: null }));
   assert.deepEqual([rulesOf(catalog), catalog.client()?.folders?.count], [[], 0]);
   checkCatalog(catalog);
 });
@@ -60,7 +60,7 @@ test("Rules at level 3: all folders are replaced atomically, or none if the rule
     catalog.apply({ type: "replace-rules", clientId: ann, seen: rulesDigest(seen), rules: all });
   const first = [{ folder: "a/", removeAfterMs: 5 }];
   const second = [
-    { folder: "a/", keepFormerMs: 5 },
+    { folder: "a/", s3VersionsMs: 5 },
     { folder: "b/", endUploadsMs: 7, lifecycle: "[]" },
   ];
   assert.equal(replace([], first).type, "done");
@@ -82,11 +82,11 @@ test("Rules at level 3: a lifecycle configuration that is not JSON adds no rule,
 
 test("Rules: for each kind of rule, the innermost folder that has one wins", () => {
   const all = [
-    { folder: "", replicas: count(2), keepFormerMs: 7 },
+    { folder: "", replicas: count(2), s3VersionsMs: 7 },
     { folder: "a/", removeAfterMs: 5 },
-    { folder: "a/b/", keepFormerMs: 0 },
+    { folder: "a/b/", s3VersionsMs: 0 },
   ];
-  const keeps = (ms: number) => ({ keepFormerMs: ms, keepUndoMs: ms });
+  const keeps = (ms: number) => ({ s3VersionsMs: ms, trashMs: ms });
   assert.deepEqual(rulesFor(all, "a/b/c"), { replicas: 2, removeAfterMs: 5, ...keeps(0) });
   assert.deepEqual(rulesFor(all, "a/b"), { replicas: 2, removeAfterMs: 5, ...keeps(7) });
   assert.deepEqual(rulesFor(all, "\u0001s3/parts/1"), {}, "no rule applies to hidden files");

@@ -17,7 +17,7 @@ import { checkCatalog } from "../support/invariant-checker.ts";
 
 const name = "b/a";
 const versioned = () => setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
-const withUndo = () => setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+const withUndo = () => setRules(new TestCatalog(), "", { restorableMs: 1e9 });
 const s3Delete = (fields: object = {}) => remove({ name, allowsMissing: true, ...fields });
 const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ...fields });
@@ -210,7 +210,7 @@ test("History: a restore refuses sources outside its folder and S3 versions, and
   const seen = catalog.meta.applied.index;
   put(catalog, "d/x", "new", 3);
   assert.equal(refusal(catalog.apply(restore("d/x", 2, { seen }))), "precondition-failed", "it has changed since");
-  setRules(catalog, "d/", { keepFormerMs: 0 });
+  setRules(catalog, "d/", { restorableMs: 0 });
   assert.equal(refusal(catalog.apply(restore("d/x", 2))), "precondition-failed", "the current bytes would be lost");
   assert.equal(refusal(catalog.apply(remove({ name: "d/x", isRevert: true }))), "precondition-failed");
 
@@ -262,7 +262,7 @@ test("History: after any commands, S3's latest entry is the current file or a ma
         if (kind === 4) catalog.apply(move(one, other));
         if (kind === 5) catalog.apply(restore(one, 1 + ((pick * 7) % (at + 1)), { within: "" }));
         if (kind === 6) setRules(catalog, "b/", { s3Versions: flag ? "enabled" : "suspended" });
-        if (kind === 7) setRules(catalog, "", { keepFormerMs: flag ? 1e9 : null });
+        if (kind === 7) setRules(catalog, "", { restorableMs: flag ? 1e9 : null });
         const imported = { id: pick === 0 ? "null" : id<BlobId>(0x7000 + pick), at } as const;
         if (kind === 8) put(catalog, one, "imported", at + 1, { imported });
         if (kind === 9) catalog.apply(remove({ name: one, allowsMissing: true, imported }));

@@ -98,7 +98,7 @@ test("Imported entries: an id stays through edits, a move and an undeletion, and
 
 test("Imported entries: ages and periods run to the next midnight, even from midnight itself, as in MinIO", () => {
   for (const at of [dayMs, dayMs + 5, 2 * dayMs - 1]) {
-    const catalog = setRules(versioned(), "b/", { keepFormerMs: dayMs });
+    const catalog = setRules(versioned(), "b/", { restorableMs: dayMs });
     put(catalog, name, "one", 1, own(1));
     catalog.apply(marker(own(2, at)));
     put(catalog, name, "three", 3, own(3, at));
@@ -112,7 +112,7 @@ test("Imported entries: ages and periods run to the next midnight, even from mid
 });
 
 test("Imported entries: the undo history's period does not apply to them", () => {
-  const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: dayMs }), "b/", { s3Versions: "enabled" });
+  const catalog = setRules(setRules(new TestCatalog(), "", { restorableMs: dayMs }), "b/", { s3Versions: "enabled" });
   put(catalog, name, "one", 1, nullAt(1));
   put(catalog, name, "two", 2, own(2));
   const [noncurrent] = allFiles(catalog);

@@ -8,7 +8,7 @@ const freeBytes = minFreeBytes + sizeBytes + 1000;
 
 async function start(t: TestContext, { hasTrash } = { hasTrash: true }) {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
-  if (hasTrash) await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  if (hasTrash) await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: 86_400_000 });
   for (const size of [1, 2]) await cluster.deposit(0, "edited", someBytes(size), { replicas: 3 });
   const { id, jobs, replication } = cluster.node(2);
   const missing = () => replication.totals().missing;

@@ -17,7 +17,7 @@ const dayMs = 86_400_000;
 const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 
 /** Starts one node with both APIs, a client that keeps an undo history, and the leader's version expiry. */
-async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
+async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
   const { cluster, s3 } = await startS3Server();
   const http = await HttpClient.open(cluster, 0);
   const { service, replication } = cluster.node(0);
@@ -123,7 +123,7 @@ test("Eviction: a quota affects only its own client, and a full disk only the cl
   const { cluster, service } = node;
   const { client, secret } = await service.registerClient("modest");
   const as = { clientId: client.clientId, secret };
-  await service.rules.set(grantOf(cluster.node(0).replication.catalog, as.clientId), "", { keepFormerMs: 99 * dayMs });
+  await service.rules.set(grantOf(cluster.node(0).replication.catalog, as.clientId), "", { restorableMs: 99 * dayMs });
   for (let at = 0; at < 3; at++) await node.put("a", 100, { as });
   for (let at = 0; at < 11; at++) await node.put("a", 100);
   cluster.clock.advance(50 * dayMs);
@@ -142,7 +142,7 @@ test("Eviction: a quota affects only its own client, and a full disk only the cl
 });
 
 test("Expiry: delete markers and moves expire with the undo history", async () => {
-  const node = await start({ keepFormerMs: dayMs });
+  const node = await start({ restorableMs: dayMs });
   const { cluster, service } = node;
   await node.put("a", 10);
   const names = { name: parseFileName("a"), newName: parseFileName("b") };
@@ -161,7 +161,7 @@ test("Expiry: an S3 delete marker stays as long as it hides a version", async ()
   const node = await start();
   const { cluster, s3 } = node;
   await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
-  await node.service.rules.set(cluster.grant, "vault/", { keepFormerMs: dayMs });
+  await node.service.rules.set(cluster.grant, "vault/", { restorableMs: dayMs });
   const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 5 * dayMs } } as const;
   await cluster.deposit(0, "vault/a", Buffer.from("a"), { attributes });
   for (let at = 0; at < 2; at++) await s3.request("DELETE", "/vault/a");

@@ -58,7 +58,7 @@ class Upgrade {
 
   async #fill(): Promise<void> {
     const { cluster } = this;
-    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 9 * dayMs });
+    await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: 9 * dayMs });
     for (const bucket of buckets) await this.change("PUT", `/${bucket}`);
     for (const [setting, body] of Object.entries(settings))
       for (const bucket of ["empty", "versioned"]) await this.change("PUT", `/${bucket}?${setting}`, body);

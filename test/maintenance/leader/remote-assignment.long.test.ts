@@ -183,8 +183,8 @@ test("Eviction: full disks leave cold versions alone, and still evict from a cli
   const { service } = cluster.node(0);
   const { clientId } = (await service.registerClient("local")).client;
   const grant = grantOf(replication.catalog, clientId);
-  await rule("", { remote, replicas: count(1), keepFormerMs: 99 * dayMs });
-  await service.rules.set(grant, "", { keepFormerMs: 99 * dayMs });
+  await rule("", { remote, replicas: count(1), restorableMs: 99 * dayMs });
+  await service.rules.set(grant, "", { restorableMs: 99 * dayMs });
   for (const fill of [1, 2]) {
     await cluster.deposit(0, "a", Buffer.alloc(1000, fill));
     await cluster.deposit(0, "a", Buffer.alloc(100, fill), { grant });

@@ -58,26 +58,26 @@ class ExpiryHarness {
 }
 
 test("Noncurrent versions: each expires under its folder's rule, even a rule that was set later", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 5 * dayMs });
+  const harness = await ExpiryHarness.start({ restorableMs: 5 * dayMs });
   await harness.replace("a/1", "b/1", "a/1", "b/1");
   assert.deepEqual(await harness.round(), []);
   harness.cluster.clock.advance(4 * dayMs);
   assert.deepEqual(await harness.round(), ["a/1"]);
   await harness.replace("a/2", "a/2");
-  await harness.cluster.node(0).service.rules.set(harness.cluster.grant, "a/", { keepFormerMs: dayMs / 2 });
+  await harness.cluster.node(0).service.rules.set(harness.cluster.grant, "a/", { restorableMs: dayMs / 2 });
   assert.deepEqual(await harness.round(), ["b/1"]);
   harness.cluster.clock.advance(dayMs);
   assert.deepEqual(await harness.round(), ["a/2"]);
 });
 
 test("Noncurrent versions: they outlive a removed rule for its period, which is then forgotten", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 5 * dayMs });
+  const harness = await ExpiryHarness.start({ restorableMs: 5 * dayMs });
   const { cluster } = harness;
   const { service, replication } = cluster.node(0);
   await harness.replace("a", "a");
-  const plan = await service.rules.plan(cluster.grant, "", { keepFormerMs: null });
+  const plan = await service.rules.plan(cluster.grant, "", { restorableMs: null });
   assert.deepEqual(plan.versions, { deleted: 0, bytes: 0, shortened: 0 });
-  await service.rules.set(cluster.grant, "", { keepFormerMs: null });
+  await service.rules.set(cluster.grant, "", { restorableMs: null });
   const state = async () => [await harness.round(), readKeptPeriods(replication.catalog, cluster.client).length];
   assert.deepEqual(await state(), [[], 1]);
   cluster.clock.advance(5 * dayMs);
@@ -85,7 +85,7 @@ test("Noncurrent versions: they outlive a removed rule for its period, which is 
 });
 
 test("Noncurrent versions: those from before S3 versioning expire under the enclosing folder's rule, and S3 versions stay", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 5 * dayMs });
+  const harness = await ExpiryHarness.start({ restorableMs: 5 * dayMs });
   const { cluster } = harness;
   await harness.replace("photos/a", "photos/a");
   await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled" });
@@ -96,11 +96,11 @@ test("Noncurrent versions: those from before S3 versioning expire under the encl
 });
 
 test("Noncurrent versions: those that no rule keeps expire at once, even if their timestamp is in the future", async () => {
-  const { cluster } = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const { cluster } = await ExpiryHarness.start({ restorableMs: 99 * dayMs });
   const { replication, service } = cluster.node(0);
   await cluster.deposit(0, "a", Buffer.from("earlier"));
   await cluster.deposit(0, "a", Buffer.from("later"));
-  await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
+  await service.rules.set(cluster.grant, "", { restorableMs: 0 });
   const clock = {
     monotonicMs: () => cluster.clock.monotonicMs() + dayMs,
     wallMs: () => cluster.clock.wallMs() - dayMs,
@@ -116,20 +116,20 @@ test("Noncurrent versions: those that no rule keeps expire at once, even if thei
 });
 
 test("Noncurrent versions: a rule that is set during a pass keeps the remaining ones", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs });
   const { cluster } = harness;
   await harness.replace(...Array.from({ length: 80 }, () => "a"));
   const { service, replication } = cluster.node(0);
   replication.intercept = async (command, propose) => {
-    if (command.type === "batch") await service.rules.set(cluster.grant, "", { keepFormerMs: 999 * dayMs });
+    if (command.type === "batch") await service.rules.set(cluster.grant, "", { restorableMs: 999 * dayMs });
     return propose();
   };
-  await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
+  await service.rules.set(cluster.grant, "", { restorableMs: 0 });
   assert.equal((await harness.round()).length, 64, "only the batch that was in flight");
 });
 
 test("Noncurrent versions: over a client's quota the oldest are evicted, and they cause no deposit to be refused", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs });
   const { cluster } = harness;
   const bytes = `a ${cluster.clock.wallMs()}`.length;
   await cluster.node(0).service.editClient(cluster.client, { quotaBytes: 4 * bytes });
@@ -139,7 +139,7 @@ test("Noncurrent versions: over a client's quota the oldest are evicted, and the
 });
 
 test("Noncurrent versions: on a nearly full disk the oldest are evicted until there is enough space", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+  const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
   const { cluster } = harness;
   await harness.replace(...Array.from({ length: 33 }, () => "a"));
   assert.deepEqual(await harness.round(), [], "the first pass only finds the age of the oldest version");
@@ -157,7 +157,7 @@ test("Noncurrent versions: on a nearly full disk the oldest are evicted until th
 });
 
 test("Noncurrent versions: hundreds of them add no row reads to listings or deposits, and a pass reads one page", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs }, false);
+  const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs }, false);
   const { cluster } = harness;
   const { service, replication } = cluster.node(0);
   const rowsOf = async (work: () => Promise<unknown>) => {
@@ -176,7 +176,7 @@ test("Noncurrent versions: hundreds of them add no row reads to listings or depo
 
 for (const what of ["a disk", "the quota"])
   test(`Noncurrent versions: locked ones do not block the eviction of others when ${what} is full`, async () => {
-    const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+    const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
     const { cluster } = harness;
     const { service } = cluster.node(0);
     const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 999 * dayMs } } as const;
@@ -191,7 +191,7 @@ for (const what of ["a disk", "the quota"])
   });
 
 test("Noncurrent versions: locked ones over a client's quota are not scanned again in every pass", async () => {
-  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs }, false);
+  const harness = await ExpiryHarness.start({ restorableMs: 99 * dayMs }, false);
   const { cluster } = harness;
   for (let at = 0; at < 200; at++)
     await cluster.deposit(0, "a", Buffer.from(`${at}`), { attributes: { isHeld: true } });

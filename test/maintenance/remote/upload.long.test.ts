@@ -26,7 +26,7 @@ test("Upload: small files share one object, a large one goes in parts, and the r
 });
 
 test("Upload: noncurrent versions go to the remote too", async (t) => {
-  const far = await startWithRemote(t, { keepFormerMs: 86_400_000 });
+  const far = await startWithRemote(t, { newClientTrashMs: 86_400_000 });
   for (const size of [10, 20, 30]) await far.put("far/file", size);
   await far.untilUploaded();
   assert.deepEqual([far.totals().presentFiles, far.totals().presentBytes], [3, 60]);

@@ -30,7 +30,7 @@ test("Import: a bucket keeps its creation time, versioning, periods and policy, 
   const kept = service.buckets.row(grant, "kept/");
   assert.deepEqual(reported, []);
   assert.equal(service.buckets.settings(grant, "paused/").quotaBytes, 9);
-  assert.deepEqual([kept?.createdAt, kept?.rules?.keepFormerMs], [createdAt, 2 * dayMs]);
+  assert.deepEqual([kept?.createdAt, kept?.rules?.s3VersionsMs], [createdAt, 2 * dayMs]);
   assert.deepEqual([kept?.publication?.reads, kept?.publication?.lists], [["a/*"], []]);
   assert.equal(service.versions.s3.versioning(grant, "paused/"), "suspended");
 });
@@ -48,7 +48,7 @@ test("Import: a refused lifecycle rule is left out alone, and a rule with an odd
     "transition: lifecycle rule r2 of bucket logs",
   ]);
   assert.deepEqual(
-    settings.buckets[0]?.lifecycle?.rules.map(({ asks }) => asks),
+    settings.buckets[0]?.lifecycle?.rules.map(({ effect }) => effect),
     [
       { folder: "logs/tmp/", removeAfterMs: 2 * dayMs },
       { folder: "logs/", removeAfterMs: 9 * dayMs },
@@ -79,7 +79,10 @@ test("Import: a bucket with compressed objects loses its rules with a minimum si
   const { settings } = await read(volumeOf(bucket("logs", rules)));
   const reported: string[] = [];
   const left = withoutMinimumSizes(settings.buckets[0]?.lifecycle, "logs", ({ subject }) => reported.push(subject));
-  assert.deepEqual([reported, left?.rules.map(({ told }) => told.ID)], [["lifecycle rule r0 of bucket logs"], ["r1"]]);
+  assert.deepEqual(
+    [reported, left?.rules.map(({ s3Rule }) => s3Rule.ID)],
+    [["lifecycle rule r0 of bucket logs"], ["r1"]],
+  );
 });
 
 test("Import: a bucket policy gives anonymous callers and keys the rights that they had in MinIO", async (t) => {

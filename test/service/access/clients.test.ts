@@ -203,10 +203,10 @@ test("Clients: a key removal that the log refused succeeds when it is retried", 
 });
 
 test("Clients: a retried registration keeps the rules that were set in the meantime", async (t) => {
-  const { service } = (await InProcessCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
+  const { service } = (await InProcessCluster.start({ nodes: 1, newClientTrashMs: 1000 }, t)).node(0);
   const { client, secret } = await service.registerClient(undefined);
   const grant = grantTo(client);
-  await service.rules.set(grant, "", { keepFormerMs: 9000 });
+  await service.rules.set(grant, "", { restorableMs: 9000 });
   await service.registerClient(undefined, { credentials: { clientId: client.clientId, secret } });
   assert.deepEqual(await service.rules.list(grant), [{ folder: "", trashMs: 9000 }]);
 });

@@ -121,7 +121,7 @@ test("Users: the log takes a change of rules only inside a prefix that the user 
         type: "set-rules",
         clientId: grant.clientId,
         folder,
-        keepFormerMs: 1000,
+        restorableMs: 1000,
         at: 1,
       })
     ).type;

@@ -134,7 +134,7 @@ test("Cluster status: noncurrent versions are counted separately from files in t
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const api = await HttpClient.open(cluster, 0);
   const { service, metrics } = cluster.node(0);
-  await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  await service.rules.set(cluster.grant, "", { restorableMs: 86_400_000 });
   for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "a", someBytes(sizeBytes));
   const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
   const read = async (path: string) => {

@@ -13,7 +13,7 @@ const refusal = { code: "not-enough-space", message: /restricted key may not evi
 async function start(short: readonly number[]) {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service, replication } = cluster.node(0);
-  await service.rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
+  await service.rules.set(cluster.grant, "", { restorableMs: 1e9 });
   const { key } = await service.addKey(cluster.grant, {
     label: undefined,
     can: "write",
@@ -88,7 +88,7 @@ test("Undo reserve: a user cannot make replica counts rise later, even while the
   await cluster.deposit(0, "in/b/single", someBytes(1000), { replicas: undefined });
   await assert.rejects(service.rules.set(grant, "in/b/", { replicas: null, later: later(2) }), rise);
   await service.rules.set(cluster.grant, "in/b/", { later: later(3) });
-  await service.rules.set(grant, "in/b/", { keepFormerMs: 2e9 });
+  await service.rules.set(grant, "in/b/", { restorableMs: 2e9 });
 });
 
 test("Undo reserve: a user cannot fill the disks by taking a folder off its remote", async () => {

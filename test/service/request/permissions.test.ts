@@ -12,7 +12,7 @@ test("Keys: the refusal of a restricted key names the action and the credentials
   const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
     [() => service.addKey(grant, settings), /not manage keys: use the client's own secret/],
     [() => service.rules.list(grant), /not see or change the rules of folders: use/],
-    [() => service.rules.set(grant, "", { keepFormerMs: 0 }), /not see or change the rules of folders: use/],
+    [() => service.rules.set(grant, "", { restorableMs: 0 }), /not see or change the rules of folders: use/],
     [() => service.publications.set(grant, "a/", { name: null }), /not publish folders: use/],
   ];
   for (const [call, message] of refused) await assert.rejects(call(), { code: "forbidden", message });

@@ -228,7 +228,7 @@ for (const can of ["write", "add"] as const)
 test("Upload: retrying a deposit whose response was lost does not restore a file that was deleted in the meantime", async () => {
   const { replication, service } = cluster.node(0);
   const { grant } = cluster;
-  await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
+  await service.rules.set(grant, "ended/", { restorableMs: 1e9 });
   cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
   const upload = await create(0, "ended/a", 10, { replicas: 1 });
   replication.intercept = (_, propose) => {

@@ -31,7 +31,7 @@ class HistoryFixture {
 
   static async start(): Promise<HistoryFixture> {
     const cluster = await InProcessCluster.start({ nodes: 1 });
-    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
+    await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: longMs, later });
     await cluster.node(0).service.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
     for (const name of [replaced, `${folder}2`, `${folder}z/3`, versioned])
       await cluster.deposit(0, name, Buffer.from(name));

@@ -17,7 +17,7 @@ async function start(t: TestContext, level?: number) {
   const cluster = await InProcessCluster.start({ nodes: 2, ...(level && { level }) }, t);
   const { service, replication } = cluster.node(0);
   const { grant, clock } = cluster;
-  await service.rules.set(grant, "", { keepFormerMs: 1e9 });
+  await service.rules.set(grant, "", { restorableMs: 1e9 });
   const later = async <T>(act: () => Promise<T>) => {
     clock.advance(1000);
     return await act();
@@ -111,7 +111,7 @@ test("Revert: a key limited to a folder cannot restore a file that was moved out
 
 test("Revert: reports the files whose versions are gone, and since when the history is complete", async (t) => {
   const { put, revert, now, service, grant } = await start(t);
-  await service.rules.set(grant, "d/short/", { keepFormerMs: 500 });
+  await service.rules.set(grant, "d/short/", { restorableMs: 500 });
   const { record } = await put("d/purged", "one");
   const to = now();
   await put("d/purged", "two");
@@ -215,14 +215,14 @@ test("Revert: at level 3 a version is restored as in that release, but never ove
   const second = await put("a", "two");
   await service.versions.revert({ grant, name: record.name, version: record.version });
   assert.deepEqual(await files(), { a: "one" });
-  await service.rules.set(grant, "", { keepFormerMs: 0 });
+  await service.rules.set(grant, "", { restorableMs: 0 });
   const back = service.versions.revert({ grant, name: record.name, version: version(second.record.version) });
   await assert.rejects(back, { code: "precondition-failed" });
 });
 
 test("Folder revert: extending the retention does not report history as complete that a shorter rule had dropped", async (t) => {
   const { cluster, service, grant, now, put, remove, revert } = await start(t);
-  const keep = (folder: string, keepFormerMs: number | null) => service.rules.set(grant, folder, { keepFormerMs });
+  const keep = (folder: string, restorableMs: number | null) => service.rules.set(grant, folder, { restorableMs });
   const isComplete = async (folder: string, to: number) => (await revert(folder, to)).completeSince <= to;
   await keep("raised/", 0);
   await keep("removed/", 0);

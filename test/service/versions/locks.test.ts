@@ -37,7 +37,7 @@ test("Locks: a node whose clock is years ahead does not expire a lock", async (t
 
 test("Locks: a purge removes all noncurrent versions except the locked ones, and reports their number", async () => {
   const until = cluster.clock.wallMs() + yearMs;
-  await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: yearMs });
+  await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: yearMs });
   for (const at of [1, 2, 3]) await put("some", `free ${at}`);
   await put("some", "locked", { retention: { mode: "governance", until } });
   await put("some", "held", { isHeld: true });

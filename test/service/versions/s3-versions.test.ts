@@ -24,8 +24,8 @@ async function deleted(file: string): Promise<VersionId> {
 async function put(file: string, content: string) {
   return (await cluster.deposit(0, file, Buffer.from(content), { version: { isNew: true } })).record;
 }
-async function switchTo(folder: string, s3Versions: S3Versions, keepFormerMs: number | null = 1e12): Promise<void> {
-  await cluster.node(0).service.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });
+async function switchTo(folder: string, s3Versions: S3Versions, restorableMs: number | null = 1e12): Promise<void> {
+  await cluster.node(0).service.rules.set(cluster.grant, folder, { restorableMs, s3Versions });
 }
 /** Runs `act`, as another client would, during the node's next read of a file's noncurrent versions. */
 function whileReading(act: () => Promise<unknown>): void {

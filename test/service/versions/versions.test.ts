@@ -12,7 +12,7 @@ import { collect, InProcessCluster, noPreconditions } from "../../support/in-pro
 const dayMs = 86_400_000;
 
 const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
-await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * dayMs });
+await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: 7 * dayMs });
 
 async function put(name: string, ...contents: readonly string[]): Promise<readonly number[]> {
   const versions: number[] = [];
@@ -151,17 +151,17 @@ test("Versions: a folder revert finds the content of files whose replica count o
 
 test("Versions: a folder revert skips a file if its old version is gone or its current version would be lost", async () => {
   const { rules, versions } = cluster.node(0).service;
-  await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
+  await rules.set(cluster.grant, "short/", { restorableMs: 0 });
   const beforeMs = cluster.clock.wallMs();
   await put("short/new", "new");
   const request = { grant: cluster.grant, folder: "short/", isAborted: undefined, after: undefined, isDryRun: false };
   const { lost, removed } = counted(await versions.revertFolder({ ...request, to: beforeMs }));
   assert.deepEqual([lost, removed], [1, 0]);
   assert.equal(String(await cluster.retrieve(0, "short/new")), "new");
-  await rules.set(cluster.grant, "short/", { keepFormerMs: dayMs });
+  await rules.set(cluster.grant, "short/", { restorableMs: dayMs });
   await put("short/new", "newer");
   const thenMs = cluster.clock.wallMs() - 1;
-  await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
+  await rules.set(cluster.grant, "short/", { restorableMs: 0 });
   assert.equal(counted(await versions.revertFolder({ ...request, to: thenMs })).lost, 1);
   assert.equal(String(await cluster.retrieve(0, "short/new")), "newer");
 });
@@ -239,7 +239,7 @@ test("Versions: purged versions free their disk space", async () => {
 test("Versions: an add-only key cannot evict versions by filling the quota, however it deposits", async () => {
   const isolated = await InProcessCluster.start({ nodes: 1 });
   const { service } = isolated.node(0);
-  await service.rules.set(isolated.grant, "", { keepFormerMs: 7 * dayMs });
+  await service.rules.set(isolated.grant, "", { restorableMs: 7 * dayMs });
   await service.editClient(isolated.client, { quotaBytes: 1000 });
   for (const byte of [1, 2]) await isolated.deposit(0, "a", Buffer.alloc(400, byte));
   const settings = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
@@ -260,7 +260,7 @@ test("Versions: an add-only key cannot evict versions by filling the quota, howe
 test("Versions: a narrowed token of the client's own secret cannot evict versions either", async () => {
   const isolated = await InProcessCluster.start({ nodes: 1 });
   const { service } = isolated.node(0);
-  await service.rules.set(isolated.grant, "", { keepFormerMs: 7 * dayMs });
+  await service.rules.set(isolated.grant, "", { restorableMs: 7 * dayMs });
   await service.editClient(isolated.client, { quotaBytes: 1000 });
   for (const byte of [1, 2]) await isolated.deposit(0, "a", Buffer.alloc(400, byte));
   const policy = JSON.stringify({ Statement: { Effect: "Allow", Action: "s3:*", Resource: "arn:aws:s3:::job/*" } });

@@ -69,7 +69,7 @@ export class EncryptingClient {
     // The cluster refuses the rule until every node has been upgraded, and it has its key.
     const setRules = () =>
       client.call(async ({ rules }, grant) => {
-        await rules.set(grant, "", { keepFormerMs: 1e12 });
+        await rules.set(grant, "", { restorableMs: 1e12 });
         await rules.set(grant, ruledFolder, { encryption: "s3" });
       });
     while (!isDone() && (await setRules()).type !== "done") await timeline.sleep(pollIntervalMs);

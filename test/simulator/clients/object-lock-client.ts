@@ -28,8 +28,8 @@ const pollIntervalMs = 200;
 /** Later than any simulated clock gets. */
 const until = 1e14;
 const locks: readonly FileAttributes[] = [{ isHeld: true }, { retention: { mode: "compliance", until } }];
-const versioned: RulesChange = { hasLocks: true, s3Versions: "enabled", keepFormerMs: 500, removeAfterMs: null };
-const unversioned: RulesChange = { hasLocks: null, s3Versions: null, keepFormerMs: null };
+const versioned: RulesChange = { hasLocks: true, s3Versions: "enabled", restorableMs: 500, removeAfterMs: null };
+const unversioned: RulesChange = { hasLocks: null, s3Versions: null, restorableMs: null };
 const rules = [versioned, unversioned, { s3Versions: "suspended" }, { removeAfterMs: 1 }] as const;
 
 export class ObjectLockClient {

@@ -22,7 +22,7 @@ const clients = ["p1", "p2", "p3"];
 const name = parseFileName(`${folder}a`);
 const pollIntervalMs = 200;
 const timeoutMs = 120_000;
-const keepFormerMs = 3000;
+const restorableMs = 3000;
 
 export class PublishingClients {
   readonly #world: World;
@@ -81,7 +81,7 @@ export class PublishingClients {
       });
     };
     for (; versions.length === 0 && !isDone(); await timeline.sleep(pollIntervalMs)) await deposit(false);
-    void client.call((service, grant) => service.rules.set(grant, "", { keepFormerMs }));
+    void client.call((service, grant) => service.rules.set(grant, "", { restorableMs }));
     for (; !isDone(); await timeline.sleep(random.between(100, 1000))) {
       const roll = random.next();
       const isPublic = random.happens(0.5);

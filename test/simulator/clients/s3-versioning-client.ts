@@ -67,7 +67,7 @@ export class S3VersioningClient {
     const clientId = this.#client?.credentials.clientId;
     if (clientId === undefined || coordinator === undefined || this.#listed.size === 0) return;
     const tighten = async () =>
-      (await this.#setRules(heldFolder, { keepFormerMs: 1 })) &&
+      (await this.#setRules(heldFolder, { restorableMs: 1 })) &&
       (await callNode(world, coordinator, (service) => service.editClient(clientId, { quotaBytes: 1 }))).type ===
         "done";
     await waitUntil(world, "a rule and a quota are set", settleTimeoutMs, tighten);

@@ -47,10 +47,10 @@ export class TieringClient {
     const client = await SimulatedClient.register(this.#world, random, isDone);
     this.client = client;
     if (client === undefined) return;
-    const keepFormerMs = random.pick([0, 3000, 1e12]);
+    const restorableMs = random.pick([0, 3000, 1e12]);
     const changeRules = async () => {
       while (!isDone()) {
-        const { type } = await this.#changeRule(client, keepFormerMs);
+        const { type } = await this.#changeRule(client, restorableMs);
         await timeline.sleep(type === "done" ? random.between(200, 5000) : 200);
       }
     };
@@ -87,14 +87,14 @@ export class TieringClient {
     if (record.holders.length === 0) coverage.count("cold files read");
   }
 
-  async #changeRule(client: SimulatedClient, keepFormerMs: number): Promise<CallResult<unknown>> {
+  async #changeRule(client: SimulatedClient, restorableMs: number): Promise<CallResult<unknown>> {
     const random = this.#random;
     const folder = random.pick(folders);
     const remote = random.pick(this.#world.buckets).name;
     const roll = random.next();
     if (roll < 0.6) return setRemoteRule(client, folder, remote);
     if (roll < 0.8) return setRemoteRule(client, folder, random.pick([null, "none"]));
-    const change = { replicas: random.happens(0.3) ? null : this.#drawReplicas(), keepFormerMs };
+    const change = { replicas: random.happens(0.3) ? null : this.#drawReplicas(), restorableMs };
     return client.call((service, grant) => service.rules.set(grant, folder, change));
   }
 

@@ -102,8 +102,8 @@ export class VersionHistoryClient {
     if (record !== undefined) this.#world.coverage.count("versions reverted");
   }
 
-  async #setRetention(keepFormerMs: number): Promise<boolean> {
-    return (await this.#call((service, grant) => service.rules.set(grant, "", { keepFormerMs }))) !== undefined;
+  async #setRetention(restorableMs: number): Promise<boolean> {
+    return (await this.#call((service, grant) => service.rules.set(grant, "", { restorableMs }))) !== undefined;
   }
 
   /** Returns undefined if the call was refused or got no response. */

@@ -36,7 +36,7 @@ export class StoredVersions {
     assertCheck("Liveness", client !== undefined, () => "no client is registered");
     const versions = new StoredVersions(world, client);
     await retryUntilDone(world, "the trash is turned on", () =>
-      client.call(({ rules }, grant) => rules.set(grant, "", { keepFormerMs: 1e12 })),
+      client.call(({ rules }, grant) => rules.set(grant, "", { restorableMs: 1e12 })),
     );
     const metadata = { replicas: Math.min(world.plan.nodes, random.pick([2, 3, 3])) };
     const deposit = async (name: string) => {

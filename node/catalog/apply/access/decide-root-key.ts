@@ -49,10 +49,10 @@ function retire(draft: Draft, key: AccessKey): void {
 function registerRootClient(
   draft: Draft,
   index: LogIndex,
-  { clientId, clientSecretHash: secretHash, keepFormerMs, at }: SetRootKeyCommand,
+  { clientId, clientSecretHash: secretHash, newClientTrashMs, at }: SetRootKeyCommand,
 ): Outcome {
   const outcome = decideRegisterClient(draft, { type: "register-client", clientId, secretHash, label: "root", at });
-  if (outcome.type === "done" && keepFormerMs > 0)
-    decideFolders(draft, index, { type: "set-rules", clientId, folder: "", keepFormerMs });
+  if (outcome.type === "done" && newClientTrashMs > 0)
+    decideFolders(draft, index, { type: "set-rules", clientId, folder: "", restorableMs: newClientTrashMs });
   return outcome;
 }

@@ -12,7 +12,7 @@ import { refuseByCount } from "../../placement/replica-count.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { patchPublications, readPublications, readPublicNameOwner } from "../../tables/publications.ts";
 import { readClient, readMembers } from "../../tables/read-rows.ts";
-import { patchRules, readRules, rulesDigest } from "../../tables/rules.ts";
+import { asRowPatch, patchRules, readRules, rulesDigest } from "../../tables/rules.ts";
 import { refuseByClient } from "../access/decide-client.ts";
 import { decideLegacyDeposit } from "./decide-deposit.ts";
 import { decideLegacyEdit } from "./decide-edit.ts";
@@ -55,7 +55,7 @@ function decideSetRules(draft: Draft, command: CommandOf<"set-rules">): Outcome 
     refuseByCount(change.replicas ?? undefined, members) ??
     refuseByCount(change.later?.replicas, members);
   if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
-  draft.putRules(client, patchRules(readRules(draft, client), folder, change));
+  draft.putRules(client, patchRules(readRules(draft, client), folder, asRowPatch(change)));
   return { type: "done" };
 }
 

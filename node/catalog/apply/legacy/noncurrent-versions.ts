@@ -66,7 +66,7 @@ function supersedeNullVersion(draft: Draft, { clientId, name }: Pick<FileRecord,
  */
 function retentionMsOf(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
   const effective = ended === undefined ? (s3Version ?? implicitS3Version(rules)) : s3Version;
-  return (effective === "own" || effective === "null" ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
+  return (effective === "own" || effective === "null" ? rules.s3VersionsMs : rules.trashMs) ?? 0;
 }
 
 /**

@@ -7,7 +7,7 @@
 import type { RemoteId } from "../../../catalog/model/remote-types.ts";
 import { type AgedReplicaCount, type FolderRules, lifecycleKinds } from "../../../catalog/tables/rules.ts";
 
-export const durationKinds = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
+export const durationKinds = ["removeAfterMs", "s3VersionsMs", "endUploadsMs"] as const;
 /** A change of the storage class. See `folder-rules.ts` for one to a remote. */
 export interface Transition extends AgedReplicaCount {
   readonly remote?: RemoteId;

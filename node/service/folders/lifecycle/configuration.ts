@@ -1,9 +1,15 @@
 /**
  * The stored form of a bucket's S3 lifecycle configuration. It is kept as JSON in the rules of the bucket's folder, so
- * that clients read back what they put. The keys of these types are stored and must not be renamed.
+ * that clients read back what they put. The keys of these types are stored, so renaming one takes an entry in
+ * `catalog/codec/released-names.ts`.
  */
 
 import { DepositoError } from "../../../base/errors.ts";
+import {
+  decodeLifecycleRule,
+  encodeLifecycleRule,
+  type StoredLifecycleRule,
+} from "../../../catalog/codec/released-names.ts";
 import { type FolderRules, maxLifecycleLength } from "../../../catalog/tables/rules.ts";
 import type { TransitionRules } from "./combine-rules.ts";
 
@@ -23,11 +29,15 @@ export interface LifecycleConfiguration {
   readonly repeatsInheritedUploads?: true;
 }
 
+interface StoredConfiguration extends Omit<LifecycleConfiguration, "rules"> {
+  readonly rules: readonly StoredLifecycleRule[];
+}
+
 export interface LifecycleRule {
   /** The rule as the client sent it, with an `ID` and, if enabled, exactly one filter. S3 clients read it back. */
-  readonly told: S3Rule;
+  readonly s3Rule: S3Rule;
   /** The folder rules that this rule translates to. Undefined if the rule is disabled. */
-  readonly asks: TransitionRules | undefined;
+  readonly effect: TransitionRules | undefined;
 }
 
 interface Elements {
@@ -55,12 +65,19 @@ export function findConfiguration(
 
 /** Parses the configuration in the rules of a bucket's folder. Returns undefined if there is none. */
 export function parseConfiguration({ lifecycle }: Pick<FolderRules, "lifecycle">): LifecycleConfiguration | undefined {
-  return lifecycle === undefined ? undefined : (JSON.parse(lifecycle) as LifecycleConfiguration);
+  if (lifecycle === undefined) return undefined;
+  const stored = JSON.parse(lifecycle) as StoredConfiguration;
+  return { ...stored, rules: stored.rules.map(decodeLifecycleRule) as readonly LifecycleRule[] };
+}
+
+/** The form that is stored, and by which a retry is recognised. */
+export function encodeConfiguration(configuration: LifecycleConfiguration): StoredConfiguration {
+  return { ...configuration, rules: configuration.rules.map(encodeLifecycleRule) };
 }
 
 /** @throws {DepositoError} `limit-reached` if the configuration is too long to store */
 export function serializeConfiguration(configuration: LifecycleConfiguration): string {
-  const text = JSON.stringify(configuration);
+  const text = JSON.stringify(encodeConfiguration(configuration));
   if (text.length <= maxLifecycleLength) return text;
   throw new DepositoError(
     "limit-reached",

@@ -16,9 +16,9 @@ import {
   foreverMs,
   lifecycleKinds,
   type OwnRules,
-  ownPeriodMs,
+  ownS3VersionsMs,
   patchRules,
-  type RulesChange,
+  type RowPatch,
 } from "../../../catalog/tables/rules.ts";
 import type { RemoteName } from "../../remotes/types.ts";
 import { combineRules, type LifecycleActions, pickKinds, type TransitionRules, walkFolders } from "./combine-rules.ts";
@@ -46,7 +46,10 @@ export function withConfiguration(
   const previous = requestedActions(replaced);
   const next = requestedActions(configuration);
   const markerFolders = new Set(expiredMarkerFolders(configuration));
-  const byFolder = Map.groupBy(configuration?.rules.flatMap(({ asks }) => asks ?? []) ?? [], ({ folder }) => folder);
+  const byFolder = Map.groupBy(
+    configuration?.rules.flatMap(({ effect }) => effect ?? []) ?? [],
+    ({ folder }) => folder,
+  );
   const remoteFolders = new Set(replaced?.remoteFolders);
   const rows = new Map(joinRemotes(storedRules, previous).map((row) => [row.folder, row]));
   for (const folder of [...next.keys(), ...markerFolders]) rows.set(folder, rows.get(folder) ?? { folder });
@@ -55,7 +58,7 @@ export function withConfiguration(
       const { folder } = row;
       if (!folder.startsWith(bucket)) return row;
       const own = ownRulesOf(row, previous.get(folder), remoteFolders.has(folder));
-      const filtered = byFolder.get(folder)?.flatMap((asks) => asks.filtered ?? []) ?? [];
+      const filtered = byFolder.get(folder)?.flatMap((effect) => effect.filtered ?? []) ?? [];
       return withActions(row, own, next.get(folder) ?? {}, {
         expiresLoneMarkers: markerFolders.has(folder) || null,
         filtered: filtered.length === 0 ? null : filtered,
@@ -109,11 +112,11 @@ function actionsInForce(row: TransitionRules, requested: LifecycleActions = {}):
 }
 
 /** The change that takes the configuration's actions out of a folder's rules, and puts its own rules back in force. */
-function ownRulesOf(row: TransitionRules, requested: LifecycleActions | undefined, gotRemote: boolean): RulesChange {
+function ownRulesOf(row: TransitionRules, requested: LifecycleActions | undefined, gotRemote: boolean): RowPatch {
   const actions = actionsInForce(row, requested);
   const losesRemote = gotRemote && actions.later?.remote !== undefined && row.remote === requested?.later?.remote;
   const [plain = row] = splitRemotes([row]);
-  const inForce = { ...plain, keepFormerMs: ownPeriodMs(row) };
+  const inForce = { ...plain, s3VersionsMs: ownS3VersionsMs(row) };
   // A configuration from before level 5 has overwritten the own rules, so nothing returns for it.
   const own = lifecycleKinds.map((kind) => [kind, (kind in actions ? row.own : inForce)?.[kind] ?? null]);
   return { ...Object.fromEntries(own), ...(losesRemote && { remote: null }) };
@@ -125,12 +128,12 @@ function ownRulesOf(row: TransitionRules, requested: LifecycleActions | undefine
  */
 function withActions(
   row: FolderRules,
-  ownRules: RulesChange,
+  ownRules: RowPatch,
   actions: LifecycleActions,
   exclusive: OrNull<Pick<FolderRules, "expiresLoneMarkers" | "filtered">>,
 ): readonly TransitionRules[] {
   const isStored = (kind: keyof OwnRules) =>
-    kind in actions || (kind === "keepFormerMs" && row.s3Versions !== undefined && ownRules[kind] === foreverMs);
+    kind in actions || (kind === "s3VersionsMs" && row.s3Versions !== undefined && ownRules[kind] === foreverMs);
   const own = lifecycleKinds.filter(isStored).map((kind) => [kind, ownRules[kind]] as const);
   return patchRules([row], row.folder, {
     ...ownRules,
@@ -141,7 +144,9 @@ function withActions(
 }
 
 function expiredMarkerFolders(configuration: LifecycleConfiguration | undefined): readonly string[] {
-  return (configuration?.rules ?? []).flatMap(({ asks, told }) => (expiresMarkers(told) ? (asks?.folder ?? []) : []));
+  return (configuration?.rules ?? []).flatMap(({ effect, s3Rule }) =>
+    expiresMarkers(s3Rule) ? (effect?.folder ?? []) : [],
+  );
 }
 
 function sortedByFolder(rules: readonly TransitionRules[]): readonly TransitionRules[] {
@@ -169,7 +174,7 @@ export function toS3Rules(
   const changed: string[] = [];
   const stored = configuration?.rules ?? [];
   walkFolders(
-    stored.flatMap(({ asks }) => asks ?? []),
+    stored.flatMap(({ effect }) => effect ?? []),
     (folder, combined, own) => {
       if (isDeepStrictEqual(combined, inForce.get(folder) ?? {})) return own;
       changed.push(folder);
@@ -183,16 +188,22 @@ export function toS3Rules(
     return Object.keys(actions).length === 0 ? [] : toS3Rule({ folder, ...actions }, bucket, remotes);
   });
   const kept = stored.flatMap((rule) =>
-    rule.asks && isChanged.has(rule.asks.folder) ? filteredPartOf(rule) : rule.told,
+    rule.effect && isChanged.has(rule.effect.folder) ? filteredPartOf(rule) : rule.s3Rule,
   );
   return [...kept, ...rebuilt];
 }
 
 /** The rule with only its filtered actions, which no folder's own rule overrides. Empty if it has none. */
-function filteredPartOf({ asks, told }: LifecycleRule): readonly S3Rule[] {
-  const targets = new Set(asks?.filtered?.map(({ deletes }) => deletes));
+function filteredPartOf({ effect, s3Rule }: LifecycleRule): readonly S3Rule[] {
+  const targets = new Set(effect?.filtered?.map(({ deletes }) => deletes));
   if (targets.size === 0) return [];
-  const { Expiration, NoncurrentVersionExpiration, Transition: _, AbortIncompleteMultipartUpload: __, ...rest } = told;
+  const {
+    Expiration,
+    NoncurrentVersionExpiration,
+    Transition: _,
+    AbortIncompleteMultipartUpload: __,
+    ...rest
+  } = s3Rule;
   return [
     {
       ...rest,
@@ -211,11 +222,11 @@ function withoutRemovedRemote(actions: LifecycleActions, remotes: readonly Remot
 
 /** Returns the actions that a configuration requests, by folder. */
 function requestedActions(configuration: LifecycleConfiguration | undefined): ReadonlyMap<string, LifecycleActions> {
-  return combineRules(configuration?.rules.flatMap(({ asks }) => asks ?? []) ?? []);
+  return combineRules(configuration?.rules.flatMap(({ effect }) => effect ?? []) ?? []);
 }
 
 export function toS3Rule(
-  { folder, removeAfterMs, later, keepFormerMs, endUploadsMs }: LifecycleActions & Pick<FolderRules, "folder">,
+  { folder, removeAfterMs, later, s3VersionsMs, endUploadsMs }: LifecycleActions & Pick<FolderRules, "folder">,
   bucket: string,
   remotes: readonly RemoteName[],
 ): S3Rule {
@@ -227,7 +238,7 @@ export function toS3Rule(
     Status: "Enabled",
     Expiration: days(removeAfterMs, "Days"),
     Transition: later && { Days: later.afterMs / dayMs, StorageClass: remoteClass ?? `REPLICAS_${later.replicas}` },
-    NoncurrentVersionExpiration: days(keepFormerMs, "NoncurrentDays"),
+    NoncurrentVersionExpiration: days(s3VersionsMs, "NoncurrentDays"),
     AbortIncompleteMultipartUpload: days(endUploadsMs, "DaysAfterInitiation"),
   };
 }

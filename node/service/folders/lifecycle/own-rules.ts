@@ -11,14 +11,14 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../../base/errors.ts";
-import { type FolderRules, foreverMs, rulesFor, versionsPeriodMs } from "../../../catalog/tables/rules.ts";
+import { type FolderRules, foreverMs, rulesFor, s3VersionsPeriodMs } from "../../../catalog/tables/rules.ts";
 import { durationKinds } from "./combine-rules.ts";
 import { expiresMarkers, findConfiguration, type LifecycleConfiguration, type LifecycleRule } from "./configuration.ts";
 import { configuredActions, dayMs, toS3Rule, withConfiguration } from "./folder-rules.ts";
 
 const reservedId = "deposito-rule-";
 /** As in `deposito rule set`. */
-const kindNames = { removeAfterMs: "delete", keepFormerMs: "versions", endUploadsMs: "uploads" } as const;
+const kindNames = { removeAfterMs: "delete", s3VersionsMs: "versions", endUploadsMs: "uploads" } as const;
 
 const periodText = (ms: number): string => (ms % dayMs === 0 ? `${ms / dayMs}d` : `${ms / 1000}s`);
 
@@ -56,8 +56,8 @@ function periodsByFolder(rules: readonly FolderRules[], bucket: string): readonl
   return [{ ...rulesFor(rules, bucket), folder: bucket }, ...inside].flatMap((row) => {
     const { folder } = row;
     const periods = durationKinds.flatMap((kind): Period | [] => {
-      const isOfVersions = kind === "keepFormerMs";
-      const periodMs = isOfVersions ? versionsPeriodMs(row, rulesFor(rules, folder)) : row[kind];
+      const isOfVersions = kind === "s3VersionsMs";
+      const periodMs = isOfVersions ? s3VersionsPeriodMs(row, rulesFor(rules, folder)) : row[kind];
       if (periodMs === undefined || configured.get(folder)?.[kind] !== undefined) return [];
       return (isOfVersions ? periodMs < foreverMs : periodMs > 0) ? { kind, periodMs } : [];
     });
@@ -68,10 +68,10 @@ function periodsByFolder(rules: readonly FolderRules[], bucket: string): readonl
 function ruleOf(bucket: string, folder: string, periods: readonly Period[]): LifecycleRule {
   // Rounded down, as S3 also acts up to a day late. S3 has no period below a day, so the id has the exact ones.
   const inDays = periods.map(({ kind, periodMs }) => [kind, Math.max(1, Math.floor(periodMs / dayMs)) * dayMs]);
-  const asks: FolderRules = { folder, ...Object.fromEntries(inDays) };
+  const effect: FolderRules = { folder, ...Object.fromEntries(inDays) };
   const exact = periods.map(({ kind, periodMs }) => `${kindNames[kind]}-${periodText(periodMs)}`);
   const ID = `${reservedId}${exact.join("-")}-${hash("sha256", folder.slice(bucket.length)).slice(0, 12)}`;
-  return { told: { ...toS3Rule(asks, bucket, []), ID }, asks };
+  return { s3Rule: { ...toS3Rule(effect, bucket, []), ID }, effect };
 }
 
 /** What may have been reported of the own rules, under the present configuration or another that overrides some. */
@@ -97,21 +97,21 @@ export function withoutReported(
   rules: readonly FolderRules[],
   bucket: string,
 ): LifecycleConfiguration | undefined {
-  const isReserved = ({ told }: LifecycleRule) => told.ID.startsWith(reservedId);
+  const isReserved = ({ s3Rule }: LifecycleRule) => s3Rule.ID.startsWith(reservedId);
   const repeated = configuration.rules.filter(isReserved);
   // A program that puts its own configuration knows nothing of the reported rules, and does not ask to remove them.
   if (repeated.length === 0) return configuration;
-  const asksById = new Map(repeatableRules(rules, bucket).map(({ told, asks }) => [told.ID, asks]));
-  for (const { told, asks } of repeated)
-    if (asks === undefined || !isDeepStrictEqual(asks, asksById.get(told.ID)) || expiresMarkers(told))
+  const asksById = new Map(repeatableRules(rules, bucket).map(({ s3Rule, effect }) => [s3Rule.ID, effect]));
+  for (const { s3Rule, effect } of repeated)
+    if (effect === undefined || !isDeepStrictEqual(effect, asksById.get(s3Rule.ID)) || expiresMarkers(s3Rule))
       throw new DepositoError(
         "precondition-failed",
-        `the id ${told.ID} is reserved for a folder's own rule, which S3 can neither add nor change: read the configuration again, use deposito rule set, or give the lifecycle rule another id`,
+        `the id ${s3Rule.ID} is reserved for a folder's own rule, which S3 can neither add nor change: read the configuration again, use deposito rule set, or give the lifecycle rule another id`,
       );
   const others = configuration.rules.filter((rule) => !isReserved(rule));
   const effectOf = (list: readonly LifecycleRule[] = []) =>
-    list.map(({ told, asks }) => JSON.stringify([told.ID, asks])).toSorted();
-  const repeatedFolders = new Set(repeated.map(({ asks }) => asks?.folder));
+    list.map(({ s3Rule, effect }) => JSON.stringify([s3Rule.ID, effect])).toSorted();
+  const repeatedFolders = new Set(repeated.map(({ effect }) => effect?.folder));
   const omitted = alwaysReported(rules, bucket).find(({ folder }) => !repeatedFolders.has(folder));
   if (omitted !== undefined && isDeepStrictEqual(effectOf(others), effectOf(findConfiguration(rules, bucket)?.rules)))
     throw new DepositoError(
@@ -119,8 +119,8 @@ export function withoutReported(
       `S3 cannot remove a folder's own rule: run deposito rule remove for ${omitted.folder}, or for / if the bucket inherits it`,
     );
   const uploads = inheritedUploads(withConfiguration(rules, bucket, undefined), bucket);
-  const uploadsId = uploads && ruleOf(bucket, bucket, [uploads]).told.ID;
-  if (repeated.some(({ told }) => told.ID === uploadsId))
+  const uploadsId = uploads && ruleOf(bucket, bucket, [uploads]).s3Rule.ID;
+  if (repeated.some(({ s3Rule }) => s3Rule.ID === uploadsId))
     return { ...configuration, rules: others, repeatsInheritedUploads: true };
   return others.length === 0 ? undefined : { ...configuration, rules: others };
 }

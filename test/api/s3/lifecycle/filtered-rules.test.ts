@@ -156,14 +156,14 @@ test("S3: a filtered rule spares the trash, and a subfolder with its own period,
   const box = await openBox({ isVersioned: false });
   const setRules = (folder: string, change: object, context = {}) =>
     box.service.rules.set(box.cluster.grant, folder, change, context);
-  await setRules("box/", { keepFormerMs: 30 * dayMs });
+  await setRules("box/", { restorableMs: 30 * dayMs });
   for (const size of [1, 2]) await box.put("trashed", size, size === 1 ? asTemporary : {});
   await box.requestOk("PUT", "/box?versioning", { body: versioning("Enabled") });
-  await setRules("box/own/", { removeAfterMs: 0, keepFormerMs: 20 * dayMs });
+  await setRules("box/own/", { removeAfterMs: 0, restorableMs: 20 * dayMs });
   await box.configure(rule("tmp", temporary, days(1) + afterADay));
   for (const size of [1, 2]) await box.put("own/a", size, asTemporary);
   await assert.rejects(setRules("box/own/", { removeAfterMs: null }), /lifecycle rule tmp would start to delete/);
-  await setRules("box/own/", { keepFormerMs: null });
+  await setRules("box/own/", { restorableMs: null });
   await box.put("own/a", 3, asTemporary);
   await box.maintain(3);
   const { versions } = JSON.parse((await box.api.request("GET", "/v1/versions")).text) as VersionPage;

@@ -54,7 +54,7 @@ test("S3: if several lifecycle rules match an object, the earliest applies, rega
   );
   assert.deepEqual(rulesIn(all), [
     { folder: "b/", removeAfterMs: 30 * dayMs },
-    { folder: "b/logs/", removeAfterMs: 30 * dayMs, keepFormerMs: 3 * dayMs },
+    { folder: "b/logs/", removeAfterMs: 30 * dayMs, s3VersionsMs: 3 * dayMs },
     { folder: "b/logs/a", later: { afterMs: 2 * dayMs, replicas: 1 } },
     { folder: "b/tmp/", removeAfterMs: dayMs, endUploadsMs: 2 * dayMs },
   ]);
@@ -67,7 +67,7 @@ test("S3: if several lifecycle rules match an object, the earliest applies, rega
 test("S3: a lifecycle configuration neither contains nor removes a folder's own rules", () => {
   const existing: readonly FolderRules[] = [
     { folder: "", removeAfterMs: dayMs },
-    { folder: "b/", removeAfterMs: 365 * dayMs, keepFormerMs: 7 * dayMs, replicas: one },
+    { folder: "b/", removeAfterMs: 365 * dayMs, s3VersionsMs: 7 * dayMs, replicas: one },
     { folder: "b/kept/", removeAfterMs: 0 },
     { folder: "b/short/", removeAfterMs: 10 * dayMs },
   ];
@@ -113,14 +113,14 @@ test("S3: an action that is changed outside S3 leaves the configuration, and the
 
 test("S3: a lifecycle without NoncurrentVersionExpiration leaves version retention unchanged, which is unlimited with versioning", () => {
   const noncurrent = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
-  const keep = (all: readonly FolderRules[]) => all.find(({ folder }) => folder === "b/")?.keepFormerMs;
-  const ruled = [{ folder: "b/", keepFormerMs: 9 * dayMs }];
+  const keep = (all: readonly FolderRules[]) => all.find(({ folder }) => folder === "b/")?.s3VersionsMs;
+  const ruled = [{ folder: "b/", s3VersionsMs: 9 * dayMs }];
   assert.deepEqual([keep(put(ruled)), idsOf(put(ruled))], [9 * dayMs, []]);
   assert.deepEqual(
     [keep(put(ruled, rule("", noncurrent))), keep(put(put(ruled, rule("", noncurrent))))],
     [3 * dayMs, 9 * dayMs],
   );
-  const versioned: readonly FolderRules[] = [{ folder: "b/", s3Versions: "enabled", keepFormerMs: 36_500 * dayMs }];
+  const versioned: readonly FolderRules[] = [{ folder: "b/", s3Versions: "enabled", s3VersionsMs: 36_500 * dayMs }];
   const limited = put(versioned, rule("", noncurrent));
   assert.deepEqual([idsOf(versioned), keep(limited), keep(put(limited))], [[], 3 * dayMs, 36_500 * dayMs]);
 });

@@ -29,10 +29,10 @@ async function openRuled() {
   await requestOk("PUT", "/docs");
   await requestOk("PUT", "/docs?versioning", enable);
   for (const [folder, change] of [
-    ["", { removeAfterMs: 365 * dayMs, endUploadsMs: 2 * dayMs, keepFormerMs: dayMs }],
-    ["docs/", { keepFormerMs: 1.5 * dayMs }],
-    ["docs/long/", { keepFormerMs: 90 * dayMs, removeAfterMs: 0 }],
-    ["docs/tmp/", { keepFormerMs: 2000 }],
+    ["", { removeAfterMs: 365 * dayMs, endUploadsMs: 2 * dayMs, restorableMs: dayMs }],
+    ["docs/", { restorableMs: 1.5 * dayMs }],
+    ["docs/long/", { restorableMs: 90 * dayMs, removeAfterMs: 0 }],
+    ["docs/tmp/", { restorableMs: 2000 }],
   ] as const)
     await service.rules.set(cluster.grant, folder, change);
   return { ...context, rules: () => service.rules.list(cluster.grant) };
@@ -47,7 +47,7 @@ test("Own rules: S3 reports the periods of a bucket, of its folders and of all f
     "tmp/ NoncurrentDays 1",
   ]);
   assert.match(await documentOf(context, "docs"), /<ID>deposito-rule-versions-2s-/);
-  await context.service.rules.set(context.cluster.grant, "other/", { keepFormerMs: 30 * dayMs });
+  await context.service.rules.set(context.cluster.grant, "other/", { restorableMs: 30 * dayMs });
   assert.deepEqual(await reported(context, "other"), [inherited]);
   await context.requestOk("PUT", "/other?versioning", enable);
   assert.deepEqual(await reported(context, "other"), [inherited]);
@@ -79,7 +79,7 @@ test("Own rules: a reported rule that was edited, or has changed since it was re
     ["</Days>", "</Days><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>"],
   ] as const)
     assert.equal(await put(body.replace(text, edited)), 409, edited);
-  await context.service.rules.set(context.cluster.grant, "docs/tmp/", { keepFormerMs: 30 * dayMs });
+  await context.service.rules.set(context.cluster.grant, "docs/tmp/", { restorableMs: 30 * dayMs });
   assert.equal(await put(body), 409);
 });
 
@@ -107,7 +107,7 @@ test("Own rules: a document whose own rule overrides a reported one can be put t
 async function openInheriting() {
   const context = await openBuckets();
   const { service, cluster, requestOk } = context;
-  await service.rules.set(cluster.grant, "", { endUploadsMs: 7 * dayMs, keepFormerMs: dayMs, removeAfterMs: 0 });
+  await service.rules.set(cluster.grant, "", { endUploadsMs: 7 * dayMs, restorableMs: dayMs, removeAfterMs: 0 });
   await requestOk("PUT", "/docs");
   await requestOk("PUT", "/docs?versioning", enable);
   const uploadsMs = () => service.rules.of({ clientId: cluster.client, name: parseFileName("docs/a") }).endUploadsMs;
@@ -151,7 +151,7 @@ test("Own rules: a period from before level 6 stays that of S3 versions only in 
   const context = await openBuckets(5);
   const { service, cluster, replication, requestOk } = context;
   for (const folder of ["early/", "late/", "late/d/", "listed/", "listed/logs/"])
-    await service.rules.set(cluster.grant, folder, { keepFormerMs: 30 * dayMs });
+    await service.rules.set(cluster.grant, folder, { restorableMs: 30 * dayMs });
   await requestOk("PUT", "/early?versioning", enable);
   await requestOk("PUT", "/listed?lifecycle", { body: lifecycle(noncurrent(5)) });
   assert.equal(await context.status("GET", "/early?lifecycle"), 404, "an older node could be sent the rule back");
@@ -160,11 +160,11 @@ test("Own rules: a period from before level 6 stays that of S3 versions only in 
   assert.deepEqual(await reported(context, "early"), ["* NoncurrentDays 30"]);
   for (const bucket of ["early", "late", "listed"]) await requestOk("PUT", `/${bucket}?versioning`, enable);
   const days = (name: string) => {
-    const { keepFormerMs = 0, keepUndoMs = 0 } = service.rules.of({
+    const { s3VersionsMs = 0, trashMs = 0 } = service.rules.of({
       clientId: cluster.client,
       name: parseFileName(name),
     });
-    return `versions ${keepFormerMs / dayMs}, trash ${keepUndoMs / dayMs}`;
+    return `versions ${s3VersionsMs / dayMs}, trash ${trashMs / dayMs}`;
   };
   assert.deepEqual(["early/a", "late/d/a", "listed/logs/a"].map(days), [
     "versions 30, trash 30",

@@ -14,7 +14,7 @@ const [first, second, other] = [id<ClientId>(0x101), id<ClientId>(0x102), id<Cli
 const [admin, taken] = [parseKeyName("admin"), parseKeyName("taken")];
 
 function setRootKey(keyId: ClientId, fields: Partial<CommandOf<"set-root-key">> = {}): Command {
-  const client = { clientId: bob, clientSecretHash: sha("client"), keepFormerMs: 0 };
+  const client = { clientId: bob, clientSecretHash: sha("client"), newClientTrashMs: 0 };
   const key = { keyId, secretHash: sha(keyId), name: admin };
   return { type: "set-root-key", ...key, replaces: undefined, ...client, at: 1, ...fields };
 }

@@ -35,7 +35,7 @@ import { checkCatalog } from "../../support/invariant-checker.ts";
 /** A catalog in which the folder `kept/` keeps noncurrent versions. */
 function keeping(): TestCatalog {
   const catalog = atLevel3();
-  catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", keepFormerMs: 7 });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", restorableMs: 7 });
   return catalog;
 }
 

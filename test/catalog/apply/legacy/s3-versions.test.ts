@@ -16,7 +16,7 @@ import { checkCatalog } from "../../support/invariant-checker.ts";
 const name = parseFileName("photos/a");
 
 function bucketWith(s3Versions: S3Versions | null, catalog = atLevel3()): TestCatalog {
-  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: 1e12, s3Versions });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", restorableMs: 1e12, s3Versions });
   return catalog;
 }
 function put(catalog: TestCatalog, content: string, blob: number, fields = {}): Outcome {
@@ -150,7 +150,7 @@ test("S3 versions: they are kept forever, while the undo history follows the rul
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
   const keeps = () =>
     noncurrentVersions(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
-  rules("", { keepFormerMs: 7 });
+  rules("", { restorableMs: 7 });
   for (const blob of [1, 2]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "enabled" });
   for (const blob of [3, 4]) put(catalog, `content ${blob}`, blob);
@@ -158,10 +158,10 @@ test("S3 versions: they are kept forever, while the undo history follows the rul
   for (const blob of [5, 6]) put(catalog, `content ${blob}`, blob);
   assert.deepEqual(versionIds(catalog), ["displaced", id(4), id(3), "displaced", undefined]);
   assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
-  rules("photos/", { keepFormerMs: 9 });
+  rules("photos/", { restorableMs: 9 });
   assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket has its own rule");
-  rules("", { keepFormerMs: null });
-  rules("photos/", { keepFormerMs: null });
+  rules("", { restorableMs: null });
+  rules("photos/", { restorableMs: null });
   put(catalog, "content 7", 7);
   assert.deepEqual(keeps(), [0, foreverMs, foreverMs, 0, 0], "without a rule, no undo history is kept");
 });
@@ -182,10 +182,10 @@ test("S3 versions: a version with an id is kept when identical bytes are deposit
 test("S3 versions: versioning continues when the folder's other rules are removed", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
-  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, keepFormerMs: null });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, restorableMs: null });
   put(catalog, "two", 2);
   assert.deepEqual(versionIds(catalog), [id(1)]);
-  assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, foreverMs);
+  assert.equal(rulesOf(catalog, { clientId: ann, name }).s3VersionsMs, foreverMs);
 });
 
 test("S3 versions: a version keeps its id when it becomes current because the newer one is permanently deleted", () => {
@@ -259,7 +259,7 @@ test("Locks: a locked version survives every command, with and without rules", (
     const isRefused = (command: Command) => assert.equal(refusal(catalog.apply(command)), "forbidden", command.type);
     isRefused(remove({ name, isPermanent: true, bypassesGovernance: true }));
     isRefused(edit({ name, newName: parseFileName("elsewhere") }));
-    catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: null, s3Versions: null });
+    catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", restorableMs: null, s3Versions: null });
     put(catalog, "one", 2);
     assert.deepEqual(versionIds(catalog), [id(1)], "identical bytes do not remove the lock");
     isRefused(onNoncurrent(remove({ isPermanent: true, bypassesGovernance: true }), noncurrent(catalog)));

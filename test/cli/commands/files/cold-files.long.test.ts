@@ -11,7 +11,7 @@ async function startWithColdFiles(t: TestContext) {
   const user = await startInFolder(t);
   const { cluster } = user.api;
   const vault = await PlacedFiles.addRemote(cluster);
-  await cluster.node(0).service.rules.set(cluster.grant, "photos/", { keepFormerMs: 86_400_000 });
+  await cluster.node(0).service.rules.set(cluster.grant, "photos/", { restorableMs: 86_400_000 });
   const succeed = async (...args: string[]) => {
     const { code, stdout, stderr } = await user.deposito(...args);
     assert.equal(code, 0, `${args.join(" ")}: ${stdout}${stderr}`);

@@ -125,7 +125,7 @@ test("rule: ls, history and mv tell of the lifecycle rules that filter", async (
   assert.match(stdout, /box\/in\/: deletes files tagged kind=tmp, after 1 d \(tmp\)/);
   await client.put("box/in/a", "other");
   assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2$/m);
-  await api.service.rules.set(grant, "box/", { keepFormerMs: 30 * 86_400_000 });
+  await api.service.rules.set(grant, "box/", { restorableMs: 30 * 86_400_000 });
   assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2, at most until \d{4}-/);
   const mv = async (from: string, to: string) => (await run(["mv", from, to])).stderr;
   assert.match(await mv("box/a", "box/in/b"), /applies at the new name: .*\(tmp\)/);

@@ -22,7 +22,7 @@ import type { BucketChange } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { requireBucketOptions } from "../../../../service/folders/buckets.ts";
 import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
-import { trashMsOf } from "../../../../service/folders/trash.ts";
+import { restorableMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
@@ -156,7 +156,7 @@ function createRoute({ service, config }: ApiOptions): Route {
         });
       const rulesNow = () => service.rules.of({ clientId: grant.clientId, name: folder });
       // Checked first, so that a refusal leaves no bucket behind.
-      if (trashMsOf(rulesNow()) < trashMs) requireConfigure(grant, folder, "give a bucket a trash");
+      if (restorableMsOf(rulesNow()) < trashMs) requireConfigure(grant, folder, "give a bucket a trash");
       await service.buckets.create(grant, folder, {}, { ...step("creation"), step });
       const createdAt = await creationTimeOf(service, grant, folder);
       if (createdAt === undefined)
@@ -249,5 +249,5 @@ function bucketJson(service: Service, grant: Grant, { name, createdAt }: ListedB
     s3Versions: totals.versions,
     trash: totals.trash,
   };
-  return { name, createdAt: isoTime(createdAt), trashDays: trashMsOf(rules) / dayMs, ...(usage && { usage }) };
+  return { name, createdAt: isoTime(createdAt), trashDays: restorableMsOf(rules) / dayMs, ...(usage && { usage }) };
 }

@@ -22,6 +22,7 @@ import {
 import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ReplicaCount } from "../../../../base/ids.ts";
+import { rulesChangeFingerprint } from "../../../../catalog/codec/released-names.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
@@ -30,9 +31,9 @@ import {
   type FolderRules,
   foreverMs,
   type RulesChange,
-  restorableMs,
+  restorablePeriodMs,
+  s3VersionsPeriodMs,
   trashPeriodMs,
-  versionsPeriodMs,
 } from "../../../../catalog/tables/rules.ts";
 import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
@@ -138,7 +139,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           ...changeOf(edit),
           remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
         };
-        const fingerprint = JSON.stringify([folder, change]);
+        const fingerprint = rulesChangeFingerprint(folder, change);
         const context = requestContextOf(exchange, grant, {
           name: parseFileName("rules"),
           operation: "set",
@@ -195,7 +196,7 @@ function changeOf({
     replicas: replicas as ReplicaCount | null | undefined,
     later: later && { afterMs: msOf(later.afterDays), replicas: later.replicas as ReplicaCount },
     removeAfterMs: msOf(deleteAfterDays),
-    keepFormerMs: msOf(keepVersionsDays),
+    restorableMs: msOf(keepVersionsDays),
     endUploadsMs: msOf(endUploadsAfterDays),
     encryption: encryption && sealKinds[encryption],
     ...(lock && lockChangeOf(lock)),
@@ -228,13 +229,13 @@ function folderRulesJson(
   // A rule that names a removed remote acts like `none`.
   const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
   const { replicas, later, removeAfterMs, endUploadsMs, encryption } = rules;
-  const keepFormerMs = restorableMs(rules, inForce);
+  const restorableMs = restorablePeriodMs(rules, inForce);
   return {
     folder,
     ...(replicas && { replicas }),
     ...(later && { later: { afterDays: later.afterMs / dayMs, replicas: later.replicas } }),
     ...(removeAfterMs !== undefined && { deleteAfterDays: removeAfterMs / dayMs }),
-    ...(keepFormerMs !== undefined && { keepVersionsDays: keepFormerMs / dayMs }),
+    ...(restorableMs !== undefined && { keepVersionsDays: restorableMs / dayMs }),
     ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
     ...(remote !== undefined && { remote }),
     ...(encryption && { encryption: encryptionJson(encryption) }),
@@ -268,13 +269,13 @@ function otherPeriodJson(
   rules: FolderRules,
   inForce: FileRules,
 ): Pick<FolderRulesJson, "trashDays" | "s3VersionsDays"> {
-  const [trashMs, versionsMs = foreverMs] = [trashPeriodMs(rules), versionsPeriodMs(rules, inForce)];
-  const shownMs = restorableMs(rules, inForce);
+  const [trashMs, s3VersionsMs = foreverMs] = [trashPeriodMs(rules), s3VersionsPeriodMs(rules, inForce)];
+  const restorableMs = restorablePeriodMs(rules, inForce);
   if (inForce.s3Versions === "enabled")
-    return rules.trashMs === undefined || trashMs === undefined || trashMs === shownMs
+    return rules.trashMs === undefined || trashMs === undefined || trashMs === restorableMs
       ? {}
       : { trashDays: trashMs / dayMs };
-  return versionsMs === foreverMs || versionsMs === shownMs ? {} : { s3VersionsDays: versionsMs / dayMs };
+  return s3VersionsMs === foreverMs || s3VersionsMs === restorableMs ? {} : { s3VersionsDays: s3VersionsMs / dayMs };
 }
 
 function planJson({ removed, expiresEarlier, ...plan }: ChangePlan): RulesPlanJson {

@@ -12,6 +12,7 @@ import { S3Error } from "../../../../s3-format/errors.ts";
 import { lifecycleDocument } from "../../../../s3-format/lifecycle/document.ts";
 import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
 import {
+  encodeConfiguration,
   findConfiguration,
   type LifecycleConfiguration,
   parseConfiguration,
@@ -41,7 +42,7 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
       : reportedRules(options.service.rules.reportableToS3(grant, prefixOf(bucket)), prefixOf(bucket));
   const Rule = [
     ...toS3Rules(allRules, prefixOf(bucket), options.service.remotes.names()),
-    ...own.map(({ told }) => told),
+    ...own.map(({ s3Rule }) => s3Rule),
   ];
   if (Rule.length === 0)
     throw new S3Error("NoSuchLifecycleConfiguration", "The lifecycle configuration does not exist", {
@@ -91,7 +92,8 @@ async function changeLifecycle(
       configuration &&
         withoutReported(configuration, options.service.rules.reportableToS3(grant, prefixOf(bucket)), prefixOf(bucket)),
     );
-  const context = { ...idempotentBucketContext(exchange, configuration), isLifecycle: true } as const;
+  const fingerprint = configuration && encodeConfiguration(configuration);
+  const context = { ...idempotentBucketContext(exchange, fingerprint), isLifecycle: true } as const;
   await options.service.rules.replace(grant, prefixOf(bucket), change, context).catch(asBucketStateError);
 }
 
@@ -118,7 +120,7 @@ export function expirationHeaders({ service }: Pick<S3Options, "service">, recor
  */
 function periodRuleId({ name }: FileRecord, { lifecycle, removeAfterMs = 0 }: FileRules): string {
   const rule = parseConfiguration({ lifecycle })?.rules.find(
-    ({ asks }) => asks?.removeAfterMs === removeAfterMs && name.startsWith(asks.folder),
+    ({ effect }) => effect?.removeAfterMs === removeAfterMs && name.startsWith(effect.folder),
   );
-  return rule?.told.ID ?? "deposito rule";
+  return rule?.s3Rule.ID ?? "deposito rule";
 }

@@ -100,7 +100,7 @@ test("Machines: a single node's loss costs everything", async (t) => {
 test("Status: a client's view of a new server has no term, no false zero, and no versions counted as files", async (t) => {
   const { cluster, status } = await start(t, a);
   const { id, service } = cluster.node(0);
-  await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  await service.rules.set(cluster.grant, "", { restorableMs: 86_400_000 });
   for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "file", someBytes(sizeBytes));
   cluster.freeBytes.set(id, 987_654_321_012);
   cluster.statusOverrides.set(id, { bytes: 135 });

@@ -9,7 +9,7 @@ const cluster = await InProcessCluster.start({ nodes: 2 });
 const { grant, clock } = cluster;
 const { service } = cluster.node(0);
 const api = await HttpClient.open(cluster, 0);
-await service.rules.set(grant, "kept/", { keepFormerMs: 7 * 86_400_000 });
+await service.rules.set(grant, "kept/", { restorableMs: 7 * 86_400_000 });
 
 /** Returns a time after all earlier changes, and before all later ones. */
 function now(): string {

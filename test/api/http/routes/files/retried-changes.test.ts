@@ -8,7 +8,7 @@ import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 const [first, second] = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
-await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
+await cluster.node(0).service.rules.set(cluster.grant, "", { restorableMs: 7 * 86_400_000 });
 
 /** Sends one request twice, and calls `between` in between. Returns the JSON of both responses. */
 async function twice(method: string, path: string, json: unknown, between: () => Promise<unknown>, more = {}) {

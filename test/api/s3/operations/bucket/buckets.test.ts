@@ -51,7 +51,7 @@ test("Buckets: a new bucket inherits nothing from a deleted bucket with the same
   const { requestOk, settings, anonymousStatus, api, service, cluster, status, s3 } = await openBuckets();
   await requestOk("PUT", "/again");
   await api.request("PUT", "/v1/public-folders/again/inner/", { headers: json, body: '{"name":"inner"}' });
-  await service.rules.set(cluster.grant, "again/tmp/", { removeAfterMs: 1000, keepFormerMs: 1000 });
+  await service.rules.set(cluster.grant, "again/tmp/", { removeAfterMs: 1000, restorableMs: 1000 });
   for (const [name, body] of Object.entries(documents)) await requestOk("PUT", `/again?${name}`, { body });
   const upload = uploadIdOf(await requestOk("POST", "/again/large?uploads"));
   await requestOk("DELETE", "/again");
@@ -244,7 +244,7 @@ test("Buckets: changes are reported to the audit log", async () => {
   grant.onChange = (change) => changes.push(change);
   await service.buckets.create(grant, "b/", {});
   await service.buckets.set(grant, "b/", { tags: { team: "red" } });
-  await service.rules.replace(grant, "b/", () => [{ folder: "b/logs/", keepFormerMs: 1000 }]);
+  await service.rules.replace(grant, "b/", () => [{ folder: "b/logs/", s3VersionsMs: 1000 }]);
   await service.buckets.remove(grant, "b/");
   assert.deepEqual(changes, [
     { change: "create-bucket", name: "b/" },
@@ -257,7 +257,7 @@ test("Buckets: changes are reported to the audit log", async () => {
 test("Buckets: removing a client removes its folders, public names, delete markers and moves", async () => {
   const { requestOk, service, cluster, replication } = await openBuckets();
   const { client, grant } = cluster;
-  await service.rules.set(grant, "", { keepFormerMs: 86_400_000 });
+  await service.rules.set(grant, "", { restorableMs: 86_400_000 });
   await requestOk("PUT", "/gone", { headers: publicRead });
   await requestOk("PUT", "/gone?versioning", { body: versioning("Enabled") });
   await requestOk("PUT", "/gone/file", { body: "x" });

@@ -12,7 +12,7 @@ const unpublish = async ({ api }: Buckets, folder: string) =>
 async function openMixed(level?: number) {
   const context = await openBuckets(level);
   const { service, cluster, requestOk } = context;
-  await service.rules.set(cluster.grant, "", { keepFormerMs: dayMs });
+  await service.rules.set(cluster.grant, "", { restorableMs: dayMs });
   await requestOk("PUT", "/mixed");
   await requestOk("PUT", "/mixed/staff/wages", { headers: publicRead, body: "x" });
   const to = new Date(cluster.clock.wallMs() + 1).toISOString();
@@ -54,12 +54,12 @@ test("Side effects: level 4, which cannot keep a period, refuses a setting that 
   const { service, cluster, requestOk, status } = await openBuckets(4);
   const enable = { body: versioning("Enabled") };
   for (const bucket of ["used", "unused"])
-    await service.rules.set(cluster.grant, `${bucket}/`, { keepFormerMs: 36_500 * dayMs });
+    await service.rules.set(cluster.grant, `${bucket}/`, { restorableMs: 36_500 * dayMs });
   await requestOk("PUT", "/used/a", { body: "x" });
   await requestOk("DELETE", "/used/a");
   assert.deepEqual([await status("PUT", "/used?versioning", enable), await status("DELETE", "/used")], [409, 409]);
   assert.deepEqual([await status("PUT", "/unused?versioning", enable), await status("DELETE", "/unused")], [200, 204]);
-  for (const keepFormerMs of [dayMs, null]) await service.rules.set(cluster.grant, "", { keepFormerMs });
+  for (const restorableMs of [dayMs, null]) await service.rules.set(cluster.grant, "", { restorableMs });
 });
 
 test("Side effects: a folder's own rule outlives a lifecycle configuration with the same period", async () => {
@@ -67,8 +67,8 @@ test("Side effects: a folder's own rule outlives a lifecycle configuration with 
   await requestOk("PUT", "/mixed");
   const action = "<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration>";
   await requestOk("PUT", "/mixed?lifecycle", { body: lifecycle(action) });
-  for (const keepFormerMs of [null, 30 * dayMs])
-    await service.rules.set(cluster.grant, "mixed/logs/", { keepFormerMs });
+  for (const restorableMs of [null, 30 * dayMs])
+    await service.rules.set(cluster.grant, "mixed/logs/", { restorableMs });
   await requestOk("DELETE", "/mixed?lifecycle");
   assert.deepEqual(await service.rules.list(cluster.grant), [{ folder: "mixed/logs/", trashMs: 30 * dayMs }]);
 });
