@@ -66,6 +66,25 @@ const sharedWithCli = [
   "storage/{disk/layout,system/atomic-file}",
 ];
 
+/** What the rest of node/ may not import from the catalog. node/catalog/README.md names the public modules. */
+const catalogInternals: readonly Restriction[] = [
+  {
+    group: ["**/catalog/apply/**", "!**/catalog/apply/{apply,founding,pending-members,prechecks}.ts"],
+    message: "The rules of apply/ are private: propose a command, or ask catalog/apply/prechecks.ts.",
+  },
+  {
+    group: [
+      "codec/{decode-cache,field-writer,fields,layouts}",
+      "events/pause-webhooks",
+      "folders/write-folders",
+      "journal/{command-rows,journal,legacy-commands,response-rows}",
+      "remotes/remote-codec",
+      "tables/draft",
+    ].map((file) => `**/catalog/${file}.ts`),
+    message: "This module is private to the catalog: node/catalog/README.md names the public ones.",
+  },
+];
+
 const noCli = { regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." };
 const noApi = { regex: "^(\\.\\./)+api/", message: "What the importer shares with the S3 API belongs in s3-format/." };
 const noImporter = {
@@ -106,6 +125,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
       regex: `^${name}(/|$)`,
       message: `${name} belongs to ${owners.map((owner) => `node/${owner}/`).join(" and ")}.`,
     })),
+    ...catalogInternals,
     ...(also[layer] ?? []),
   ];
 }
@@ -162,6 +182,11 @@ export default defineConfig({
     },
     { files: ["oxlint.config.ts"], rules: { "no-restricted-exports": "off" } },
     { files: ["node/**"], rules: { "no-console": "error" } },
+    // An override replaces the patterns of an earlier one, so those for parts of node/ repeat these.
+    {
+      files: ["node/**"],
+      rules: { "no-restricted-imports": ["error", { patterns: catalogInternals }] as ["error", object] },
+    },
     // The console runs in browsers, and the library is the only other code here that does.
     {
       files: ["console/**"],
@@ -198,11 +223,15 @@ export default defineConfig({
     },
     {
       files: ["node/node.ts", "node/{config,process,server,startup}/**"],
-      rules: { "no-restricted-imports": ["error", { patterns: [noCli, noImporter] }] as ["error", object] },
+      rules: {
+        "no-restricted-imports": ["error", { patterns: [noCli, noImporter, ...catalogInternals] }] as ["error", object],
+      },
     },
     {
       files: ["node/minio-import/**", "node/importer.ts"],
-      rules: { "no-restricted-imports": ["error", { patterns: [noCli, noApi] }] as ["error", object] },
+      rules: {
+        "no-restricted-imports": ["error", { patterns: [noCli, noApi, ...catalogInternals] }] as ["error", object],
+      },
     },
     {
       files: ["cli/**"],

@@ -4,7 +4,7 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
-import type { CommandOf } from "../commands/command-types.ts";
+import type { CommandOf, FolderCommand } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
@@ -34,10 +34,6 @@ import {
 import { refuseByClient } from "./access/decide-client.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
 import { migrateBucket } from "./migrate.ts";
-
-export type FolderCommand = CommandOf<
-  "set-rules" | "set-publication" | "set-bucket" | "set-bucket-rules" | "create-bucket" | "delete-bucket"
->;
 
 const noEpochs = { aclEpoch: undefined, subfolderEpochs: undefined } as const;
 

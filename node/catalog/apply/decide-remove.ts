@@ -17,6 +17,7 @@ import { readClient, readFile } from "../tables/read-rows.ts";
 import { expiresAt, periodOf } from "../versions/expiry.ts";
 import { readMarkerPositions } from "../versions/history-entries.ts";
 import { refuseImport } from "../versions/imported-entries.ts";
+import { isMigrated } from "../versions/legacy-versions.ts";
 import { countNewer } from "../versions/newer-entries.ts";
 import { readEntry } from "../versions/read-history.ts";
 import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "../versions/write-history.ts";
@@ -25,7 +26,7 @@ import { refuseUnexpiredUpload } from "./decide-uploads.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
 import { refuseLeadingSlash } from "./leading-slashes.ts";
 import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "./make-current.ts";
-import { isMigrated, migrateVersion } from "./migrate.ts";
+import { migrateVersion } from "./migrate.ts";
 import { refuseEvictionOfReplaced } from "./quota.ts";
 
 type Remove = CommandOf<"remove">;

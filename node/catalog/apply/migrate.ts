@@ -10,13 +10,12 @@ import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "../folders/l
 import { readPrefixes } from "../folders/read-folders.ts";
 import { putFolder, putFolders } from "../folders/write-folders.ts";
 import { originalName } from "../model/names.ts";
-import { originOf } from "../model/record-updates.ts";
-import { firstBlobId } from "../model/seal.ts";
-import type { CatalogView, DeleteMarker, FileRecord, Outcome } from "../model/types.ts";
+import type { FileRecord, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { migrationKey, publicationsKey } from "../tables/keys.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
-import { isS3Version, namedAtOf, readMarkerPositions } from "../versions/history-entries.ts";
+import { namedAtOf } from "../versions/history-entries.ts";
+import { impliedMarker, isMigrated } from "../versions/legacy-versions.ts";
 import { changeEvent } from "../versions/write-history.ts";
 
 export function decideMigrate(
@@ -55,11 +54,6 @@ export function migrateBucket(draft: Draft, index: LogIndex, clientId: ClientId,
   if (fromMarker !== undefined) putFolder(draft, index, clientId, fromMarker);
 }
 
-/** Level 4 stores `namedAt` with every noncurrent version. */
-export function isMigrated({ ended, namedAt }: FileRecord): boolean {
-  return ended === undefined || namedAt !== undefined;
-}
-
 /** Stores the delete marker that a level 3 noncurrent version implies, and returns the migrated version. */
 export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false): FileRecord {
   if (isMigrated(file)) return file;
@@ -71,30 +65,4 @@ export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false)
   const migrated: FileRecord = { ...file, namedAt: namedAtOf(file), ...(isSecondNull && { s3Version: "own" }) };
   draft.changeFile(file, migrated);
   return migrated;
-}
-
-/**
- * The delete marker that level 3 reports, but does not store, after this version. It reports one after a deleted
- * version, and after the newest S3 version of a name that has no current file. The marker's id is derived from the
- * version's id and must not change, because S3 clients may have saved it.
- */
-export function impliedMarker(view: CatalogView, file: FileRecord, isNewest: boolean): DeleteMarker | undefined {
-  const { clientId, ended } = file;
-  const name = originalName(file.name);
-  if (ended === undefined || name === undefined || isMigrated(file)) return undefined;
-  const isListed = isS3Version(file);
-  const isLatest = () =>
-    readFile(view, clientId, name) === undefined && readMarkerPositions(view, clientId, name).latest === undefined;
-  if (ended.how !== "removed" && !(isListed && isNewest && isLatest())) return undefined;
-  return {
-    type: "marker",
-    clientId,
-    name,
-    position: originOf(file).version,
-    id: firstBlobId(file),
-    at: ended.at,
-    namedAt: namedAtOf(file),
-    s3Version: isListed ? "own" : undefined,
-    movedTo: undefined,
-  };
 }

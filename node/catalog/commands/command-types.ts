@@ -490,6 +490,10 @@ export type FileCommand = CommandOf<"deposit" | "edit" | "remove" | "restore" | 
 
 export type CommandOf<Type extends Command["type"]> = Extract<Command, { readonly type: Type }>;
 
+export type FolderCommand = CommandOf<
+  "set-rules" | "set-publication" | "set-bucket" | "set-bucket-rules" | "create-bucket" | "delete-bucket"
+>;
+
 /** A file that needs new holders. Ignored if the file's blob has changed since the proposal. */
 export interface Reassignment {
   readonly clientId: ClientId;

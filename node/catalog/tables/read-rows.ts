@@ -22,6 +22,7 @@ import type {
 import {
   blobKey,
   clientKey,
+  clientTombstoneKey,
   fileKey,
   lastReportKey,
   levelKey,
@@ -61,6 +62,14 @@ const levels = new DecodeCache<{ readonly level: number }>();
 export function readClient(view: CatalogView, clientId: ClientId): ClientRecord | undefined {
   const value = view.get(clientKey(clientId));
   return value === undefined ? undefined : clients.getOrDecode(value, () => decodeClient(clientId, value));
+}
+
+/**
+ * Whether the id belongs to a client, or belonged to a removed client or key. Reusing such an id would make old secrets
+ * and links valid again.
+ */
+export function isClientIdTaken(view: CatalogView, id: ClientId): boolean {
+  return readClient(view, id) !== undefined || view.get(clientTombstoneKey(id)) !== undefined;
 }
 
 export function readFile(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {

@@ -9,7 +9,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
-import { wantedReplicaCount } from "../../catalog/apply/decide-raise-counts.ts";
+import { wantedReplicaCount } from "../../catalog/apply/prechecks.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
 import { countFilesToRaise, dueReplicaCount } from "../../catalog/placement/replica-count.ts";

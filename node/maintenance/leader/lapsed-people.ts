@@ -1,6 +1,6 @@
 /** The leader's job that removes people from an identity provider, and their keys, once their time has passed. */
 
-import { hasLapsed } from "../../catalog/apply/access/decide-people.ts";
+import { hasLapsed } from "../../catalog/apply/prechecks.ts";
 import { decodeKeyId, readAccessKey, readRootKey } from "../../catalog/tables/access-keys.ts";
 import { externalKeyRange } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";

@@ -12,7 +12,6 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
-import { isMigrated } from "../../catalog/apply/migrate.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { readPrefixes } from "../../catalog/folders/read-folders.ts";
 import { type FileName, noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
@@ -30,6 +29,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow } from "../../catalog/tables/read-rows.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
+import { isMigrated } from "../../catalog/versions/legacy-versions.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 

@@ -9,7 +9,7 @@
  */
 
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
-import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
+import { isEvictable } from "../../catalog/apply/prechecks.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";

@@ -8,8 +8,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
-import { isClientIdTaken } from "../../catalog/apply/access/decide-client.ts";
-import { canBeParent } from "../../catalog/apply/access/service-accounts.ts";
+import { canBeParent } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type Action, presetActions, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogReader, CatalogView, ClientRecord } from "../../catalog/model/types.ts";
@@ -25,7 +24,7 @@ import {
 } from "../../catalog/tables/access-keys.ts";
 import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts";
 import { externalKeyRange, keyBySecretRange } from "../../catalog/tables/keys.ts";
-import { readClient } from "../../catalog/tables/read-rows.ts";
+import { isClientIdTaken, readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
 import { readPrincipal } from "../policy/read-principal.ts";

@@ -2,7 +2,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { refuseRootClient } from "../../catalog/apply/access/decide-client.ts";
+import { refuseRootClient } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";

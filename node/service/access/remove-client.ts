@@ -6,7 +6,6 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { isClientIdTaken } from "../../catalog/apply/access/decide-client.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { configuredBuckets, readPrefixes } from "../../catalog/folders/read-folders.ts";
@@ -15,7 +14,7 @@ import type { ClientRecord } from "../../catalog/model/types.ts";
 import { decodeKeyId } from "../../catalog/tables/access-keys.ts";
 import { fileRange, groupRange, keyBySecretRange, policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { isClientIdTaken, type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { eventOfRow } from "../../catalog/versions/history-entries.ts";
 import { type ThrottledCatalog, throttledScan } from "../../maintenance/holder/throttled-scan.ts";

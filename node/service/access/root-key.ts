@@ -7,7 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { unlessKeyMissing } from "../../base/sealing.ts";
-import { readReplacedRootKeys } from "../../catalog/apply/access/replaced-root-keys.ts";
+import { readReplacedRootKeys } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { hasSeveralMachines } from "../../catalog/placement/machines.ts";

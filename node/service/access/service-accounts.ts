@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import { canBeParent } from "../../catalog/apply/access/service-accounts.ts";
+import { canBeParent } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { noExpiry } from "../../catalog/commands/user-commands.ts";
 import { maxLabelLength } from "../../catalog/model/limits.ts";

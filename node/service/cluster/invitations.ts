@@ -5,7 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { ClusterId, NodeId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
-import { refuseInvitation } from "../../catalog/apply/decide-invitations.ts";
+import { refuseInvitation } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { Address, MemberRecord } from "../../catalog/model/types.ts";

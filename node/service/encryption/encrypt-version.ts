@@ -13,7 +13,7 @@ import type { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import { DigestVerifier, schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId } from "../../base/ids.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
-import { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "../../catalog/apply/decide-encrypt.ts";
+import { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileBlob, FileRecord, Seal } from "../../catalog/model/types.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";

@@ -5,7 +5,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, parseClientId } from "../../base/ids.ts";
-import { lockNeedsVersioning } from "../../catalog/apply/decide-folders.ts";
+import { lockNeedsVersioning } from "../../catalog/apply/prechecks.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
-import { refuseByVersioning } from "../../catalog/apply/decide-folders.ts";
+import { refuseByVersioning } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { applyPatch, type BucketChange, bucketOf, publicBlocks } from "../../catalog/folders/folder.ts";

@@ -6,8 +6,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { refuseByNewName, refuseMove } from "../../catalog/apply/decide-edit.ts";
-import { writeTargetOf } from "../../catalog/apply/make-current.ts";
+import { refuseByNewName, refuseMove, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";

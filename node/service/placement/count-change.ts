@@ -4,7 +4,7 @@
  */
 
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
-import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/make-current.ts";
+import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/prechecks.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import type { StoredReplicaCount } from "../../catalog/model/file-metadata.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";

@@ -1,8 +1,6 @@
 /** Checks the quotas before a deposit's body is sent. The binding check runs when the command is applied. */
 
-import { refuseOverLegacyQuota } from "../../catalog/apply/legacy/decide-deposit.ts";
-import { writeTargetOf } from "../../catalog/apply/make-current.ts";
-import { refuseOverQuota } from "../../catalog/apply/quota.ts";
+import { refuseOverLegacyQuota, refuseOverQuota, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { CompletedUpload } from "../../catalog/commands/command-types.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";

@@ -6,7 +6,7 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
-import { actorFor, onlyAdding } from "../../catalog/apply/access/resolve-actor.ts";
+import { actorFor, onlyAdding } from "../../catalog/apply/prechecks.ts";
 import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
 import type { EventRequest } from "../../catalog/events/event.ts";

@@ -5,9 +5,8 @@
 
 import { hash } from "node:crypto";
 import type { CommandId } from "../../base/ids.ts";
-import type { FolderCommand } from "../../catalog/apply/decide-folders.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
-import type { CommandOf } from "../../catalog/commands/command-types.ts";
+import type { CommandOf, FolderCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { UserCommand } from "../../catalog/commands/user-commands.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";

@@ -5,7 +5,6 @@
 
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { impliedMarker } from "../../catalog/apply/migrate.ts";
 import { type FileName, noncurrentName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
@@ -21,6 +20,7 @@ import {
   isS3Version,
   keyOfEvent,
 } from "../../catalog/versions/history-entries.ts";
+import { impliedMarker } from "../../catalog/versions/legacy-versions.ts";
 import { entryOf } from "../../catalog/versions/read-history.ts";
 import { RowStream } from "./row-stream.ts";
 

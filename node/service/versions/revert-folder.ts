@@ -8,7 +8,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
-import { bucketGrowthOf, refuseOverQuota } from "../../catalog/apply/quota.ts";
+import { bucketGrowthOf, refuseOverQuota } from "../../catalog/apply/prechecks.ts";
 import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";

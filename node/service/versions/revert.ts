@@ -5,7 +5,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
-import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "../../catalog/apply/make-current.ts";
+import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";

@@ -4,13 +4,13 @@
  */
 
 import type { BlobId, ClientId } from "../../base/ids.ts";
-import { isMigrated } from "../../catalog/apply/migrate.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { firstBlobId } from "../../catalog/model/seal.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { type EntryRef, type HistoryEntry, readEvent, type S3Entry } from "../../catalog/versions/history-entries.ts";
 import { readImported } from "../../catalog/versions/imported-entries.ts";
+import { isMigrated } from "../../catalog/versions/legacy-versions.ts";
 import { isListedByS3 } from "../../catalog/versions/newer-entries.ts";
 import { entryOf, readNullEntry } from "../../catalog/versions/read-history.ts";
 import { type VersionId, versionIdOf } from "../../catalog/versions/s3-version-id.ts";

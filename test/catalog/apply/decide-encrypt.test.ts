@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type BlobId, logIndex } from "../../../node/base/ids.ts";
-import { impliedMarker } from "../../../node/catalog/apply/migrate.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -11,6 +10,7 @@ import { countPresent } from "../../../node/catalog/placement/holders.ts";
 import { storingMembers } from "../../../node/catalog/placement/members.ts";
 import { readEncryptionRun } from "../../../node/catalog/tables/encryption-run.ts";
 import { readMembers, readVersionByBlob } from "../../../node/catalog/tables/read-rows.ts";
+import { impliedMarker } from "../../../node/catalog/versions/legacy-versions.ts";
 import { versionIdOf } from "../../../node/catalog/versions/s3-version-id.ts";
 import { examples } from "../../support/long-form.ts";
 import {

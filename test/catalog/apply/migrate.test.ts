@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { markerFields } from "../../../node/catalog/folders/legacy-folders.ts";
 import { foldersIn, readFolderRow } from "../../../node/catalog/folders/read-folders.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import type { PublicName } from "../../../node/catalog/model/names.ts";
+import { isMigrated } from "../../../node/catalog/versions/legacy-versions.ts";
 import { ann, atLevel3, remove, type TestCatalog } from "../support/fixture.ts";
 import { historyOf, put, setRules } from "../support/history-fixture.ts";
 import { allFiles, checkCatalog } from "../support/invariant-checker.ts";

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import type { BlobId, ClientId } from "../../../node/base/ids.ts";
 import { isRecentCommand } from "../../../node/catalog/apply/apply.ts";
-import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import { uuidText } from "../../../node/catalog/codec/uuid-bytes.ts";
 import { readBacklog } from "../../../node/catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../../node/catalog/events/outbox.ts";
@@ -52,6 +51,7 @@ import {
   readMarkerPositions,
 } from "../../../node/catalog/versions/history-entries.ts";
 import { ownImportedId, readImported } from "../../../node/catalog/versions/imported-entries.ts";
+import { isMigrated } from "../../../node/catalog/versions/legacy-versions.ts";
 import { bucketTotalsRange, checkBucketTotals } from "./bucket-invariants.ts";
 import type { TestCatalog } from "./fixture.ts";
 import { checkFolderEntries, folderRowsRange } from "./folder-invariants.ts";

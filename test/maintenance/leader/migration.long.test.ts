@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
-import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import {
   allFilesRange,
@@ -13,6 +12,7 @@ import {
 } from "../../../node/catalog/tables/keys.ts";
 import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { isMigrated } from "../../../node/catalog/versions/legacy-versions.ts";
 import type { ScanStep } from "../../../node/maintenance/leader/in-steps.ts";
 import { migration } from "../../../node/maintenance/leader/migration.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";

@@ -10,8 +10,7 @@ import { type SecretFingerprint, secretFingerprint } from "../../model/secret-fi
 import type { CatalogView, ClientRecord, Outcome } from "../../model/types.ts";
 import { readAccessKey, readRootKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
-import { clientTombstoneKey } from "../../tables/keys.ts";
-import { readClient } from "../../tables/read-rows.ts";
+import { isClientIdTaken, readClient } from "../../tables/read-rows.ts";
 import { addToClient, noClientTotals } from "../../tables/totals.ts";
 
 export function decideRegisterClient(
@@ -77,14 +76,6 @@ export function decideRemoveClient(draft: Draft, { clientId, at }: CommandOf<"re
     return refuse("precondition-failed", "the client has buckets: remove them first");
   draft.removeClient(client, at);
   return { type: "done" };
-}
-
-/**
- * Whether the id belongs to a client, or belonged to a removed client or key. Reusing such an id would make old secrets
- * and links valid again.
- */
-export function isClientIdTaken(view: CatalogView, id: ClientId): boolean {
-  return readClient(view, id) !== undefined || view.get(clientTombstoneKey(id)) !== undefined;
 }
 
 /**

@@ -7,8 +7,8 @@ import { secretFingerprint } from "../../model/secret-fingerprint.ts";
 import type { Outcome, WallMs } from "../../model/types.ts";
 import { type AccessKey, readAccessKey, readKeyBySecret } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
-import { readClient } from "../../tables/read-rows.ts";
-import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
+import { isClientIdTaken, readClient } from "../../tables/read-rows.ts";
+import { refuseByClient } from "./decide-client.ts";
 
 /**
  * Creates or updates a person. Its policies are not counted as attached: the provider names them anew at each sign-in,

@@ -9,9 +9,10 @@ import { hasSeveralMachines } from "../../placement/machines.ts";
 import { type AccessKey, readAccessKey, readKeyByName, readRootKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { replacedRootKeysKey } from "../../tables/keys.ts";
+import { isClientIdTaken } from "../../tables/read-rows.ts";
 import { decideFolders } from "../decide-folders.ts";
 import { refuseTakenName } from "./decide-access-keys.ts";
-import { decideRegisterClient, isClientIdTaken } from "./decide-client.ts";
+import { decideRegisterClient } from "./decide-client.ts";
 import { encodeReplacedRootKeys, readReplacedRootKeys } from "./replaced-root-keys.ts";
 
 /**
