@@ -1,4 +1,10 @@
-/** `deposito revert`: restores a file to an earlier version, or a file or a folder to its state at a point in time. */
+/**
+ * `deposito revert` has two modes:
+ *
+ * - `revertToVersion` gives one file the content of an earlier version: the previous one, or the one that `--to` names.
+ * - `revertToTime` (`--as-of`) returns a file or a folder to its state at a point in time. That can delete files, so
+ *   the command first gets a plan from the node, and asks for confirmation if the plan has deletions.
+ */
 
 import { type Command, InvalidArgumentError } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
@@ -40,8 +46,8 @@ interface ReportOptions {
   readonly texts: Texts;
   readonly to: Date;
   readonly isPlan: boolean;
-  /** The history is complete only since this time, which is later than `to`. */
-  readonly gap: string | undefined;
+  /** Set if the history does not reach back to `to`: the time since which the history is complete. */
+  readonly gapUntil: string | undefined;
   readonly maxNames: number;
 }
 
@@ -76,8 +82,8 @@ async function revertToVersion(session: Session, name: string, { to, dryRun }: R
   const { output, signal } = session;
   if (isFolderName(name))
     throw new CommandError("usage", `${name} is a folder`, `deposito revert ${shellQuote(name)} --as-of 2h`);
-  if (dryRun === true) return await planVersion(session, name, to);
-  const wanted = to === undefined ? (await findVersion(session, name, to)).wanted : { name, version: to };
+  if (dryRun === true) return await showVersionPlan(session, name, to);
+  const wanted = to === undefined ? (await findVersion(session, name, undefined)).wanted : { name, version: to };
   const { record, from } = await withNameOfVersion(session, wanted, async (from) => ({
     record: await session.client().versions.revert(name, wanted.version, { from, signal }),
     from,
@@ -87,7 +93,7 @@ async function revertToVersion(session: Session, name: string, { to, dryRun }: R
   if (from !== name) warnOfPublicChange(session, await readPublications(session), from, name);
 }
 
-async function planVersion(session: Session, name: string, to: number | undefined): Promise<void> {
+async function showVersionPlan(session: Session, name: string, to: number | undefined): Promise<void> {
   const { texts } = session.output;
   const { wanted, current } = await findVersion(session, name, to);
   if (wanted.name !== name && publicChangeOf(await readPublications(session), wanted.name, name) === "becomesPublic")
@@ -108,8 +114,14 @@ async function planVersion(session: Session, name: string, to: number | undefine
 /** A version of a name, including one that was moved to another name. */
 type Content = Omit<FileVersion, "ended"> & { readonly ended: FileVersion["ended"] | "moved" };
 
+/** A history lists versions, which have content, and events, which record a move or a deletion. */
+function isEvent(entry: FileVersion | HistoryEvent): entry is HistoryEvent {
+  return "type" in entry;
+}
+
 /**
- * Finds version `to`, or else the newest noncurrent version. Version `to` may lie under an earlier name of the file.
+ * Finds version `to`, or without `to` the content that the name had last. Content that was moved away counts: after `mv
+ * a b`, `revert a` finds the version that is now at `b`.
  * @throws {CommandError} `notFound`
  */
 async function findVersion(
@@ -119,26 +131,35 @@ async function findVersion(
 ): Promise<{ readonly wanted: Content; readonly current: FileVersion | undefined }> {
   let current: FileVersion | undefined;
   for await (const entry of session.client().versions.entries(name, { signal: session.signal })) {
-    if (!("type" in entry)) {
+    if (!isEvent(entry)) {
       if (entry.ended === null) current = entry;
       if (to === undefined ? entry.ended !== null : entry.version === to) return { wanted: entry, current };
     } else if (entry.type === "moved" && (to === undefined || entry.version === to)) {
       const wanted = await movedContent(session, entry);
-      // If the hashes match, a revert or a move has already restored this content.
+      // Equal hashes mean that the moved content is already back at this name, as after `mv a b` and `mv b a`.
       if (wanted.sha256 !== current?.sha256) return { wanted, current };
       if (to !== undefined) return { wanted: current, current };
     }
   }
+  return { wanted: await findUnderEarlierName(session, name, to), current };
+}
+
+/**
+ * Finds version `to` under the names that the file had before it was moved to `name`.
+ * @throws {CommandError} `notFound`, which is always the result without `to`
+ */
+async function findUnderEarlierName(session: Session, name: string, to: number | undefined): Promise<Content> {
   for await (const entry of session.client().versions.entries(name, { followMoves: true, signal: session.signal })) {
-    if (entry.name === name || ("type" in entry && entry.type === "deleted")) continue;
-    // An earlier name may have been private, so its versions are restored only by their number.
+    if (entry.name === name || (isEvent(entry) && entry.type === "deleted")) continue;
+    // After `mv private/a public/a`, reverting to a version of `private/a` would publish that version. So the user must
+    // choose it with `--to`.
     if (to === undefined)
       throw new CommandError(
         "notFound",
         `${name} has no previous version`,
         session.output.texts.earlierNameHint(shellQuote(name)),
       );
-    if (entry.version === to) return { wanted: "type" in entry ? await movedContent(session, entry) : entry, current };
+    if (entry.version === to) return isEvent(entry) ? await movedContent(session, entry) : entry;
   }
   throw to === undefined
     ? new CommandError("notFound", `${name} has no previous version`, await noVersionHint(session, name))
@@ -150,7 +171,8 @@ async function findVersion(
 }
 
 /**
- * Suggests a rule only if none keeps versions, because replacing a longer retention would delete versions permanently.
+ * Returns the advice for a file without a previous version. The advice is to set a rule only if no rule keeps versions
+ * yet: replacing a longer period with the suggested one would delete versions permanently.
  */
 async function noVersionHint(session: Session, name: string): Promise<string> {
   const { output, signal } = session;
@@ -203,34 +225,49 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
       throw new CommandError("failed", texts.fileRevertUnsupported, texts.revertToVersionHint(shellQuote(name)));
     });
   // For a single file, finding a version or a current file makes gaps in the history irrelevant.
-  const isComplete = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
-  const gapOf = ({ completeSince }: FolderRevertResult) =>
-    !isComplete && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
+  const ignoresGaps = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
+  const gapEndOf = ({ completeSince }: FolderRevertResult) =>
+    !ignoresGaps && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
   const report = (result: FolderRevertResult, extraFields: object = {}) => {
     if (result.isPartial === true) session.reportPartial(prefix, result);
-    const gap = gapOf(result);
-    const lines = formatResult(result, { texts, to, isPlan: fields.dryRun, gap, maxNames: Number.POSITIVE_INFINITY });
-    output.result({ ...fields, ...result, incomplete: gap !== undefined, ...extraFields }, lines);
+    const gapUntil = gapEndOf(result);
+    const lines = formatResult(result, {
+      texts,
+      to,
+      isPlan: fields.dryRun,
+      gapUntil,
+      maxNames: Number.POSITIVE_INFINITY,
+    });
+    output.result({ ...fields, ...result, incomplete: gapUntil !== undefined, ...extraFields }, lines);
     if (result.busy > 0) session.setExitReason("conflict");
-    if (result.lost > 0 || gap !== undefined) session.setExitReason("notFound");
+    if (result.lost > 0 || gapUntil !== undefined) session.setExitReason("notFound");
   };
   if (plan.isPartial === true) session.reportPartial(prefix, plan);
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);
   await warnOfRulesLeft(session, plan);
   if (fields.dryRun) return report(plan);
   if (plan.deleted > 0 && options.force !== true && canPrompt(session)) {
-    const planned = formatResult(plan, { texts, to, isPlan: true, gap: gapOf(plan), maxNames: maxNamesInPrompt });
+    const planned = formatResult(plan, {
+      texts,
+      to,
+      isPlan: true,
+      gapUntil: gapEndOf(plan),
+      maxNames: maxNamesInPrompt,
+    });
     if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
   }
-  // Prefer the node's clock, which timestamps the changes. A time from a local clock that runs ahead would undo
-  // nothing.
+  // The user can undo this revert by reverting to the moment before it. That moment comes from the node's clock, which
+  // timestamps the changes. If the local clock ran ahead, its time would lie after the revert and undo nothing.
   const undoTo = new Date((plannedAt === undefined ? Date.now() : Date.parse(plannedAt)) - 1).toISOString();
   // Printed first, so that an interrupted revert can be undone too.
   if (plan.reverted + plan.deleted > 0) output.note(texts.undoRevert(shellQuote(prefix || "/"), undoTo));
   report(await versions.revertFolder({ ...target, to, signal }), { undoTo });
 }
 
-/** Warns of each folder with rules that the revert takes files out of, and puts none into: it was probably renamed. */
+/**
+ * Warns that a revert moves files but not rules. If `old/` was renamed to `new/`, the revert puts the files back into
+ * `old/`, and the rules stay on `new/`. The sign of such a rename is a folder with rules that only loses files.
+ */
 async function warnOfRulesLeft(
   session: Session,
   { revertedNames, deletedNames }: Pick<FolderRevertResult, "revertedNames" | "deletedNames">,
@@ -268,7 +305,7 @@ async function resolveTarget(
 /** Formats the count of each kind of change, followed by at most `maxNames` file names. */
 function formatResult(
   result: FolderRevertResult,
-  { texts, to, isPlan, gap, maxNames }: ReportOptions,
+  { texts, to, isPlan, gapUntil, maxNames }: ReportOptions,
 ): readonly string[] {
   const labels = isPlan ? { ...texts.reverts, ...texts.plannedReverts } : texts.reverts;
   const lines = kinds
@@ -281,7 +318,7 @@ function formatResult(
       return [sum(result[kind]), ...shown.map((name) => `  ${name}`)];
     });
   const head = labels.head(timeText(to.toISOString()));
-  return [head, ...lines, ...(gap === undefined ? [] : [texts.historyIncomplete(timeText(gap))])];
+  return [head, ...lines, ...(gapUntil === undefined ? [] : [texts.historyIncomplete(timeText(gapUntil))])];
 }
 
 /** Parses a time in the local time zone, or an age such as `2h`. */

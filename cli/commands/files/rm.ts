@@ -45,16 +45,17 @@ export function addRm(program: Command): void {
 async function rm(session: Session, names: readonly string[], options: RmOptions): Promise<void> {
   for (const name of names)
     await session.attempt(name, () =>
-      name.endsWith("/") ? removeFolder(session, name, options) : removeNamed(session, name, options),
+      name.endsWith("/") ? removeFolder(session, name, options) : removeFileOrFolder(session, name, options),
     );
 }
 
 /**
- * Removes a file and, with `--recursive`, the folder of the same name. A file whose name merely looks the same is kept,
- * because running the command twice would otherwise remove both.
+ * Removes a file and, with `--recursive`, the folder of the same name. If the file is missing, a name that only looks
+ * the same (such as `é` in another Unicode form) is suggested but never removed. Otherwise running the command twice
+ * would remove both files.
  * @throws {CommandError} `notFound`, with a hint that names the lookalike
  */
-async function removeNamed(session: Session, name: string, options: RmOptions): Promise<void> {
+async function removeFileOrFolder(session: Session, name: string, options: RmOptions): Promise<void> {
   const { output, signal } = session;
   try {
     const hasFolder = async () =>
@@ -63,11 +64,12 @@ async function removeNamed(session: Session, name: string, options: RmOptions): 
     if (options.recursive === true && (await hasFolder()))
       return await removeFolder(session, `${name}/`, options, name);
     const record = await unlessNotFound(session.client().stat(name, { signal }));
-    // The link to an earlier name goes with the file.
+    // After `mv a b`, `rm --forever b` leaves the versions under `a`, and warns of them. Only the history of `b` leads
+    // to `a`, so the earlier names are read before that history is deleted.
     const earlier = options.forever === true ? await earlierNames(session, name) : [];
     if (!shouldPurge(options)) await removeOne(session, record ?? { name }, options);
     else if (record === undefined) await purgeHistory(session, name);
-    else await removeListed(session, record, options, session.client());
+    else await removeIfUnchanged(session, record, options, session.client());
     for (const each of earlier)
       output.warning({ warning: "versionsStay", name: each }, output.texts.versionsUnderEarlierName(shellQuote(each)));
   } catch (error) {
@@ -92,34 +94,52 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
     throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellQuote(prefix)));
   const file = name === undefined ? undefined : await unlessNotFound(session.client().stat(name, { signal }));
   const versions = () => versionsToDelete(session, prefix, options, name);
-  // Neither a confirmation nor --forever covers files that are created or changed after they were counted.
-  let confirmedUpTo = Number.POSITIVE_INFINITY;
-  if (options.force !== true || shouldPurge(options)) {
-    const [files, noncurrent] = [await tally(listPrefix(session, prefix)), await tally(versions())];
-    const counts = { files: files.count, versions: noncurrent.count };
-    if (options.force !== true) {
-      if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
-      if (!(await confirmRemoval(session, prefix, counts, file?.name))) return;
-    }
-    confirmedUpTo = Math.max(files.newest, noncurrent.newest);
-  }
+  const confirmedUpTo = await confirmUpTo(session, prefix, options, versions, file?.name);
+  if (confirmedUpTo === "declined") return;
   const client = session.batch();
-  if (file !== undefined) await removeListed(session, file, options, client);
+  if (file !== undefined) await removeIfUnchanged(session, file, options, client);
   else if (name !== undefined && shouldPurge(options))
     await purgeNames(session, session.client().versions.history(name, { signal }), { confirmedUpTo });
   const removed = new Set<string>();
   let isEmptied = true;
+  // `purgeFolder` deletes the versions afterwards, so this loop removes only the current files.
   const fileOptions = shouldPurge(options) ? { ...options, forever: false } : options;
   await inParallel(listPrefix(session, prefix), batchConcurrency, async (record) => {
     if (record.version > confirmedUpTo) session.fail(concurrentChangeError(record), record.name);
-    const isRemoved = record.version <= confirmedUpTo && (await removeListed(session, record, fileOptions, client));
+    const isRemoved =
+      record.version <= confirmedUpTo && (await removeIfUnchanged(session, record, fileOptions, client));
     if (!isRemoved) isEmptied = false;
     else if (shouldPurge(options)) removed.add(record.name);
   });
   if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
 }
 
-/** Whether to also delete the histories of names without a current file. A deleted file matches no `--if-match`. */
+/**
+ * Counts what the removal of a folder would delete, asks unless `--force` is given, and returns the highest version
+ * number that may be deleted. A file that is written after the count has a higher number, so neither the user's
+ * confirmation nor a purge extends to that file.
+ */
+async function confirmUpTo(
+  session: Session,
+  prefix: string,
+  options: RmOptions,
+  versions: () => AsyncIterable<FileVersion>,
+  fileName: string | undefined,
+): Promise<number | "declined"> {
+  if (options.force === true && !shouldPurge(options)) return Number.POSITIVE_INFINITY;
+  const [files, noncurrent] = [await tally(listPrefix(session, prefix)), await tally(versions())];
+  if (options.force !== true) {
+    if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
+    const counts = { files: files.count, versions: noncurrent.count };
+    if (!(await confirmRemoval(session, prefix, counts, fileName))) return "declined";
+  }
+  return Math.max(files.newest, noncurrent.newest);
+}
+
+/**
+ * Whether to purge: to delete whole histories, including those of files that are already deleted. With `--if-match`,
+ * `--forever` applies only to the files that match, and a deleted file matches no ETag.
+ */
 function shouldPurge({ forever, ifMatch }: RmOptions): boolean {
   return forever === true && ifMatch === undefined;
 }
@@ -148,7 +168,7 @@ async function tally(
 }
 
 /** Removes a file only if it is unchanged since it was listed. Otherwise reports the failure and returns false. */
-async function removeListed(
+async function removeIfUnchanged(
   session: Session,
   record: Pick<FileRecordJson, "name" | "etag" | "version" | "lockedUntil">,
   { ifMatch, forever }: RmOptions,
@@ -171,21 +191,21 @@ type Remover = Pick<DepositoClient, "remove">;
 
 async function removeOne(
   session: Session,
-  { name, ...more }: Pick<FileRecordJson, "name" | "lockedUntil"> & { readonly version?: number },
+  { name, ...seen }: Pick<FileRecordJson, "name" | "lockedUntil"> & { readonly version?: number },
   { ifMatch, forever }: RmOptions,
   client: Remover = session.client(),
 ): Promise<void> {
   const { output, signal } = session;
   const removal = client.remove(name, { ifMatch, signal });
-  // A file that was not seen matches no entity tag, so its versions stay.
-  if (forever !== true || more.version === undefined) await removal;
+  // `--forever` deletes the versions up to the one that this command has seen. If it has seen no file, it deletes none.
+  if (forever !== true || seen.version === undefined) await removal;
   else {
     const existed = await unlessNotFound(removal.then(() => true));
-    const versions = removeVersions(session, name, more.version);
+    const versions = removeVersions(session, name, seen.version);
     // If the file existed, finding no noncurrent versions is not an error.
     if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;
   }
-  const lock = lockText(more, output.texts);
+  const lock = lockText(seen, output.texts);
   const lockNote = lock === undefined ? "" : `  (${output.texts.keptAsLockedVersion(lock)})`;
   output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}${lockNote}`);
 }

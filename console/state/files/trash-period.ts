@@ -8,18 +8,25 @@ import { parentOf } from "./names.ts";
 export const defaultTrashDays = 30;
 const dayMs = 86_400_000;
 
-/** The state of a new folder's box. Undefined if the user has not touched it, or was not asked. */
+/** The trash checkbox for a new folder. Undefined if the user has not touched the checkbox, or was not shown one. */
 export type TrashChoice = boolean | undefined;
 
-/** Whether a new folder gets a period of its own. One that applies already is never replaced, and 0 only on request. */
+/**
+ * Whether a new folder gets a trash rule of its own. That depends on the period that already applies to the folder:
+ *
+ * - No period: yes, unless the user has cleared the checkbox.
+ * - 0 days, so somebody has turned the trash off: only if the user has ticked the checkbox.
+ * - A longer period: no, because the folder already has a trash.
+ */
 export function getsTrash(rules: readonly FolderRulesJson[], folder: string, choice: TrashChoice): boolean {
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value;
   return days === undefined ? choice !== false : days === 0 && choice === true;
 }
 
 /**
- * Returns the folders that need a period so that all of `names` can be restored: the top-level ones where possible. It
- * returns none if that takes a folder that the user may not configure.
+ * Returns the folders that need a trash so that deleting `names` can be undone. For each name, that is the outermost
+ * folder that the user may configure and whose rule would take effect. For `a/b/c.txt` it is `a/`, but it is `a/b/` if
+ * a rule on `a/b/` turns the trash off. If any name has no such folder, the result is empty.
  */
 export function foldersLackingTrash(
   names: readonly string[],
@@ -27,20 +34,25 @@ export function foldersLackingTrash(
   mayConfigure: (folder: string) => boolean,
 ): readonly string[] {
   const folders = new Set<string | undefined>();
-  const zeroes = rules.filter(({ keepVersionsDays }) => keepVersionsDays === 0).map(({ folder }) => folder);
+  const foldersWithTrashOff = rules
+    .filter(({ keepVersionsDays }) => keepVersionsDays === 0)
+    .map(({ folder }) => folder);
   for (const name of names) {
-    const inner = name.endsWith("/") ? zeroes.filter((folder) => folder.startsWith(name)) : [];
+    const inner = name.endsWith("/") ? foldersWithTrashOff.filter((folder) => folder.startsWith(name)) : [];
     for (const each of [name, ...inner]) {
-      const { value = 0, folder: ruled = "" } = ruleFor(rules, each, "keepVersionsDays") ?? {};
+      const { value = 0, folder: ruleFolder = "" } = ruleFor(rules, each, "keepVersionsDays") ?? {};
       if (value === 0)
-        folders.add(foldersAround(each).find((folder) => folder.startsWith(ruled) && mayConfigure(folder)));
+        folders.add(enclosingFolders(each).find((folder) => folder.startsWith(ruleFolder) && mayConfigure(folder)));
     }
   }
   return folders.has(undefined) ? [] : [...folders].filter((folder) => folder !== undefined);
 }
 
-/** Outermost first. A rule for all files would reach the buckets of programs, so it is the last resort. */
-function foldersAround(name: string): readonly string[] {
+/**
+ * Returns `a/` and `a/b/` for `a/b/c.txt`. The root (`""`) is returned only for a name outside every folder, because a
+ * rule on the root would also apply to the buckets that programs use.
+ */
+function enclosingFolders(name: string): readonly string[] {
   const folders: string[] = [];
   for (let folder = name.endsWith("/") ? name : parentOf(name); folder !== ""; folder = parentOf(folder))
     folders.unshift(folder);
@@ -48,8 +60,8 @@ function foldersAround(name: string): readonly string[] {
 }
 
 /**
- * Returns the period to give a folder that has none. It may have versions that are kept for longer than the default,
- * such as S3 versions or the trash of a deleted folder with this name, and setting a period would apply to them too.
+ * Returns the days for a folder's new trash: the default, or more if the default would cut short existing versions. A
+ * folder without a trash can have such versions, for example from a deleted folder of the same name.
  */
 export async function trashDaysFor(api: DepositoClient, folder: string, signal?: AbortSignal): Promise<number> {
   const { versions } = await api.rules.plan({ folder, keepVersionsDays: defaultTrashDays }, { signal });
@@ -66,7 +78,9 @@ export async function longestKeptDays(api: DepositoClient, folder: string, signa
   return Math.min(days, maxDays);
 }
 
-/** Resolves once the rules are in force. It reads them anew, so a period that was set meanwhile stays. */
+/**
+ * Gives each folder a trash if `getsTrash` says so. The rules are read again, so that a period set meanwhile is kept.
+ */
 export async function turnOnTrash(api: DepositoClient, folders: readonly string[], choice: TrashChoice): Promise<void> {
   if (folders.length === 0) return;
   const rules = await api.rules.list();

@@ -3,10 +3,12 @@
  *
  *   "stored" and dead, "uploading" and abandoned ──retire-objects──► "deleting" ──delete──► forget-objects
  *
- * `decide` alone judges whether an object may go, "deleting" is final, and ids are never reused. So a deletion is right
- * whenever it reaches the remote, even from a deposed leader. If such a leader's PUT arrives after the deletion, its
- * `finish-object` is refused, and the object is unknown (`unknown.ts`). An object that an unknown backup or a copy
- * of this cluster may need stays.
+ * An object is dead once none of its blobs is in use. Only the log can retire an object, "deleting" is final, and ids
+ * are never reused. So a DELETE is safe however late it reaches the remote, even from a deposed leader. If such a
+ * leader's PUT arrives after the DELETE, the log refuses its `finish-object`, and the object has no row (`unknown.ts`).
+ *
+ * A hold keeps a dead object on the remote for a reader that the catalog does not track: a backup that the catalog does
+ * not list, or a copy of this cluster that uses the same remote.
  */
 
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
@@ -17,17 +19,18 @@ import { sharedUpTo } from "./ownership.ts";
 import { currentHolds, type Hold, isHeld, listUploads, storedHolds } from "./unknown.ts";
 
 interface Pass {
-  /** It deletes the objects that died at or before this log entry, and those that are abandoned. */
-  readonly diedBy: number;
-  /** The remote is about to be forgotten, so the rows of the objects that stay go too. */
-  readonly isLast: boolean;
+  /** The pass deletes the objects that died at or before this log index. Abandoned uploads are deleted regardless. */
+  readonly diedByIndex: number;
+  /** The cluster is about to forget the remote, so even an object that a hold keeps on the remote loses its row. */
+  readonly isEmptying: boolean;
+  /** The pass removes only rows, and deletes nothing on the remote. */
   readonly keepsBytes: boolean;
 }
 
 export class ObjectCollector {
   readonly #context: RemoteContext;
   /** The applied index at recent scans, oldest first. It tells how long ago an object died, without a wall clock. */
-  #marks: { readonly atMs: number; readonly index: number }[] = [];
+  #scans: { readonly atMs: number; readonly index: number }[] = [];
   #lastPass: Promise<unknown> = Promise.resolve();
 
   constructor(context: RemoteContext) {
@@ -36,53 +39,63 @@ export class ObjectCollector {
 
   /** Makes one pass over the object rows, and returns the delay before the next. */
   async collect(): Promise<number> {
-    await this.#inTurn({ diedBy: this.#graceIndex(), isLast: false, keepsBytes: false });
+    await this.#queuePass({ diedByIndex: this.#graceIndex(), isEmptying: false, keepsBytes: false });
     return this.#context.tuning.scanEveryMs;
   }
 
-  /** Makes a pass that does not wait for readers. With `keepsBytes`, it removes only the rows. */
+  /** Empties the remote, without the grace period for readers. With `keepsBytes`, only the rows are removed. */
   collectAll({ keepsBytes }: { readonly keepsBytes: boolean }): Promise<void> {
-    return this.#inTurn({ diedBy: Number.POSITIVE_INFINITY, isLast: true, keepsBytes });
+    return this.#queuePass({ diedByIndex: Number.POSITIVE_INFINITY, isEmptying: true, keepsBytes });
   }
 
-  /** Passes do not overlap: a late check of the owner would claim a remote that a drain has just freed. */
-  #inTurn(how: Pass): Promise<void> {
+  /**
+   * Runs one pass at a time. A pass checks who owns the remote before it deletes, and claims a remote without an owner.
+   * An overlapping pass could therefore claim a remote that a drain has just released.
+   */
+  #queuePass(how: Pass): Promise<void> {
     const pass = this.#lastPass.then(() => this.#pass(how));
     this.#lastPass = pass.catch(() => undefined);
     return pass;
   }
 
-  async #pass({ diedBy, isLast, keepsBytes }: Pass): Promise<void> {
+  async #pass({ diedByIndex, isEmptying, keepsBytes }: Pass): Promise<void> {
     const context = this.#context;
     for await (const page of context.objects()) {
-      // A drain renews the backups on the other remotes first, and `decide` does not wait for those.
-      if (!isLast && !context.isActive) return;
+      // Regular passes stop during a drain. Backups on other remotes may need these objects until the drain has renewed
+      // those backups, and the log does not check that.
+      if (!isEmptying && !context.isActive) return;
       const unused = page.filter(
         (object) =>
-          object.liveBlobs === 0 && (isLast || !isHeld([...storedHolds(context), ...this.#holdsOfCopies()], object)),
+          object.liveBlobs === 0 &&
+          (isEmptying || !isHeld([...storedHolds(context), ...this.#holdsOfCopies()], object)),
       );
       const current = () => unused.flatMap(({ objectId }) => context.object(objectId) ?? []);
-      await context.retireObjects(current().flatMap((object) => (this.#isDue(object, diedBy) ? object.objectId : [])));
+      await context.retireObjects(
+        current().flatMap((object) => (this.#shouldRetire(object, diedByIndex) ? object.objectId : [])),
+      );
       const retired = current().filter(({ state }) => state === "deleting");
       if (retired.length === 0) continue;
-      const deleted = keepsBytes ? [] : await this.#delete(retired, isLast);
-      const objectIds = (isLast ? retired : deleted).map(({ objectId }) => objectId);
+      const deleted = keepsBytes ? [] : await this.#delete(retired, isEmptying);
+      const objectIds = (isEmptying ? retired : deleted).map(({ objectId }) => objectId);
       if (objectIds.length > 0) await context.propose({ type: "forget-objects", remoteId: context.id, objectIds });
     }
   }
 
-  /** The last index that was applied at least `readerGraceMs` ago. A new leader starts to wait again. */
+  /**
+   * Returns the last index that was applied at least `readerGraceMs` ago. An object that died later is kept, because a
+   * download may still be reading it. The scans are only in memory, so a new leader waits for the whole period again.
+   */
   #graceIndex(): number {
     const { clock, tuning, options } = this.#context;
     const nowMs = clock.monotonicMs();
-    this.#marks.push({ atMs: nowMs, index: options.replication.applied });
-    const lastOld = this.#marks.findLastIndex(({ atMs }) => nowMs - atMs >= tuning.readerGraceMs);
+    this.#scans.push({ atMs: nowMs, index: options.replication.applied });
+    const lastOld = this.#scans.findLastIndex(({ atMs }) => nowMs - atMs >= tuning.readerGraceMs);
     if (lastOld === -1) return 0;
-    this.#marks = this.#marks.slice(lastOld);
-    return this.#marks[0]?.index ?? 0;
+    this.#scans = this.#scans.slice(lastOld);
+    return this.#scans[0]?.index ?? 0;
   }
 
-  #isDue(object: RemoteObject, diedBy: number): boolean {
+  #shouldRetire(object: RemoteObject, diedByIndex: number): boolean {
     const context = this.#context;
     const { objectId, state, blobId, deadAtIndex } = object;
     if (state === "uploading") {
@@ -90,7 +103,7 @@ export class ObjectCollector {
       const mayBeNeeded = context.record().backups.some(({ index, at }) => index === 0 && at >= object.createdAt);
       return !mayBeNeeded && !context.isWriting(objectId) && (blobId === undefined || !context.needsUpload(blobId));
     }
-    const isDead = state === "stored" && deadAtIndex !== undefined && deadAtIndex <= diedBy;
+    const isDead = state === "stored" && deadAtIndex !== undefined && deadAtIndex <= diedByIndex;
     return isDead && !isNeededByBackup(context.options.replication.catalog, object);
   }
 
@@ -100,15 +113,16 @@ export class ObjectCollector {
   }
 
   /** Returns the objects that were deleted. */
-  async #delete(retired: readonly RemoteObject[], isLast: boolean): Promise<readonly RemoteObject[]> {
+  async #delete(retired: readonly RemoteObject[], isEmptying: boolean): Promise<readonly RemoteObject[]> {
     const context = this.#context;
     const { signal } = context;
-    const { store } = await (isLast ? context.openForEmptying() : context.openForDeleting());
+    const { store } = await (isEmptying ? context.openForEmptying() : context.openForDeleting());
     const holds = [...(await currentHolds(context)), ...this.#holdsOfCopies()];
     const objects = retired.filter((object) => !isHeld(holds, object));
     for (const { objectId, blobId, uploadId } of objects) {
       if (blobId === undefined) continue;
-      // The row lacks an upload whose start was not acknowledged, and some stores list uploads only by their whole key.
+      // If the response that started a multipart upload was lost, the row lacks that upload's id, so the remote is
+      // asked too. Each key is listed by itself, because some stores do not list uploads by prefix.
       const key = dataKey(objectId);
       const listed = (await listUploads(store, key, signal)).filter((upload) => upload.key === key);
       const uploadIds = new Set([...listed.map((upload) => upload.uploadId), ...(uploadId ? [uploadId] : [])]);

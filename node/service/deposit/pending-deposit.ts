@@ -28,7 +28,7 @@ import { type ChosenNodes, chooseNodesFor, requireCandidates, requireReserve } f
 import { precheckQuota } from "../placement/quota.ts";
 import { parseFileCount } from "../placement/replica-count.ts";
 import type { DepositHead } from "../request/file-requests.ts";
-import { mustStartAnew } from "../request/permissions.ts";
+import { mustCreateVersion } from "../request/permissions.ts";
 import { isUnconditional, type ReadConsistency } from "../request/run-change.ts";
 import { type BodyInfo, tooLarge } from "./body-reader.ts";
 import { encryptionFor, mayReuseBlobs } from "./choose-encryption.ts";
@@ -194,7 +194,7 @@ export class PendingDeposit {
     if (this.#attributes?.uploadId !== undefined && !this.#hasFeature("uploadOutcomes"))
       this.#attributes = { ...this.#attributes, uploadId: undefined };
     // Rights may have been lost while the body arrived, and the log knows nothing of a `Deny`.
-    const startsAnew = (grant.canChange || grant.hasDocuments) && mustStartAnew(this.request);
+    const createsVersion = (grant.canChange || grant.hasDocuments) && mustCreateVersion(this.request);
     const mayOnlyAdd = grant.hasDocuments && grant.actorFor(name).mayOnlyAdd;
     return {
       type: "deposit",
@@ -203,10 +203,10 @@ export class PendingDeposit {
       replicas: this.count,
       defaultReplicas,
       contentType,
-      attributes: startsAnew ? { ...this.#attributes, tags: this.#attributes?.tags ?? {} } : this.#attributes,
+      attributes: createsVersion ? { ...this.#attributes, tags: this.#attributes?.tags ?? {} } : this.#attributes,
       preconditions: this.#preconditions(contentType),
       at: this.#options.clock.wallMs(),
-      isNewVersion: startsAnew || isNew,
+      isNewVersion: createsVersion || isNew,
       completes,
       keepsNoncurrent: mayOnlyAdd || keepsNoncurrent,
       isLimited: grant.sessionLimits && true,

@@ -1,6 +1,14 @@
 /**
- * Handles the retry of a deposit that has already succeeded. It checks that the retry has the same bytes and metadata,
- * and returns the stored response. If no replica is readable any more, the retry's body restores the lost bytes.
+ * Handles the retry of a deposit that has already succeeded, for example after the response was lost. A retry never
+ * overwrites what was written since. There are three cases:
+ *
+ * - The retry has other bytes or metadata. It is refused, because the client has reused its idempotency key.
+ * - The file still has the deposited content, but no replica is readable. The retry's body then replaces the lost bytes
+ *   (`restoringRequest`).
+ * - Otherwise the retry gets the stored response (`replayDeposit`).
+ *
+ * An S3 request is identified by the digest of its body too, so its stored response can be found only once that digest
+ * is known (`identifyByBytes`, `findEarlierDeposit`).
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -72,6 +80,8 @@ function requireSameBytes(
   { blob }: FileRecord,
   received: ReceivedBody,
 ): void {
+  // The catalog has the digest of an encrypted file only in masked form. A request with a seal copies encrypted bytes
+  // and brings the masked digest. The digest of any other body is masked here.
   const { sha256, sizeBytes } = request.seal ?? received;
   const key = request.seal === undefined ? encryptionOf(options, blob, request)?.key : undefined;
   const content = contentOf(blob);
@@ -109,7 +119,10 @@ export function restoringRequest(
   };
 }
 
-/** S3 retries are identified by their bytes. This sets the digest early if it is declared or the body is small. */
+/**
+ * Tells the request's idempotency the body's digest before any bytes are stored, where that is cheap: if the client has
+ * declared the digest, or if the request may be a retry and its body is small enough to buffer.
+ */
 export async function identifyByBytes(request: DepositRequest, body: BodyReader): Promise<void> {
   const { idempotency, declaredSha256 } = request;
   if (declaredSha256 !== undefined) return idempotency?.setDigest(declaredSha256);
@@ -119,7 +132,9 @@ export async function identifyByBytes(request: DepositRequest, body: BodyReader)
 }
 
 /**
- * Finds the record that an earlier attempt deposited, if this attempt was refused before its bytes could identify it.
+ * Returns the record that an earlier attempt deposited, for a retry that was refused before its digest was known. For
+ * example, a retry with `If-None-Match: *` is refused because its own first attempt has created the file. This reads
+ * the rest of the body to get the digest.
  */
 export async function findEarlierDeposit(
   options: ProbeOptions,

@@ -1,8 +1,17 @@
 /**
- * Puts the questions of one request to its principal, with the actions that it declares and the facts that it has.
+ * Answers "may this request do X to this name?" from the caller's statements (`Principal`), the S3 actions that the
+ * request has declared, and the facts that conditions test, such as the source address.
  *
- * Rights may change while the request runs. So `relyOn` remembers the checks that let the request go ahead, and `follow`
- * repeats them with the new rights. If they still pass, the new rights answer all further questions.
+ * A request runs only as long as the rights that it has used last. For example, a download ends when its user loses
+ * `get` on the file, but goes on when the user loses a right elsewhere:
+ *
+ * - `relyOn` runs a check, and remembers the check if it passes.
+ * - `peek` runs a check without remembering it.
+ * - `follow` repeats the remembered checks when the rights have changed.
+ *
+ * A batch may check any number of names, so only the first `maxChecks` checks are remembered as they are. Later checks
+ * are summarized as `Permit`s, by folder where possible. If the permits overflow too, any change of rights ends the
+ * request.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -17,19 +26,23 @@ import type { Principal } from "./principal.ts";
 
 /** What a caller can add to a question beyond a right and a name. */
 export interface Details {
-  /** In place of the action that answers for the right. */
+  /** The S3 action that a policy must allow. By default, `actionsFor` derives the action from the right. */
   readonly action?: S3Action | undefined;
   /** The question is about versions, and not only about the current file. */
   readonly isVersion?: boolean | undefined;
   /** The request reads one version by its id, and that is the current one. */
   readonly isCurrent?: boolean | undefined;
-  /** By default a name is a prefix if it is empty, or if it ends in `/` and the right is not one to a single file. */
+  /**
+   * Whether `name` stands for all names that start with it. The default is true for `""`, and for a name that ends in
+   * `/` if the right is one of `folderRights`.
+   */
   readonly isPrefix?: boolean | undefined;
   /** What the request would store with the file. */
   readonly attributes?: FileAttributes | undefined;
 }
 
-const excepts: Readonly<Partial<Record<RightName, Action>>> = {
+/** A policy cannot name an exception, so it must allow the S3 actions of this right instead. */
+const rightOfException: Readonly<Partial<Record<RightName, Action>>> = {
   "lock-uploads": "lock",
   "others-uploads": "add",
   "remove-restic-locks": "delete",
@@ -37,10 +50,10 @@ const excepts: Readonly<Partial<Record<RightName, Action>>> = {
 } satisfies Record<Exception, Action>;
 const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
 const noAction = [undefined] as const;
-/** `follow` repeats the checks without a pause, so they are few: this many as they were made, and as many by folder. */
+/** The limit on remembered checks, and also on permits. `follow` repeats them all in one turn of the event loop. */
 const maxChecks = 256;
 
-/** An answer that let a check pass. */
+/** A question and the answer that the request relies on, such as: `get` on `photos/` is allowed for `all` names. */
 interface Permit {
   readonly right: RightName;
   readonly name: string;
@@ -50,10 +63,13 @@ interface Permit {
 
 export class Access {
   readonly #checks: (() => boolean)[] = [];
-  /** What the checks after the first `maxChecks` rely on. If it has more entries than that, some are missing. */
-  #byFolder: Map<string, Permit> | undefined;
-  /** Collects the permits of the running check, if that will be kept by folder. */
-  #collected: Permit[] | undefined;
+  /**
+   * Summarizes the checks after the first `maxChecks`. A size above `maxChecks` means that permits may have been
+   * dropped.
+   */
+  #permits: Map<string, Permit> | undefined;
+  /** Set while `relyOn` runs a check that will be remembered as permits. */
+  #permitsOfRunningCheck: Permit[] | undefined;
   #isPeeking = false;
   #principal: Principal;
   #sources: FactSources;
@@ -64,32 +80,40 @@ export class Access {
     this.#sources = { ...sources, userName: principal.parts.userName };
   }
 
-  /** Each action then answers for the rights that `actions.ts` gives it; an earlier one wins. */
+  /**
+   * States which S3 actions the request performs. After `s3:GetObjectTagging` is declared, a check of `get` asks
+   * policies for that action instead of `s3:GetObject`. If several declared actions stand for a right, the first
+   * counts.
+   */
   declare(actions: readonly S3Action[]): void {
     this.#declared = actions;
   }
 
+  /** Adds facts for the conditions of policies to test. */
   describe(facts: RequestFacts): void {
     this.#sources = { ...this.#sources, ...facts };
   }
 
-  /** Runs a check of rights. If it passes, the request may run only as long as it does. */
+  /** Runs a check of rights. A check that passes is remembered, and the request ends if new rights fail that check. */
   relyOn(check: () => boolean): boolean {
     if (this.#isPeeking) return check();
     const permits: Permit[] | undefined = this.#checks.length < maxChecks ? undefined : [];
-    this.#collected = permits;
+    this.#permitsOfRunningCheck = permits;
     const passes = this.peek(check);
-    this.#collected = undefined;
+    this.#permitsOfRunningCheck = undefined;
     if (!passes) return false;
     if (permits === undefined) this.#checks.push(check);
-    else for (const permit of permits) this.#keepByFolder(permit);
+    else for (const permit of permits) this.#rememberPermit(permit);
     return true;
   }
 
-  /** One permit for a whole folder stands for all of its files, so that a request can be about any number of them. */
-  #keepByFolder(permit: Permit): void {
-    this.#byFolder ??= new Map();
-    const kept = this.#byFolder;
+  /**
+   * Widens a permit to a folder if the same answer holds for that whole folder, so that the folder's other files need
+   * no entries. The candidates are the bucket, the allowed prefix around the name, and the name's own folder.
+   */
+  #rememberPermit(permit: Permit): void {
+    this.#permits ??= new Map();
+    const kept = this.#permits;
     if (kept.size > maxChecks) return;
     const { right, name, details, answer } = permit;
     const ofFolder = { action: details.action, isVersion: details.isVersion, isPrefix: true };
@@ -101,13 +125,13 @@ export class Access {
       if (folders.some((folder) => kept.has(keyOf(folder)))) return;
       const whole = folders
         .map((folder) => ({ ...permit, name: folder, details: ofFolder }))
-        .find((each) => this.#holds(each));
+        .find((each) => this.#isPermitted(each));
       if (whole !== undefined) return void kept.set(keyOf(whole.name), whole);
     }
     kept.set(JSON.stringify(permit), permit);
   }
 
-  #holds({ right, name, details, answer }: Permit): boolean {
+  #isPermitted({ right, name, details, answer }: Permit): boolean {
     if (answer === "not-denied")
       return this.#principal.denial(this.#question(details.action, right, name, details)) === undefined;
     const reach = this.reach(right, name, details);
@@ -126,26 +150,29 @@ export class Access {
   }
 
   /**
-   * Goes on with `principal` if it passes the checks that the request relies on. Otherwise the request must end. The old
-   * principal then stays, so that a listing cannot lose names in its last moment and still look whole.
+   * Switches to the new rights in `principal` if they pass all remembered checks. Otherwise returns false, and the
+   * caller must end the request. The old rights then stay in use: with the new ones, a listing that is just finishing
+   * could omit names and still look complete.
    */
   follow(principal: Principal, nowMs: number): boolean {
     if (principal === this.#principal) return true;
-    const permits = [...(this.#byFolder?.values() ?? [])];
+    const permits = [...(this.#permits?.values() ?? [])];
     const { madeOf } = principal.parts;
-    // Checks are missing, so only the same rights are known to pass them.
+    // Dropped permits cannot be checked again, so the request goes on only if its rights are unchanged.
     if (permits.length > maxChecks && !(madeOf && isDeepStrictEqual(madeOf, this.#principal.parts.madeOf)))
       return false;
     const before = [this.#principal, this.#sources] as const;
     this.#principal = principal;
     this.describe({ nowMs });
     const passes =
-      this.peek(() => this.#checks.every((check) => check())) && permits.every((each) => this.#holds(each));
+      this.peek(() => this.#checks.every((check) => check())) && permits.every((each) => this.#isPermitted(each));
     if (!passes) [this.#principal, this.#sources] = before;
     return passes;
   }
 
-  /** Where several actions answer for the right, this is the decision of the one that is allowed least. */
+  /**
+   * Decides one question. If the right needs several S3 actions, as `lock` does, the most restrictive decision counts.
+   */
   decide(right: RightName, name: string, details: Details = {}): Decision {
     let weakest: Decision | undefined;
     for (const action of this.actionsFor(right, details)) {
@@ -153,10 +180,11 @@ export class Access {
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
-    this.#collected?.push({ right, name, details, answer: weakest?.allows === "all" ? "all" : "some" });
+    this.#permitsOfRunningCheck?.push({ right, name, details, answer: weakest?.allows === "all" ? "all" : "some" });
     return weakest as Decision;
   }
 
+  /** Whether the right is allowed for `all`, `some` or `none` of what the question covers (see `decide.ts`). */
   reach(right: RightName, name: string, details?: Details): Coverage {
     return this.decide(right, name, details).allows;
   }
@@ -166,13 +194,14 @@ export class Access {
     const asked = { isPrefix: false, ...details, action };
     const find = () => {
       const found = this.#principal.denial(this.#question(action, "any", name, asked));
-      if (found === undefined) this.#collected?.push({ right: "any", name, details: asked, answer: "not-denied" });
+      if (found === undefined)
+        this.#permitsOfRunningCheck?.push({ right: "any", name, details: asked, answer: "not-denied" });
       return found;
     };
     return this.relyOn(() => find() === undefined) ? undefined : find();
   }
 
-  /** See `PrincipalParts.isOutdated`. The request relies on a no. */
+  /** See `PrincipalParts.isOutdated`. After the answer false, the request ends if its session becomes outdated. */
   isOutdated(): boolean {
     return !this.relyOn(() => this.#principal.parts.isOutdated?.() !== true);
   }
@@ -186,7 +215,7 @@ export class Access {
   actionsFor(name: RightName, { action, isVersion }: Details = {}): readonly (S3Action | undefined)[] {
     if (action !== undefined) return [action];
     if (name === "any") return noAction;
-    const right = excepts[name] ?? (name as Action);
+    const right = rightOfException[name] ?? (name as Action);
     const declared = this.#declared.find((each) => factsOf(each).answersFor.includes(right));
     const actions = declared === undefined ? actionsOfRight[right] : [declared];
     return isVersion === true ? actions.map(versionActionOf) : actions;

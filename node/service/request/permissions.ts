@@ -32,7 +32,11 @@ export function requireDeposit(grant: Grant, name: FileName): void {
   throw refusalOf(grant, "add", name, grant.mayAnywhere("add") ? `deposit only in ${folders}` : grant.limit);
 }
 
-/** The fields that limit a deposit to the key's rights. @throws {DepositoError} `forbidden` */
+/**
+ * Returns the fields with which the log limits a deposit to the key's rights. A key with `add` but without `put` may
+ * create a file but not replace one (`isAddOnly`). Sending a file's lost bytes again does not count as replacing it.
+ * @throws {DepositoError} `forbidden`
+ */
 export function depositLimits(
   grant: Grant,
   { name, preconditions, restoresLostBytes }: Pick<DepositRequest, "name" | "preconditions" | "restoresLostBytes">,
@@ -44,11 +48,14 @@ export function depositLimits(
 }
 
 /**
- * A key that may not read the name must not learn whether the file had the same bytes, or inherit its attributes, so its
- * deposit always makes a new version from the request alone. So does one with tags from a key that may not retag or
- * delete versions: the same bytes would give the stored version these tags (`retagging.ts`).
+ * Whether a deposit must create a new version from the request alone. Normally, a deposit of the bytes that a file
+ * already has keeps the stored version. That would give two kinds of key more than their rights:
+ *
+ * - A key that may not read the file would learn that it has guessed the bytes, and would inherit the attributes.
+ * - A key that sends tags would retag the stored version, which a lifecycle rule could then delete (`retagging.ts`). So
+ *   that key must be allowed to delete versions, and must not be denied `s3:PutObjectTagging`.
  */
-export function mustStartAnew({
+export function mustCreateVersion({
   grant,
   name,
   metadata,
@@ -63,8 +70,9 @@ export function mustStartAnew({
 }
 
 /**
- * Runs a deposit whose body is at hand. Rights that it can do without may be lost while the body arrives, so
- * `PendingDeposit.command` asks for those again.
+ * Checks the key's rights, runs `deposit` within them, and hides from the result what the key may not know. The key can
+ * lose an optional right such as `get` while the body arrives, so `PendingDeposit.command` asks `mustCreateVersion`
+ * again.
  * @throws {DepositoError} `forbidden`, and the errors of `deposit`
  */
 export async function depositAsAllowed(
@@ -81,7 +89,7 @@ export async function depositAsAllowed(
     throw redactDepositError(grant, name, error);
   };
   const { attributes } = metadata;
-  const allowed: DepositRequest = mustStartAnew(request)
+  const allowed: DepositRequest = mustCreateVersion(request)
     ? {
         ...limited,
         metadata: { ...metadata, attributes: { ...attributes, tags: attributes?.tags ?? {} } },
@@ -89,13 +97,15 @@ export async function depositAsAllowed(
       }
     : limited;
   const result = await deposit(allowed).catch(redact);
-  const isAnew = result.outcome !== "created" && (allowed !== limited || mustStartAnew(request));
-  return isAnew ? { outcome: "replaced", record: result.record } : result;
+  // Any other outcome than "replaced" would tell the key that the file already had these bytes.
+  const hidesOutcome = result.outcome !== "created" && (allowed !== limited || mustCreateVersion(request));
+  return hidesOutcome ? { outcome: "replaced", record: result.record } : result;
 }
 
 /**
- * Checks the attributes of a write that has `right`: against the conditions of policies, and for those that need a
- * right of their own. An inherited ACL needs none.
+ * Checks the attributes that a write would store. They must meet the conditions under which policies allow `right`. In
+ * addition, a retention or a legal hold needs the right to lock, and a public ACL needs `configure`, unless the write
+ * only inherits that ACL from an existing version.
  * @throws {DepositoError} `forbidden`
  */
 export function requireAttributes(
@@ -118,7 +128,11 @@ export function requireAttributes(
     throw missingRight("configure", name);
 }
 
-/** Checks what a write, a move or a restore would store against the conditions of policies. @throws as `requireDeposit` */
+/**
+ * Checks the attributes that a write, a move or a revert would store against the conditions of policies. For example, a
+ * policy may allow uploads only with the tag `team=web`.
+ * @throws as `requireDeposit`
+ */
 export function requireStorable(
   grant: Grant,
   name: FileName,
@@ -128,7 +142,7 @@ export function requireStorable(
   if (!grant.may(right, name, { attributes })) throw refusalOf(grant, right, name, undefined, { attributes });
 }
 
-/** Whether a request to pass over a retention in `governance` mode counts. */
+/** Whether the key may override a retention in `governance` mode. */
 export function mayBypassGovernance(grant: Grant, name: FileName): boolean {
   return grant.may("lock", name, { action: "s3:BypassGovernanceRetention" });
 }
@@ -138,14 +152,18 @@ function maySee(grant: Grant, name: FileName): boolean {
   return grant.access.relyOn(() => grant.may("get", name) || grant.may("list", name));
 }
 
-/** For a condition, which would confirm a guess about the file. @throws {DepositoError} `forbidden` */
-export function requireSight(grant: Grant, name: FileName): void {
+/**
+ * Checks that the key may send a precondition about the file's entity tag, size or time. The answer to `If-Match:
+ * "<digest>"` would otherwise let an upload-only key test a guess of the file's content.
+ * @throws {DepositoError} `forbidden`
+ */
+export function requireMaySee(grant: Grant, name: FileName): void {
   if (!maySee(grant, name)) throw missingRight("get", name);
 }
 
-/** @throws as `requireSight` */
+/** @throws as `requireMaySee` */
 export function requireConditions(grant: Grant, name: FileName, { ifMatch, ifNoneMatch }: Preconditions): void {
-  if (ifMatch?.type === "tags" || ifNoneMatch?.type === "tags") requireSight(grant, name);
+  if (ifMatch?.type === "tags" || ifNoneMatch?.type === "tags") requireMaySee(grant, name);
 }
 
 /** The log's refusal of `If-None-Match: *` quotes the file's entity tag. This hides it from a key that may not see it. */
@@ -159,14 +177,20 @@ export function redactDepositError(grant: Grant, name: FileName, error: unknown)
   return redactEntityTag(grant, name, redactQuotaError(grant, error));
 }
 
-/** An error of the client's quota reveals the total size of its files. This hides it from a key that is limited to a folder. */
+/**
+ * The client's quota error states the total size of all files. This hides the total from a key that may not list them
+ * all.
+ */
 export function redactQuotaError({ client, coversAll }: Grant, error: unknown): unknown {
   if (error instanceof BucketQuotaError) return error;
   if (coversAll || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
   return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
 }
 
-/** For an action on a file that may exist. @throws {DepositoError} `file-not-found`, `forbidden` */
+/**
+ * Requires an action on one file. A key without any right to the name is told that the file does not exist.
+ * @throws {DepositoError} `file-not-found`, `forbidden`
+ */
 export function requireAction(grant: Grant, action: Action, name: FileName, details?: Details): void {
   if (grant.may(action, name, details)) return;
   throw grant.covers(name) ? refusalOf(grant, action, name, undefined, details) : fileNotFound();
@@ -178,8 +202,8 @@ export function requireAnywhere(grant: Grant, action: Action): void {
 }
 
 /**
- * For a request that acts on all that the key covers under a prefix. It is refused unless the key has the actions on
- * all of that, because it would otherwise leave out files without saying so.
+ * Requires the actions in every folder under `prefix` in which the key has any right. For example, a key that may
+ * delete in `a/x/` but only read in `a/y/` is refused `delete` on `a/`, because the request would silently skip `a/y/`.
  * @throws {DepositoError} `forbidden`
  */
 export function requireThroughout(grant: Grant, needed: readonly Action[], prefix: string): void {
@@ -203,8 +227,9 @@ export function requireRemoval(grant: Grant, name: FileName): void {
 }
 
 /**
- * The fields that limit a `remove` command to what the key may delete. For an add-only key the log deletes only the
- * version whose bytes were checked here, and no noncurrent version with it.
+ * Returns the fields that limit a `remove` command to what the key may delete. Call it after `requireRemoval`: a key
+ * without `delete` then gets here only for a restic lock, whose name must be the digest of its bytes. The log deletes
+ * only the blob that was checked here, and no noncurrent version.
  * @throws as `requireAction`
  */
 export async function removalLimits(
@@ -223,8 +248,12 @@ export async function removalLimits(
 }
 
 /**
- * Restricts an edit to the key's rights. An empty edit counts as a read. A move takes the file from one name and adds
- * it under another, where it replaces a file only if the key may.
+ * Restricts an edit to the key's rights:
+ *
+ * - An edit without changes only returns the record, and needs `get`.
+ * - An edit in place needs `put`, and also `get` unless the response hides the record.
+ * - A move needs `delete` and `get` at the old name, and `add` at the new name. Without `put` at the new name, the move
+ *   does not overwrite a file.
  * @throws as `requireAction`
  */
 export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRequest {
@@ -234,7 +263,7 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
   if (hasChanges) requireAction(grant, isMove ? "delete" : "put", name);
   if (isMove || !hasChanges || request.hidesRecord !== true) requireAction(grant, "get", name);
   requireConditions(grant, name, request.preconditions);
-  requireRetyping(catalog, request);
+  requireContentTypeChange(catalog, request);
   if (!isMove) {
     if (hasChanges) requireAttributes(grant, "put", name, metadata.attributes);
     return request;
@@ -247,7 +276,7 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
 }
 
 /** An edit overwrites the content type of an S3 version for good, so it needs the right to delete that version. */
-function requireRetyping(catalog: CatalogView, { grant, name, metadata: { contentType } }: EditRequest): void {
+function requireContentTypeChange(catalog: CatalogView, { grant, name, metadata: { contentType } }: EditRequest): void {
   if (contentType === undefined || grant.may("delete", name, { isVersion: true })) return;
   const file = readFile(catalog, grant.clientId, name);
   if (file !== undefined && file.contentType !== contentType && rulesOf(catalog, file).s3Versions === "enabled")
@@ -257,8 +286,8 @@ function requireRetyping(catalog: CatalogView, { grant, name, metadata: { conten
 }
 
 /**
- * For a change to the rules or the publication of a folder. Without a folder, the key must be able to change some.
- * `attempt` names the change in the message.
+ * Requires the right to change the rules or the publication of `folder`, or of at least one folder if `folder` is
+ * undefined. `attempt` names the change in the message.
  * @throws {DepositoError} `forbidden`
  */
 export function requireConfigure(grant: Grant, folder: string | undefined, attempt: string, action?: S3Action): void {
@@ -269,7 +298,11 @@ export function requireConfigure(grant: Grant, folder: string | undefined, attem
   throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: use the client's own secret`);
 }
 
-/** Names the `Deny`, or the missing right. A key that cannot be given one is told what it may do: `limit`. */
+/**
+ * Builds the error for a refused action. The message names the `Deny` that applies, or else the right to ask the owner
+ * for. A key with a fixed preset cannot be given more rights, so its message states its limit instead, such as "this
+ * key may only read". `limit` replaces the words after "may".
+ */
 export function refusalOf(
   grant: Grant,
   action: Action,
@@ -287,8 +320,9 @@ export function requireFullAccess(grant: Grant, action: string): void {
 }
 
 /**
- * For what will act with the rights of a person's newest token, which the caller's session may lack: a new key, or the
- * deposit that ends a resumable upload.
+ * Refuses a person's session if a later sign-in may have given that person more rights. A new access key, and the
+ * deposit that ends a resumable upload, act with the rights of the latest sign-in. An older session could otherwise
+ * gain those rights through them.
  * @throws {DepositoError} `forbidden`
  */
 export function requireLatestPolicies(grant: Grant): void {

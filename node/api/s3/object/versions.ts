@@ -13,7 +13,7 @@ import type { S3Entry } from "../../../catalog/versions/history-entries.ts";
 import { parseVersionId, type VersionId, versionIdOf } from "../../../catalog/versions/s3-version-id.ts";
 import { noSuchVersion, S3Error } from "../../../s3-format/errors.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
-import { requireSight } from "../../../service/request/permissions.ts";
+import { requireMaySee } from "../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
 import { conditionHeaders } from "../../headers/conditions.ts";
@@ -87,7 +87,7 @@ export async function editRequestedVersion(
   const conditionsOf = (record: FileRecord) => editConditions(options, request.headers, record);
   const context = idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes });
   const isConditional = conditionHeaders.some((field) => field in request.headers);
-  if (isConditional && grant.covers(name)) requireSight(grant, name);
+  if (isConditional && grant.covers(name)) requireMaySee(grant, name);
   if (versionId !== undefined) {
     const id = requireVersionId(versionId);
     if ((await options.service.versions.s3.find(grant, name, id, "put"))?.type === "marker")

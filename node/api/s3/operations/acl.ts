@@ -6,6 +6,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
@@ -82,20 +83,22 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
   refuseBlocked(options, exchange, request.headers);
   const acl = await readAcl(options, exchange);
   if (record === undefined) await changeBucketAcl(options, exchange, acl);
-  else {
-    const headers = { "x-amz-acl": acl };
-    await applyAclHeaders(options, exchange, headers);
-    const isPublic = acl === "public-read";
-    // A key that may not publish has asked for what is public anyway. An ACL that the owner has set stays.
-    if (isPublic && headers["x-amz-acl"] !== acl) return sendEmpty(exchange, 200);
-    // After `unpublish`, a public ACL has no effect but is still stored. Setting either ACL must overwrite it.
-    const isSet = isPublic ? options.service.publications.hasPublicAcl(record) : record.attributes?.isPublic !== true;
-    const changed = isSet ? undefined : await editRequestedVersion(options, exchange, { isPublic });
-    // A cluster at level 3 cannot make noncurrent versions public.
-    if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
-      throw new S3Error("NotImplemented", "only the current version of an object can be made public");
-  }
+  else await changeObjectAcl(options, exchange, record, acl);
   sendEmpty(exchange, 200);
+}
+
+async function changeObjectAcl(options: S3Options, exchange: S3Exchange, record: FileRecord, acl: Acl): Promise<void> {
+  const isPublic = acl === "public-read";
+  if (isPublic) requirePublicAcls(options, exchange);
+  if (isPublic && (await preparePublicRead(options, exchange)) === "ignore-acl") return;
+  // After `unpublish`, a public ACL has no effect but is still stored. Setting either ACL must overwrite it.
+  const isAlreadySet = isPublic
+    ? options.service.publications.hasPublicAcl(record)
+    : record.attributes?.isPublic !== true;
+  const changed = isAlreadySet ? undefined : await editRequestedVersion(options, exchange, { isPublic });
+  // A cluster at level 3 cannot make noncurrent versions public.
+  if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
+    throw new S3Error("NotImplemented", "only the current version of an object can be made public");
 }
 
 async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Acl): Promise<void> {
@@ -106,20 +109,25 @@ async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Ac
 type AclTarget = Pick<S3Exchange, "grant" | "bucket" | "key" | "response">;
 
 /**
- * Handles the ACL headers before an object is written. Where public ACLs are ignored, one is dropped and not stored:
- * programs send it out of habit, and their objects must not become public when the block is removed.
- * @throws as `applyAclHeaders`
+ * Checks the ACL headers before an object is written, and rewrites `headers` in place to the ACL that is to be stored:
+ * `x-amz-acl: public-read`, or no ACL header.
+ * @throws as `parseAclHeaders` and `preparePublicRead`
  */
 export async function prepareObjectAcl(
   options: S3Options,
   target: AclTarget,
   headers: IncomingHttpHeaders,
 ): Promise<void> {
-  if (bucketSettingsOf(options, target).blocks?.includes("IgnorePublicAcls") !== true)
-    return await applyAclHeaders(options, target, headers);
-  if (hasPublicCannedAcl(headers) || parseAclHeaders(headers, target.grant) === "public-read")
-    requirePublicAcls(options, target);
+  if (bucketSettingsOf(options, target).blocks?.includes("IgnorePublicAcls") === true) {
+    if (hasPublicCannedAcl(headers) || parseAclHeaders(headers, target.grant) === "public-read")
+      requirePublicAcls(options, target);
+    // Programs send `public-read` out of habit. If the ACL were stored, removing the block would publish their objects.
+    return removeAclHeaders(headers);
+  }
+  refuseBlocked(options, target, headers);
+  const acl = parseAclHeaders(headers, target.grant);
   removeAclHeaders(headers);
+  if (acl === "public-read" && (await preparePublicRead(options, target)) === "store-acl") headers["x-amz-acl"] = acl;
 }
 
 function removeAclHeaders(headers: IncomingHttpHeaders): void {
@@ -128,16 +136,12 @@ function removeAclHeaders(headers: IncomingHttpHeaders): void {
 }
 
 /**
- * If the headers make the object public, publishes the bucket so that anonymous readers can address it. Rewrites
- * `headers` in place: the only ACL header left is `x-amz-acl: public-read`, or none.
- * @throws {S3Error} `AccessDenied`, `NotImplemented`; {DepositoError} `forbidden`, `name-taken`
+ * Checks a request to give an object the ACL `public-read`, and says whether the caller must store that ACL. If so, the
+ * bucket is published first, so that anonymous readers can address the object.
+ * @throws {S3Error} as `requirePublicAcls`; {DepositoError} `forbidden`, `name-taken`
  */
-async function applyAclHeaders(options: S3Options, target: AclTarget, headers: IncomingHttpHeaders): Promise<void> {
+async function preparePublicRead(options: S3Options, target: AclTarget): Promise<"store-acl" | "ignore-acl"> {
   const { grant, key } = target;
-  refuseBlocked(options, target, headers);
-  const acl = parseAclHeaders(headers, grant);
-  removeAclHeaders(headers);
-  if (acl !== "public-read") return;
   // Validate first: publishing would create a missing bucket, and would persist if the object key is then rejected.
   await requireBucket(options, target);
   const name = fileNameOf(target);
@@ -145,22 +149,25 @@ async function applyAclHeaders(options: S3Options, target: AclTarget, headers: I
   const publication = publicationOf(options, target);
   const access =
     publication && options.service.publications.access(grant, { ...publication, folder: prefixOf(target.bucket) });
-  // Tools send `public-read` with every object, even when their access key may not publish. That is harmless if the
-  // object is public anyway.
-  // The first public ACL changes the publication of the whole bucket.
-  const scope = publication?.readsMarked === true ? name : prefixOf(target.bucket);
-  const mayPublish = grant.may("configure", scope);
-  if (!mayPublish && access !== undefined && matchesPublicReads(access, key)) return;
-  if (!mayPublish)
+  const servesPublicAcls = publication?.readsMarked === true;
+  // The first public ACL changes the publication of the whole bucket, so it needs the right on the whole bucket.
+  const scope = servesPublicAcls ? name : prefixOf(target.bucket);
+  if (!grant.may("configure", scope)) {
+    // Some tools send `public-read` with every upload, even if their access key may not publish. If the owner has
+    // published `site/*`, such an upload to `site/logo.png` succeeds. The ACL is ignored, so that the object stays
+    // public only as long as the owner wants.
+    const isAlreadyPublic = access !== undefined && matchesPublicReads(access, key);
+    if (isAlreadyPublic) return "ignore-acl";
     throw refusalOf(
       grant,
       "configure",
       scope,
       "not make files public: publish the folder with the client's own secret",
     );
+  }
   requireDeposit(grant, name);
-  if (publication?.readsMarked !== true) await changePublication(options, target, { readsMarked: true });
-  headers["x-amz-acl"] = acl;
+  if (!servesPublicAcls) await changePublication(options, target, { readsMarked: true });
+  return "store-acl";
 }
 
 /**
@@ -261,7 +268,7 @@ function aclFromGrants(grants: readonly AclGrant[], { clientId, access }: S3Exch
     if (grantee !== clientId || permission !== "FULL_CONTROL") throw new S3Error("NotImplemented", aclLimitsMessage);
   }
   if (!grants.some(({ grantee }) => grantee === allUsersUri)) return "private";
-  // From here on, a policy's condition on the canned ACL also holds for this spelling of it.
+  // These grants mean the same as `x-amz-acl: public-read`, so they must not evade a policy's condition on that header.
   access.describe({ acl: "public-read" });
   return "public-read";
 }

@@ -16,7 +16,7 @@ import { documentShape, flag, group, list, type Parsed, text } from "../../../..
 import { escapeXml, type XmlFields } from "../../../../s3-format/xml/writer.ts";
 import type { FileChange } from "../../../../service/batch/types.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
-import { refusalOf, requireSight } from "../../../../service/request/permissions.ts";
+import { refusalOf, requireMaySee } from "../../../../service/request/permissions.ts";
 import type { RemoveResult } from "../../../../service/types.ts";
 import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";
 import { conditionHeaders, floorToSecondMs } from "../../../headers/conditions.ts";
@@ -134,7 +134,7 @@ async function resolveVersion(
   const name = lookupNameOf(exchange);
   const entry = await options.service.versions.s3.find(exchange.grant, name, id, "delete");
   const given = [...conditionHeaders.map((field) => conditions[field]), expected.sizeBytes, expected.modifiedAt];
-  if (given.some((condition) => condition !== undefined)) requireSight(exchange.grant, name);
+  if (given.some((condition) => condition !== undefined)) requireMaySee(exchange.grant, name);
   if (entry?.type === "version") {
     editConditions(options, conditions, entry.record);
     checkDeleteConditions(entry.record, expected);
