@@ -13,7 +13,10 @@ import type { CopiedDirectory } from "../../storage/copied-directory.ts";
 import type { ServiceOptions } from "../options.ts";
 import { Delivery, pageRows } from "./delivery.ts";
 
-/** Long enough for a leader that is a copy too to have paused the webhooks. */
+/**
+ * How long a follower on a copied directory waits. If the leader is a copy too, it pauses the webhooks within this
+ * time.
+ */
 const followMs = 10_000;
 const reportDropsMs = 30_000;
 
@@ -78,7 +81,10 @@ export class Deliveries {
     }
   }
 
-  /** A changed address or token starts afresh, so that no failure of the old one counts against an event. */
+  /**
+   * Runs deliveries for exactly these webhooks. A new URL or token restarts the delivery, so that old failures do not
+   * count.
+   */
   #serve(webhooks: readonly Webhook[]): void {
     for (const [id, delivery] of this.#running) {
       if (webhooks.some((webhook) => webhook.id === id && hasSameTarget(webhook, delivery.webhook))) continue;
@@ -127,8 +133,9 @@ export class Deliveries {
   }
 
   /**
-   * A copied directory that leads may be a second store beside its original. One that follows a leader is a member that
-   * has moved to another disk, or part of a copy whose leader has paused the webhooks.
+   * Keeps a copy of a store from sending events to the original's webhooks. If this node runs on a copied directory and
+   * leads, the original may still be running, so the node pauses all webhooks. If the node follows, it pauses nothing:
+   * either it is a member that has moved to another disk, or its leader is a copy too and pauses them.
    */
   async #checkCopy(directory: CopiedDirectory, signal: AbortSignal): Promise<number | undefined> {
     const { replication, logger, clock } = this.#options;

@@ -1,7 +1,8 @@
 /**
- * The leader's job that sends one webhook's events. Its steps read the outbox into a `SendQueue`, and note in the log
- * what is done. The requests go on between the steps, so that they wait for neither. An event that was sent but not yet
- * noted when the job ends is sent again by the next one.
+ * The leader's job that sends one webhook's events. Each step reads the outbox into a `SendQueue`, and writes a note to
+ * the log (`note-delivered`) of the events that were delivered or given up. Requests continue between steps, so they
+ * wait for neither reads nor notes. If the job ends before a delivered event is noted, the next job sends the event
+ * again.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -24,9 +25,9 @@ import { type Attempt, SendQueue } from "./send-queue.ts";
 /** Small, because a page is decoded in one turn of the event loop. */
 export const pageRows = 500;
 const maxUnnoted = 5000;
-/** The events of this time share a read. */
+/** Events that arrive within this time are read from the outbox together. */
 const readDelayMs = 10;
-/** Those that are done in this time share a log entry. */
+/** Events that are delivered or given up within this time are noted in one log entry. */
 const noteDelayMs = 200;
 const logEveryMs = 60_000;
 
@@ -75,7 +76,9 @@ export class Delivery {
     this.#job.wake();
   }
 
-  /** The time is the row's, because sequences stay ahead once a clock has been. */
+  /**
+   * Uses the event's own time. Sequences are timestamps too, but they stay ahead after a fast clock has been corrected.
+   */
   oldestAgeMs(): number {
     const { replication, clock } = this.#options;
     if (this.#queue.isEmpty) return 0;
@@ -96,7 +99,7 @@ export class Delivery {
     if (this.#target === undefined) {
       // A new leader may not have applied a pause, or the notes of its predecessor.
       await unlessAborted(signal, replication.barrier());
-      // The events have an age even if they cannot be sent.
+      // Read before the checks below can throw, so that `oldestAgeMs` also reports a backlog that cannot be sent.
       if (this.#queue.isEmpty) await this.#read();
       // Without the key, records would have wrong ETags. This throws until a node that has it leads.
       if (readClusterKeys(replication.catalog).keys.length > 0) clusterKeys.current();
@@ -135,7 +138,7 @@ export class Delivery {
     const webhook = readWebhooks(replication.catalog).find(({ id }) => id === this.webhook.id);
     if (webhook === undefined) return;
     const count = readBacklog(replication.catalog, webhook.id).count - this.#unnoted;
-    // Only a lowered limit leads here, and that must not discard a backlog.
+    // A backlog exceeds its capacity only if the operator has lowered the limit, which must not discard waiting events.
     if (count > backlogCapacity(webhook.limit, readLevel(replication.catalog))) return;
     for (const { name, sequence } of this.#queue.makeRoom(count - webhook.limit)) {
       logger.error(
@@ -162,7 +165,8 @@ export class Delivery {
 
   #sendAll(): void {
     const { clock, onFatal } = this.#options;
-    // The next leader would send an event that is given up but not noted, after later ones of its name.
+    // Sending waits until given-up events are noted. Otherwise a new leader could send such an event after later events
+    // of the same file had been delivered.
     if (this.#done.givenUp.length > 0) return;
     while (this.#target !== undefined && this.#unnoted < maxUnnoted) {
       const attempt = this.#queue.take(clock.monotonicMs());

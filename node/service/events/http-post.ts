@@ -54,7 +54,7 @@ export function createHttpPost(): PostEvent {
     });
 }
 
-/** As at MinIO, a token of two words brings its own scheme. */
+/** As at MinIO, a token with a space, such as `Splunk abc`, is sent as it is. Any other token is sent as `Bearer`. */
 function authorizationOf({ username, password }: URL, token: string | undefined): string | undefined {
   if (token !== undefined) return token.includes(" ") ? token : `Bearer ${token}`;
   if (username === "" && password === "") return undefined;

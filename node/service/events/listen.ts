@@ -40,7 +40,7 @@ export type Subscribe = (listener: Listener) => () => void;
 export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string): Subscribe {
   const { replication, clock, barrier, ticks } = options;
   const requireListing = () =>
-    grant.access.peek(() => scanScope(replication.catalog, atPresent(options, grant), prefix));
+    grant.access.peek(() => scanScope(replication.catalog, refreshGrant(options, grant), prefix));
   requireListing();
   grant.access.relyOn(() => grant.narrowPrefix(prefix).length > 0);
   return ({ onEvents, onLost }) => {
@@ -51,7 +51,7 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
       isSending = true;
       while (waiting.length > 0) {
         await ticks.acquire();
-        atPresent(options, grant);
+        refreshGrant(options, grant);
         const shown = waiting.splice(0, eventsPerStep).filter(({ file }) => mayList(grant, file));
         if (shown.length > 0) onEvents(shown.map((event) => redacted(options, grant, event)));
       }
@@ -84,7 +84,7 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
  */
 export function replicaEvents(options: Options, grant: Grant, listener: (event: ReplicaEvent) => void): () => void {
   return options.replication.files.watch(grant.clientId, undefined, ({ before, after }) => {
-    if (after === undefined || !mayList(atPresent(options, grant), after.name)) return;
+    if (after === undefined || !mayList(refreshGrant(options, grant), after.name)) return;
     const isNew = before?.blob.blobId !== after.blob.blobId;
     const { state, placement } = healthOf(options, after);
     if (isNew && state === "safe") return;
@@ -96,8 +96,10 @@ export function replicaEvents(options: Options, grant: Grant, listener: (event: 
   });
 }
 
-/** A stream outlives the rights and the time of its request, so it decides each name by the present ones. */
-function atPresent(options: Options, grant: Grant): Grant {
+/**
+ * Updates the grant to the current rights and time, because a stream can stay open long after its request was checked.
+ */
+function refreshGrant(options: Options, grant: Grant): Grant {
   if (isValid(options, grant) && grant.hasDocuments) grant.access.describe({ nowMs: options.clock.wallMs() });
   return grant;
 }
@@ -106,7 +108,9 @@ function mayList(grant: Grant, name: string): boolean {
   return !isHidden(name) && grant.mayAlso("list", name, { isPrefix: false });
 }
 
-/** A listing does not show a limited key who made a change, nor the metadata of a file that it may not read. */
+/**
+ * Removes what a listing would not show a limited key either: who made the change, and an unreadable file's metadata.
+ */
 function redacted({ replication }: Options, grant: Grant, event: FileEvent): FileEvent {
   if (grant.hasFullAccess && !grant.hasDocuments) return event;
   const { principal: _principal, request: _request, ...shown } = event;

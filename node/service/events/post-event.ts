@@ -19,7 +19,7 @@ export interface Answer {
   readonly tookMs: number;
 }
 
-/** A target may need 30 s for an event. Finding out whether it has a second worker then takes twice that. */
+/** Allows for a target that needs 30 s for an event and has one worker, when `SendPace` tries two requests at once. */
 export const postDeadlineMs = 60_000;
 
 /** Never rejects. The caller may abort `controller` before the deadline does. */

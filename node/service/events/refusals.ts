@@ -1,12 +1,20 @@
-/** Judges from a target's answers whether it refuses an event, or is only down or overloaded. */
+/**
+ * Judges from a target's answers whether the target refuses one event, or is only down or overloaded.
+ *
+ * If event A fails, event B is accepted, and A fails again, that is a *proof* that the target works and refuses A. The
+ * time between an event's proofs adds up. The event is given up when the sum reaches its *patience*, which depends on
+ * the status: for example, ten minutes for 400 and a day for 500.
+ */
 
 const dayMs = 24 * 3_600_000;
 /**
- * The time between two proofs uses up at most this share of an event's patience. It may have been an outage: a target
- * that is going down or coming up also accepts some events and fails others.
+ * The time between two proofs uses up at most this share of an event's patience. A long gap may have been an outage,
+ * because a target that is going down or coming up also accepts some events and fails others.
  */
 const maxGapShare = 0.1;
-/** These tell of the address, the token or the target's state, as redirects do. Other statuses blame the record. */
+/**
+ * Statuses that point to a wrong URL, a wrong token or an unavailable target. Any other from 400 up blames the record.
+ */
 const targetStatuses: ReadonlySet<number> = new Set([401, 403, 404, 405, 408, 429, 502, 503, 504]);
 
 function blamesRecord(status: number | undefined): boolean {
@@ -14,8 +22,8 @@ function blamesRecord(status: number | undefined): boolean {
 }
 
 /**
- * How long an event may keep failing while the target accepts others. An overloaded target also does that, but it says
- * so with 429, with a 5xx status or with silence, and not with a status that calls the request wrong.
+ * How long an event may keep failing while the target accepts others. An overloaded target also fails only some events,
+ * but it answers with 429, with a 5xx status or not at all. So only a 4xx that blames the record gets a short patience.
  */
 function patienceFor(status: number | undefined): number {
   if (status === 429) return Number.POSITIVE_INFINITY;
@@ -27,7 +35,7 @@ export interface Failing {
   readonly count: number;
   readonly lastMs: number;
   readonly patienceMs: number;
-  /** Set by a proof: the target has accepted another event between two failures of this one. A new patience clears it. */
+  /** The time of the latest proof, and the patience used up so far. A status with a different patience resets both. */
   readonly proven: { readonly lastMs: number; readonly forMs: number } | undefined;
 }
 
@@ -52,7 +60,8 @@ export class Refusals {
     this.#blamedSinceMs = blamesRecord(status) ? (this.#blamedSinceMs ?? nowMs) : undefined;
     const patienceMs = patienceFor(status);
     let proven = before?.patienceMs === patienceMs ? before.proven : undefined;
-    // While retries after such failures succeed, this event may only be waiting for its turn.
+    // This failure is no proof if another event has recovered from the same kind of failure meanwhile: the target may
+    // be overloaded, and accept this event later too.
     if (before && this.hasAcceptedSince(before) && (this.#recoveredMs.get(patienceMs) ?? -Infinity) < before.lastMs) {
       const { lastMs = nowMs, forMs = 0 } = proven ?? {};
       proven = { lastMs: nowMs, forMs: forMs + Math.min(nowMs - lastMs, patienceMs * maxGapShare) };
@@ -60,12 +69,15 @@ export class Refusals {
     return { count: (before?.count ?? 0) + 1, lastMs: nowMs, patienceMs, proven };
   }
 
-  /** The day starts again when an event leaves the queue, so a target that blames every record loses one a day. */
+  /** Call this when an event leaves the queue. A target that blames every record then loses only one event a day. */
   noteRemoved(): void {
     this.#blamedSinceMs = undefined;
   }
 
   isPatienceOver({ proven, patienceMs }: Failing, isOldest: () => boolean, nowMs: number): boolean {
-    return (proven?.forMs ?? 0) >= patienceMs || (nowMs - (this.#blamedSinceMs ?? nowMs) >= dayMs && isOldest());
+    if ((proven?.forMs ?? 0) >= patienceMs) return true;
+    // A target that accepts nothing yields no proof. If it has blamed every record for a day, the oldest event goes.
+    const blamedForMs = nowMs - (this.#blamedSinceMs ?? nowMs);
+    return blamedForMs >= dayMs && isOldest();
   }
 }

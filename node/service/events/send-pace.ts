@@ -1,20 +1,25 @@
-/** Decides how many requests a webhook's target gets at once: enough for all its workers, and few that wait there. */
+/**
+ * Decides how many requests a webhook's target gets at once. The limit grows while responses are quick, so that all the
+ * target's workers are busy. It shrinks when responses slow down, which means that requests are queuing at the target.
+ */
 
 import { type Answer, postDeadlineMs } from "./post-event.ts";
 
 const firstInFlight = 4;
 const maxInFlight = 64;
-/** How long a request may wait at the target, beyond the time of one other. */
+/** A response counts as quick if it takes at most twice the quickest time plus this slack. */
 const slackMs = 5000;
 /** A target that is down gets one request in this time, however long its backlog is. */
 export const restMs = 250;
 const unavailableStatuses: ReadonlySet<number | undefined> = new Set([undefined, 408, 429, 502, 503, 504]);
-/** Fewer of those in a row may be about their names. */
-const downAfter = 8;
+/**
+ * The target counts as down after this many such statuses without a success. Fewer may be caused by particular events.
+ */
+const failuresUntilDown = 8;
 
 export class SendPace {
   #limit = firstInFlight;
-  /** What the target needs for an event that does not wait there. */
+  /** An estimate of the target's response time without queuing. */
   #quickestMs = Infinity;
   #unavailableCount = 0;
   #restUntilMs = -Infinity;
@@ -28,7 +33,8 @@ export class SendPace {
     this.#unavailableCount = 0;
     this.#restUntilMs = -Infinity;
     this.#quickestMs = load === 1 ? tookMs : Math.min(this.#quickestMs, tookMs);
-    // Up to half of the deadline, one more request is answered in time even by a single worker.
+    // One more request can double the response time of a target with one worker, so the goal is at most half the
+    // deadline.
     const goalMs = Math.min(2 * this.#quickestMs + slackMs, postDeadlineMs / 2);
     // Little's law: this many requests would have been answered within the goal.
     const fitting = (load * goalMs) / tookMs;
@@ -39,7 +45,7 @@ export class SendPace {
   noteFailed({ status, tookMs }: Answer, nowMs: number): void {
     if (!unavailableStatuses.has(status)) return;
     this.#unavailableCount += 1;
-    const isDown = this.#unavailableCount >= downAfter;
+    const isDown = this.#unavailableCount >= failuresUntilDown;
     if (isDown) this.#restUntilMs = nowMs + restMs;
     // After a timeout, the target may still be working on the request.
     if (isDown || (status === undefined && tookMs > slackMs)) this.#limit = Math.ceil(this.#limit / 2);

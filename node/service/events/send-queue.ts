@@ -1,12 +1,15 @@
 /**
- * Decides which of a webhook's events is sent next, and which is given up. It does no I/O. The rule:
+ * Decides which of a webhook's events is sent next, and which is given up. It does no I/O.
  *
- * 1. Each name is a lane, of which only the first event is sent.
- * 2. As many requests are in flight as the target answers in good time (`send-pace.ts`).
- * 3. A failure holds back only its lane. While retries fail, untried events get 19 of 20 requests.
- * 4. A retry without a reason to succeed is a probe. Probes go one at a time, and do not change the pace.
- * 5. A refused event is given up when its patience is over (`refusals.ts`).
- * 6. A backlog above its limit gives up events of failing names, first of those that failed while others succeeded.
+ * 1. The events of one file name form a lane. Only a lane's first event is sent, so each file's events stay in order.
+ * 2. `send-pace.ts` limits the number of requests in flight.
+ * 3. A failed event is retried after a backoff, and holds back only its own lane. While retries fail, events that have
+ *    not been tried yet get 19 of 20 requests.
+ * 4. After a retry has failed, further retries are probes: they go one at a time, and their failures do not slow the
+ *    pace. The exception is an event that seems to have failed in an outage that is now over.
+ * 5. An event that the target keeps refusing is given up. `refusals.ts` decides when.
+ * 6. If the backlog exceeds its limit, events of failing lanes are given up, starting with the lanes that the target
+ *    has refused while it accepted others.
  */
 
 import { backoffMs } from "../../base/flow/backoff.ts";
@@ -14,7 +17,7 @@ import type { Answer } from "./post-event.ts";
 import { type Failing, Refusals } from "./refusals.ts";
 import { restMs, SendPace } from "./send-pace.ts";
 
-/** The window: how much of the backlog is known here. */
+/** These three limit how much of the backlog is in memory. The rest waits in the catalog's outbox. */
 const maxUntriedNames = 10_000;
 const maxNames = 100_000;
 const maxEvents = 1_000_000;
@@ -47,17 +50,22 @@ export class SendQueue {
   readonly #lanes = new Map<string, Lane>();
   readonly #untried: Lane[] = [];
   readonly #inFlight = new Set<Lane>();
+  /** Lanes in their backoff. At `dueMs`, a lane moves to `next`, which is one of the following two sets. */
   readonly #waiting = new Map<Lane, { readonly dueMs: number; readonly next: Set<Lane> }>();
+  /** Lanes that are ready for a retry, and whose failure an outage may explain. */
   readonly #due = new Set<Lane>();
-  /** Due, but their events have failed again although the target accepted others. */
-  readonly #doubtful = new Set<Lane>();
+  /** Lanes that are ready for a retry, but whose event has failed again although the target accepted other events. */
+  readonly #dueButDoubtful = new Set<Lane>();
   /** The lanes that have had an event refused and none accepted since, earliest first. */
   readonly #refused = new Set<Lane>();
-  /** The same for any failure. A proof may never come: a full backlog lets in nothing that the target could accept. */
-  readonly #suspects = new Set<Lane>();
+  /**
+   * Like `#refused`, but for any failure. `makeRoom` needs these lanes too: proving a refusal takes an accepted event,
+   * and a backlog that is full of failing events admits no new one.
+   */
+  readonly #failed = new Set<Lane>();
   #events = 0;
-  #untriedOwed = 0;
-  #hasRetryFailed = false;
+  #untriedBeforeRetry = 0;
+  #hasLastRetryFailed = false;
   #probe: Lane | undefined;
   #nextProbeMs = -Infinity;
   #nextScanMs = -Infinity;
@@ -88,38 +96,38 @@ export class SendQueue {
   /** The event to send now, if any. Each must be passed to `settle` or `drop`. */
   take(nowMs: number): Attempt | undefined {
     if (this.#inFlight.size >= this.#pace.limit(nowMs)) return undefined;
-    const mayRetry = this.#untriedOwed <= 0 || this.#untried.length === 0;
+    const mayRetry = this.#untriedBeforeRetry <= 0 || this.#untried.length === 0;
     const lane = (mayRetry ? this.#takeRetry(nowMs) : undefined) ?? this.#untried.shift();
     const sequence = lane?.sequences[0];
     if (lane === undefined || sequence === undefined) return undefined;
-    this.#untriedOwed = lane.failing === undefined ? this.#untriedOwed - 1 : untriedPerFailedRetry;
+    this.#untriedBeforeRetry = lane.failing === undefined ? this.#untriedBeforeRetry - 1 : untriedPerFailedRetry;
     return { lane, sequence, load: this.#inFlight.add(lane).size };
   }
 
   settle(attempt: Attempt, answer: Answer, nowMs: number): "delivered" | "givenUp" | "failed" {
     const { lane, sequence, load } = attempt;
     const before = lane.failing;
-    if (before !== undefined) this.#hasRetryFailed = answer.failure !== undefined;
+    if (before !== undefined) this.#hasLastRetryFailed = answer.failure !== undefined;
     if (answer.failure === undefined) {
-      if (before !== undefined) this.#untriedOwed = 0;
+      if (before !== undefined) this.#untriedBeforeRetry = 0;
       this.#pace.noteAccepted(answer.tookMs, load);
       this.#refusals.noteAccepted(before, answer.tookMs, nowMs);
       this.#refused.delete(lane);
-      this.#suspects.delete(lane);
+      this.#failed.delete(lane);
       this.drop(attempt);
       return "delivered";
     }
     if (lane !== this.#probe) this.#pace.noteFailed(answer, nowMs);
     const failing = this.#refusals.noteFailed(before, answer.status, nowMs);
     if (failing.proven) this.#refused.add(lane);
-    this.#suspects.add(lane);
+    this.#failed.add(lane);
     if (this.#refusals.isPatienceOver(failing, () => sequence === this.oldestSequence(), nowMs)) {
       this.drop(attempt);
       return "givenUp";
     }
     lane.failing = failing;
     this.#endRequest(lane);
-    const next = failing.proven || this.#refusals.hasAcceptedSince(before) ? this.#doubtful : this.#due;
+    const next = failing.proven || this.#refusals.hasAcceptedSince(before) ? this.#dueButDoubtful : this.#due;
     this.#waiting.set(lane, { dueMs: nowMs + backoffMs(retries, failing.count), next });
     return "failed";
   }
@@ -133,23 +141,27 @@ export class SendQueue {
   /** Gives up at most `excess` events of failing names, and returns them. */
   makeRoom(excess: number): readonly GivenUp[] {
     const refused = this.#giveUp(this.#refused, excess);
-    return [...refused, ...this.#giveUp(this.#suspects, excess - refused.length)];
+    return [...refused, ...this.#giveUp(this.#failed, excess - refused.length)];
   }
 
-  /** Failed events go first. Then go those behind them, because a name may be written faster than it is refused. */
+  /**
+   * Gives up the failed first event of each lane. If that is not enough, it gives up the events queued behind, because
+   * a file may be written faster than its events fail.
+   */
   #giveUp(lanes: ReadonlySet<Lane>, excess: number): readonly GivenUp[] {
     const givenUp: GivenUp[] = [];
     for (const lane of lanes) {
       if (givenUp.length >= excess) break;
       const [sequence] = lane.sequences;
-      const wasHeldBack = this.#waiting.delete(lane) || this.#due.delete(lane) || this.#doubtful.delete(lane);
+      const wasHeldBack = this.#waiting.delete(lane) || this.#due.delete(lane) || this.#dueButDoubtful.delete(lane);
       if (!wasHeldBack || sequence === undefined) continue;
       givenUp.push({ name: lane.name, sequence });
       this.#advance(lane);
     }
     for (const { name, sequences } of lanes) {
       if (givenUp.length >= excess) break;
-      // The first event is about to be tried, and the last one tells what has become of the file.
+      // Two events stay: the first, which may be in flight, and the last, which tells the target the file's final
+      // state.
       const removed = sequences.splice(1, Math.min(excess - givenUp.length, sequences.length - 2));
       this.#events -= removed.length;
       for (const sequence of removed) givenUp.push({ name, sequence });
@@ -163,13 +175,13 @@ export class SendQueue {
       for (const [lane, { dueMs, next }] of this.#waiting)
         if (dueMs <= nowMs && this.#waiting.delete(lane)) next.add(lane);
     }
-    const [[due], [doubtful]] = [this.#due, this.#doubtful];
+    const [[due], [doubtful]] = [this.#due, this.#dueButDoubtful];
     const isTargetBack = this.#refusals.hasAcceptedSince(due?.failing);
     const isDueOlder = (due?.failing?.lastMs ?? Infinity) <= (doubtful?.failing?.lastMs ?? Infinity);
-    const lanes = isTargetBack || isDueOlder ? this.#due : this.#doubtful;
+    const lanes = isTargetBack || isDueOlder ? this.#due : this.#dueButDoubtful;
     const [lane] = lanes;
     if (lane === undefined) return undefined;
-    if (this.#hasRetryFailed && !isTargetBack) {
+    if (this.#hasLastRetryFailed && !isTargetBack) {
       if (this.#probe !== undefined || nowMs < this.#nextProbeMs) return undefined;
       this.#probe = lane;
       this.#nextProbeMs = nowMs + restMs;
@@ -191,6 +203,6 @@ export class SendQueue {
     if (lane.sequences.length > 0) return void this.#untried.push(lane);
     this.#lanes.delete(lane.name);
     this.#refused.delete(lane);
-    this.#suspects.delete(lane);
+    this.#failed.delete(lane);
   }
 }

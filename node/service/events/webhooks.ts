@@ -23,7 +23,9 @@ export interface WebhookDefinition {
   readonly name: string;
   readonly url: string;
   readonly token?: string | undefined;
-  /** By default the client that it has already, or else the root key's. */
+  /**
+   * The client whose buckets may subscribe. The default is the webhook's current client, or else the root key's client.
+   */
   readonly clientId?: ClientId | undefined;
   readonly limit?: number | undefined;
   readonly isByConfig?: boolean | undefined;
@@ -44,7 +46,7 @@ export interface WebhookStatus extends Pick<Webhook, "name" | "clientId" | "limi
   readonly lastDeliveryAt: number | undefined;
 }
 
-/** Those that take a name throw `webhook-unknown`. */
+/** `remove`, `pause`, `resume` and `test` throw `webhook-unknown` if no webhook has the name. */
 export interface WebhookOperations {
   /** Without a majority, or with `mayBeStale`, it shows this node's own catalog. */
   list(how?: { readonly mayBeStale?: boolean }): Promise<readonly WebhookStatus[]>;
@@ -60,8 +62,9 @@ export interface WebhookOperations {
   /** Ends every kind of pause. */
   resume(name: string): Promise<void>;
   /**
-   * Pauses a webhook that variables have defined until the next `set`, unless its URL is `unlessUrl`. Below level 7 the
-   * pause lasts until `resume`. Ignores any other name. Returns whether anything changed.
+   * Pauses a webhook that the configuration has defined (`isByConfig`), unless its URL is `unlessUrl`. Any other
+   * webhook is left alone. The next `set` ends the pause; below level 7, only `resume` does. Returns whether anything
+   * changed.
    */
   switchOff(name: string, how?: { readonly unlessUrl?: string }): Promise<boolean>;
   /**

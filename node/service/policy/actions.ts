@@ -6,8 +6,9 @@ import type { Action } from "../../catalog/model/rights.ts";
 export type Subject = "object" | "bucket";
 
 /**
- * In a request that declares an action, that action answers for these rights. A listing's conditions may name its prefix.
- * The last rows have no operation: such requests are refused for every key, with an explanation.
+ * Each row has the kind of resource, some rights, and the S3 actions that answer for those rights. For example, in a
+ * request that declares `GetObjectTagging`, a check of the right `get` asks policies for that action. The actions in
+ * the last rows have no operation: such requests are refused for every key, with an explanation.
  */
 const rows = [
   ["bucket", ["list"], ["ListBucket", "ListBucketVersions"]],
@@ -100,7 +101,7 @@ export function versionActionOf(action: S3Action): S3Action {
   return facts.has(ofVersion) ? ofVersion : action;
 }
 
-/** For an action that reads a version, the one that reads the same of the current object. */
+/** Maps a read of a version to the same read of the current object: `GetObjectVersionAcl` to `GetObjectAcl`. */
 export function currentReadOf(action: S3Action | undefined): S3Action | undefined {
   const ofCurrent = action?.replace("GetObjectVersion", "GetObject") as S3Action;
   return ofCurrent !== action && facts.has(ofCurrent) ? ofCurrent : undefined;

@@ -103,7 +103,11 @@ function questionAbout(claims: Variables["claims"]): Question {
   return { action: undefined, right: "any", name: "", isPrefix: true, factOf };
 }
 
-/** Whether a variable has no safe value, and leaving it out could allow more. */
+/**
+ * Whether a variable has no safe value, and skipping its pattern could allow more. An example is a `Deny` on
+ * `home/${jwt:email}/*` for a person without that claim. Such a `Deny` applies to every resource, and such an `Allow`
+ * to none.
+ */
 function failsClosed(
   { effect, resources, isNotResource, conditions }: PolicyStatement,
   { userName, claims }: Variables,
@@ -119,7 +123,7 @@ function lacksClaim(text: string, claims: Variables["claims"]): boolean {
   return text.matchAll(claimVariable).some(([, name = ""]) => variableOfClaim(claims, name) === undefined);
 }
 
-/** A file outside every bucket is no object, so a bucket's own name does not match it. */
+/** The resource `photos` names a bucket, so it does not match a top-level file named `photos`. `photos*` does. */
 function objectsIn(patterns: Patterns, { name, isPrefix }: Question): Coverage {
   if (isPrefix) return patterns.coverage(name);
   return allOrNone(name.includes("/") ? patterns.matches(name) : patterns.coverage(name) === "all");

@@ -116,8 +116,8 @@ export function publicPartOf({ bucket, statements }: BucketPolicy): PublicPart {
 }
 
 /**
- * Leaves the actions that everyone can be allowed. As at Amazon, `photos/*` does not let everyone list the bucket, which
- * it does for a user.
+ * Reduces a public statement to the actions that anonymous callers can be allowed. As at Amazon, they may list a bucket
+ * only if a resource names the bucket itself. For a user, `photos/*` is enough.
  */
 function forEveryone(statement: PolicyStatement, bucket: string): PolicyStatement {
   const namesBucket = statement.isNotResource || new PatternSet(statement.resources).matches(bucket);
@@ -125,7 +125,7 @@ function forEveryone(statement: PolicyStatement, bucket: string): PolicyStatemen
   return { ...statement, actions: new Set(actions.filter((each) => namesBucket || factsOf(each).on === "object")) };
 }
 
-/** Whether all that it allows to everyone is limited to narrow address ranges. */
+/** Whether every public statement of the policy is limited to narrow address ranges. */
 export function isConfined({ statements }: BucketPolicy): boolean {
   return statements.filter(isPublic).every(({ conditions }) => conditions.some(confinesAddress));
 }
@@ -155,7 +155,10 @@ function mayList(statement: PolicyStatement, bucket: string, name: string): bool
   return statement.actions.has(question.action) && bind(statement, bucket).applies(question) !== "none";
 }
 
-/** Whether it only allows everyone its actions on its resources. `mc` adds one condition on the prefix of a listing. */
+/**
+ * Whether the statement is a simple `Allow` for everyone, without `NotResource`, variables or conditions. One condition
+ * on a listing's prefix is accepted, because `mc` writes that.
+ */
 export function isPlain(statement: PolicyStatement): boolean {
   const { principals, actions, resources, isNotResource, conditions } = statement;
   const isPlainPrefix = ({ operator, key, values }: (typeof conditions)[number]) =>

@@ -3,7 +3,10 @@
 import { hash } from "node:crypto";
 import type { Claim } from "../../catalog/model/people.ts";
 
-/** MinIO's, without `jti`, which differs in each token, `address`, which is no text, and `picture`, which can be huge. */
+/**
+ * The claims that MinIO supports, except `jti` (differs in each token), `address` (not a string) and `picture` (can be
+ * huge).
+ */
 export const claimNames: readonly string[] = [
   "sub",
   "iss",
@@ -36,9 +39,9 @@ export function knownClaims(given: Readonly<Record<string, unknown>>): readonly 
 
 /** The claims of a sign-in by name, as a session's token carries them. */
 export interface CarriedClaims {
-  /** A digest of each. Nodes of 0.6.0 write and read only these. */
+  /** A digest of each claim's values. Nodes of 0.6.0 write and read only this field. */
   readonly claims?: Readonly<Record<string, string>> | undefined;
-  /** The values of those that the token has room for. */
+  /** The values of the claims that fit into the token. */
   readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 
@@ -87,8 +90,8 @@ export function valuesOfClaim(claims: readonly Claim[] | undefined, wanted: stri
 }
 
 /**
- * What `${jwt:NAME}` stands for. People can often choose their claims, so this is undefined unless the claim is one
- * text that stays one literal segment of a name.
+ * The value of `${jwt:NAME}`, if the claim is a single string that is safe as one segment of a name. People can often
+ * edit their claims, and the nickname `*` must not turn `home/${jwt:nickname}/` into everybody's folder.
  */
 export function variableOfClaim(claims: readonly Claim[] | undefined, name: string): string | undefined {
   const [value = "", ...others] = valuesOfClaim(claims, name) ?? [];

@@ -171,7 +171,7 @@ export function problemOf({ operator: text, values }: Condition): string | undef
   return invalid === undefined ? undefined : `${text} needs ${what}, not ${invalid}`;
 }
 
-/** The test of a condition that has no problem. */
+/** Builds the test for a condition that `problemOf` has accepted. */
 export function testOf(condition: Condition, effect: Statement["effect"]): (question: Question) => Coverage {
   const { key, values } = condition;
   const operator = parseOperator(condition.operator) as NonNullable<ReturnType<typeof parseOperator>>;

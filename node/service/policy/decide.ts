@@ -10,22 +10,23 @@ import type { Action } from "../../catalog/model/rights.ts";
 import type { S3Action } from "./actions.ts";
 import { least, most } from "./patterns.ts";
 
-/** What no right on a folder includes, but some presets and policies allow. See `presets.ts`. */
+/** Permissions that none of the eight rights includes, but that some presets and policies give. See `presets.ts`. */
 export type Exception = "lock-uploads" | "remove-restic-locks" | "change-unused-blocks" | "others-uploads";
 
 /** `any` is each of the eight rights. */
 export type RightName = Action | Exception | "any";
 
 /**
- * The values of a condition key in a request; undefined if it has none. `unknown`: they cannot be told here. `checked`:
- * an earlier request or another node has had them, and was allowed.
+ * The values of a condition key in a request, or undefined if the request has none. `unknown` means that the values
+ * cannot be determined for this question. `checked` means that the condition is checked elsewhere, for example by the
+ * node that forwarded the request.
  */
 export type Fact = readonly string[] | undefined | "unknown" | "checked";
 
 export interface Question {
   /** What a policy must name. Undefined asks whether the principal has anything to do with the name at all. */
   readonly action: S3Action | undefined;
-  /** What rights on folders must include instead. */
+  /** The right that a statement made from rights on folders looks for. Policy documents look at `action` instead. */
   readonly right: RightName;
   /** A file's name with its bucket, or a prefix. */
   readonly name: string;
@@ -59,7 +60,10 @@ export interface Decision {
   readonly statement: Statement | undefined;
 }
 
-/** A later set is asked only about what the earlier ones allow, so its author learns nothing about anything else. */
+/**
+ * Stops at the first set that refuses. Users can write the later sets themselves, such as a session's policy, and must
+ * not be able to test conditions on files that the earlier sets forbid.
+ */
 export function decide(sets: Concerned, question: Question): Decision {
   let allows: Coverage = "all";
   let statement: Statement | undefined;

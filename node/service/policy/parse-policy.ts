@@ -95,7 +95,8 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
     const written = parse(statementSchema, input, label);
     if (kind === "bucket" && written.Principal === undefined)
       throw policyRefusal(label, 'Principal is missing. Write "*" for everyone');
-    // MinIO ignores any Principal here. But names would limit the statement, and "*" does not.
+    // MinIO ignores a Principal in a user's policy. Ignoring "*" is harmless, but ignoring names would widen the
+    // statement.
     if (kind === "user" && written.Principal?.some((name) => name !== "*"))
       throw policyRefusal(
         label,
@@ -129,7 +130,8 @@ function statementOf(written: Written, label: string, known: readonly S3Action[]
   const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
   if (unfit !== undefined && listingKey !== undefined)
     throw policyRefusal(label, `${listingKey} does not apply to the Action ${unfit}. Give it a statement of its own`);
-  // As in MinIO. A policy from there would otherwise leave open what it has protected: at Amazon, the versions stay allowed.
+  // As in MinIO, and unlike at Amazon, a `Deny` of `s3:GetObject` also denies `s3:GetObjectVersion`. Otherwise a policy
+  // imported from MinIO would expose the versions that it protected there.
   if (written.Effect === "Deny" && !isNotAction) for (const action of matched) matched.add(versionActionOf(action));
   return {
     label,

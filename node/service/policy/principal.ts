@@ -1,4 +1,7 @@
-/** What authentication yields: sets of statements that must all allow. Nothing in it says what kind of caller it is. */
+/**
+ * A caller's rights, as sets of statements. Every set must allow a request. For example, a service account has one set
+ * from its user's policies, and a second from its own policy.
+ */
 
 import type { Claim } from "../../catalog/model/people.ts";
 import {
@@ -24,16 +27,19 @@ export interface PrincipalParts {
   readonly isOutdated?: () => boolean;
   /** Whether its rights can be changed while its secret stays the same. */
   readonly canChange?: boolean;
-  /** What it may do, for a refusal, if no right can be added: such as "only read". */
+  /** Completes the refusal "this key may …" for a caller that cannot be given more rights, such as with "only read". */
   readonly limit?: string | undefined;
   /** Whether a policy's document is among its sources. Without one, it is no more than rights on folders. */
   readonly hasDocuments?: boolean;
-  /** Plain data. A principal is also rebuilt when no right changes, and this is then equal. */
+  /**
+   * The data that the statements were built from. `Access.follow` compares it to recognize a rebuilt but equal
+   * principal.
+   */
   readonly madeOf?: readonly unknown[];
 }
 
 export interface PersonParts {
-  /** Those of the person's newest token. */
+  /** The claims of the person's newest token. */
   readonly claims: readonly Claim[];
   /** What the newest token gives: the statements of its policies, and those of bucket policies. */
   readonly newest: readonly Statement[];
@@ -96,7 +102,9 @@ export class Principal {
     return this.parts.hasDocuments === true;
   }
 
-  /** The rights to show. The log's are exact, and cost nothing, unless a document takes part. */
+  /**
+   * The rights to display. Without policy documents, the log's rights (`ofLog`) are exact, so no summary is computed.
+   */
   shownRights(ofLog: Rights): Rights {
     return this.hasDocuments ? this.rights : ofLog;
   }

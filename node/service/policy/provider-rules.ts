@@ -18,7 +18,10 @@ export function policyClaimOf({ claimName = "policy", rolePolicy }: ProviderRule
   return rolePolicy === undefined ? claimName : undefined;
 }
 
-/** The settings that decide whose word counts for a person's policies. Rows store this text, so its form is fixed. */
+/**
+ * Identifies the provider, application and claim that assign a person's policies. Rows store this text, so its form is
+ * fixed.
+ */
 export function authorityOf(openid: ProviderRules): string {
   return JSON.stringify([openid.configUrl, openid.clientId, policyClaimOf(openid) ?? null]);
 }
@@ -29,7 +32,10 @@ export function providerDigestOf(openid: ProviderRules | undefined): string {
   return hash("sha256", JSON.stringify([authorityOf(openid), openid.rolePolicy?.toSorted()]), "base64url").slice(0, 8);
 }
 
-/** Why nobody from the provider has any right, if the role lacks a policy. Skipping that one could skip a `Deny`. */
+/**
+ * Returns an explanation if the role names a policy that does not exist. People from the provider then have no rights
+ * at all, because the missing policy might have contained a `Deny`.
+ */
 export function roleFailure(view: CatalogView, openid: ProviderRules | undefined): string | undefined {
   const clientId = openid?.rolePolicy && readRootKey(view)?.clientId;
   if (clientId === undefined) return undefined;

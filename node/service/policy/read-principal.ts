@@ -28,7 +28,10 @@ import { allExceptions, policyExceptions, presetExceptions, statementOfRights, w
 import { type PersonParts, Principal } from "./principal.ts";
 import { type ProviderRules, withdrawalOf } from "./provider-rules.ts";
 
-/** A policy's document if it counts as written, and otherwise the rights that it was compiled to. */
+/**
+ * A policy, with its name for messages. Its document is evaluated if `isExact` is set, and otherwise its compiled
+ * rights.
+ */
 export interface Source {
   readonly origin: string;
   readonly written: Written;
@@ -161,7 +164,7 @@ function principalOf(
   const hasExact = sets.flat().some(({ written }) => written.isExact && written.document !== undefined);
   const hasDocuments = hasExact || ofBuckets.length > 0 || role !== undefined;
   const isOwner = key === undefined || isFullAccess(key);
-  const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(sparingThePolicy) : ofBuckets)];
+  const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(exceptPolicyActions) : ofBuckets)];
   const limit = canChange || key === undefined ? undefined : limits[key.can];
   if (role !== undefined)
     narrowing.unshift([...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
@@ -183,7 +186,7 @@ function ownStatement(holder: AccessKey | undefined): Statement {
   return statementOfRights(rights, `the key's preset ${holder.can}`, presetExceptions[holder.can]);
 }
 
-function sparingThePolicy(statement: Statement): Statement {
+function exceptPolicyActions(statement: Statement): Statement {
   return {
     ...statement,
     concerns: (action, right) => !policyActions.some((each) => each === action) && statement.concerns(action, right),
@@ -221,7 +224,10 @@ function bucketPolicies(
   return policies;
 }
 
-/** The policy of the bucket that a folder is in, unless its publication says it all. */
+/**
+ * The policy of the bucket that contains the folder. Undefined if there is none, or if the publication fully expresses
+ * it.
+ */
 export function readPolicyOver(
   view: CatalogView,
   client: ClientRecord,
@@ -234,7 +240,11 @@ export function readPolicyOver(
 
 const ofPolicy = new WeakMap<BucketPolicy, readonly Statement[]>();
 
-/** A publication stands for statements too. Its `reads` and `lists` only bound a policy that says more than they can. */
+/**
+ * Builds an anonymous caller's principal from the folder's publication and the bucket policy's `Deny` statements. With
+ * `followsPolicy`, the publication's `reads` and `lists` are only an upper bound, and the policy's `Allow` statements
+ * decide.
+ */
 export function readAnonymous(view: CatalogView, client: ClientRecord, access: PublicAccess): Principal {
   const { clientId } = client;
   const { folder, followsPolicy } = access;

@@ -1,4 +1,7 @@
-/** What a token may carry to narrow the rights of its parent. Each limit is a further statement set of the principal. */
+/**
+ * A token acts for a parent key, and may carry limits that narrow the parent's rights. Each limit adds a statement set
+ * to the parent's principal. Every set must allow a request, so a limit can never add a right.
+ */
 
 import type { ClientId } from "../../base/ids.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
@@ -11,7 +14,10 @@ import { areSameSources, readSources, type Source, statementsOf } from "./read-p
 export interface SessionLimits extends CarriedClaims {
   /** An IAM document, which the issuer has checked. */
   readonly policy?: string | undefined;
-  /** The policies that a sign-in gave. They count as they are now, and a name without a policy gives nothing. */
+  /**
+   * The policies that a sign-in gave. Later edits of these policies apply to the session, and a missing one allows
+   * nothing.
+   */
   readonly policyNames?: readonly string[] | undefined;
   /** Allows only reading this file, whose name includes its bucket. */
   readonly link?: { readonly name: string } | undefined;
@@ -23,7 +29,7 @@ interface Cached {
   readonly principal: Principal;
 }
 
-const ofLimits = new WeakMap<SessionLimits, Cached>();
+const principalCache = new WeakMap<SessionLimits, Cached>();
 
 /** Returns the same principal for the same `limits` object, until the parent's or a named policy changes. */
 export function narrowPrincipal(
@@ -34,7 +40,7 @@ export function narrowPrincipal(
 ): Principal {
   const { policy, policyNames, link } = limits;
   const named = readSources(view, clientId, policyNames ?? []);
-  const known = ofLimits.get(limits);
+  const known = principalCache.get(limits);
   if (known?.parent === parent && areSameSources(known.named, named)) return known.principal;
   const { parts } = parent;
   const { person } = parts;
@@ -42,13 +48,15 @@ export function narrowPrincipal(
   const variables = { userName: parts.userName ?? clientId, ...claims };
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
-  const own = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
-  if (own !== undefined) sets.push(own);
-  const isOutdated = () => person !== undefined && own !== undefined && !isWithin(person.newest, own);
+  const signInStatements = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
+  if (signInStatements !== undefined) sets.push(signInStatements);
+  const isOutdated = () =>
+    person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
   if (policy !== undefined)
     sets.push(setOf([{ origin: "of the temporary key", written: { document: policy, isExact: true } }]));
   if (link !== undefined) sets.push([statementOfLink(link)]);
-  // The log knows nothing of the limits, so they count as a document even if they are only names.
+  // `hasDocuments` tells callers that the log's rights may allow too much. That holds for every limit, since the log
+  // sees none.
   const principal = new Principal({
     ...parts,
     sets,
@@ -58,22 +66,27 @@ export function narrowPrincipal(
     canChange: true,
     limit: undefined,
   });
-  ofLimits.set(limits, { parent, named, principal });
+  principalCache.set(limits, { parent, named, principal });
   return principal;
 }
 
 /** Whether `inner` surely allows no more than `outer`: it has no further `Allow`, and lacks no `Deny`. */
-function isWithin(inner: readonly Statement[], outer: readonly Statement[]): boolean {
-  const said = (set: readonly Statement[], wanted: Statement["effect"]) =>
+function allowsNoMoreThan(inner: readonly Statement[], outer: readonly Statement[]): boolean {
+  const meaningsOf = (set: readonly Statement[], wanted: Statement["effect"]) =>
     new Set(
       set
         .filter(({ effect }) => effect === wanted)
         .flatMap(({ meaning, source }) => (meaning === undefined ? source : (meaning() ?? []))),
     );
-  return said(inner, "Allow").isSubsetOf(said(outer, "Allow")) && said(outer, "Deny").isSubsetOf(said(inner, "Deny"));
+  return (
+    meaningsOf(inner, "Allow").isSubsetOf(meaningsOf(outer, "Allow")) &&
+    meaningsOf(outer, "Deny").isSubsetOf(meaningsOf(inner, "Deny"))
+  );
 }
 
-/** No IAM document can say this, because a pattern cannot quote the `*` and `?` in a name. */
+/**
+ * Allows reading exactly one file. An IAM document cannot, because a `*` or `?` in the file's name would be a wildcard.
+ */
 function statementOfLink(link: NonNullable<SessionLimits["link"]>): Statement {
   return {
     effect: "Allow",

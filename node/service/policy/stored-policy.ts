@@ -98,7 +98,10 @@ function isOnFolders({ effect, resources, isNotResource, conditions }: PolicySta
   );
 }
 
-/** Some rights take several actions, so a policy with only a part of those would not get what it names. */
+/**
+ * Whether the statement names an action that `rights` would not give. For example, the right `lock` takes three
+ * actions, so a policy with only `s3:PutObjectRetention` cannot be translated to rights.
+ */
 function namesMoreThan({ named }: PolicyStatement, rights: Rights): boolean {
   const given = new Set(rights.flatMap(({ actions }) => actions));
   return named.some((action) => {
@@ -110,7 +113,7 @@ function namesMoreThan({ named }: PolicyStatement, rights: Rights): boolean {
   });
 }
 
-/** Each name of a request is matched against them. */
+/** Limits the total length of costly patterns, because every name in a request is matched against all of them. */
 const maxOwnPatternLength = 512;
 
 /**

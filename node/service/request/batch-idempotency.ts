@@ -33,8 +33,8 @@ export class BatchIdempotency {
   readonly #request: BatchRequestIdentity;
   #count = 0;
   #effects: PreviousAttempt["effects"] | undefined;
-  #since: LogIndex | undefined;
-  #until = 0;
+  #firstBatchIndex: LogIndex | undefined;
+  #lastBatchIndex = 0;
   /** This request's index among identical requests with the same key. */
   #occurrence: number | undefined;
   #latest: Promise<unknown> = Promise.resolve();
@@ -71,9 +71,12 @@ export class BatchIdempotency {
   }
 
   /**
-   * The effect that the file's next deposit had in an earlier attempt; undefined if the deposit is still to be done. A
-   * request may deposit one file several times. The deposits after the last completed one are still to be done,
-   * provided that the file still has that deposit's bytes, which `isCurrent` checks.
+   * Returns the effect that the file's next deposit had in an earlier attempt, or undefined if that deposit must still
+   * run.
+   *
+   * A request may deposit one name several times. Suppose that it has three deposits of `a`, and an earlier attempt
+   * completed two. The retry gets the stored effects for those two. The third runs only if `a` still has the bytes of
+   * the second (`isCurrent`), so that the retry does not overwrite somebody else's later write.
    */
   storedDeposit(catalog: CatalogView, name: FileName, isCurrent: () => boolean): BatchEffect | undefined {
     const effects = (this.#effects ??= this.#loadEffects(catalog)).get(name);
@@ -89,12 +92,12 @@ export class BatchIdempotency {
    */
   previousAttempt(catalog: CatalogView): PreviousAttempt | undefined {
     const effects = (this.#effects ??= this.#loadEffects(catalog));
-    return this.#since === undefined ? undefined : { since: this.#since, effects };
+    return this.#firstBatchIndex === undefined ? undefined : { since: this.#firstBatchIndex, effects };
   }
 
   /** Whether the version is newer than all that earlier attempts did. Call it after their effects were read. */
   isLater({ version }: Pick<FileRecord, "version">): boolean {
-    return version > this.#until;
+    return version > this.#lastBatchIndex;
   }
 
   #loadEffects(catalog: CatalogView): PreviousAttempt["effects"] {
@@ -107,8 +110,8 @@ export class BatchIdempotency {
     for (; ; this.#count++) {
       const index = indexOfCommand(catalog, this.#idAt(this.#count));
       if (index === undefined) return effects;
-      this.#since ??= index;
-      this.#until = index;
+      this.#firstBatchIndex ??= index;
+      this.#lastBatchIndex = index;
       for (const [name, effect] of readBatchResponse(catalog, index) ?? []) {
         const before = effects.get(name as FileName);
         if (before !== undefined) before.push(effect);

@@ -57,7 +57,9 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
   readonly client: ClientRecord;
   /** Undefined for the client's own secret, which has all rights. */
   readonly key: AccessKey | undefined;
-  /** The rights as the log knows them. They say too much where a policy has a `Deny` or a condition. */
+  /**
+   * The rights that the log checks. The log ignores a policy's `Deny` and conditions, so `principal` may allow less.
+   */
   readonly rights: Rights;
   readonly principal: Principal;
   readonly catalog: CatalogView;
@@ -112,7 +114,10 @@ export class Grant {
   onChange: ChangeListener | undefined;
   /** Describes the request for the events of its changes. */
   describeRequest: (() => EventRequest) | undefined;
-  /** Set if policies take part. Their wildcards can cost milliseconds for a name, so a loop over names waits for it. */
+  /**
+   * Set if policy documents apply. Matching their wildcards can take milliseconds per name, so loops over names are
+   * paced.
+   */
   pacer: Pacer | undefined;
   #identity: Identity;
   #session: SessionClaims | undefined;
@@ -176,7 +181,7 @@ export class Grant {
     return grant;
   }
 
-  /** What narrows this session. A token that is issued for this grant must carry them too. */
+  /** The limits of this session. A token that is issued for this grant must carry the same limits. */
   get sessionLimits(): SessionLimits | undefined {
     return this.#session?.limits;
   }
@@ -186,12 +191,17 @@ export class Grant {
     return this.#session?.temporaryKey;
   }
 
-  /** What a session token carries. It changes with the secret, and whenever the key's sessions are ended. */
+  /**
+   * The fingerprint for a session token. Changing the secret or ending the key's sessions changes it, which revokes the
+   * token.
+   */
   get sessionFingerprint(): string {
     return this.fingerprintFor(undefined);
   }
 
-  /** What a token with these limits carries. A link's changes when the key's links are ended, and not its sessions. */
+  /**
+   * The fingerprint for a token with these limits. Links have their own, so signing out does not revoke a shared link.
+   */
   fingerprintFor(limits: SessionLimits | undefined): string {
     return fingerprintOf(this.key ?? this.client, limits);
   }
@@ -236,7 +246,10 @@ export class Grant {
     return grant;
   }
 
-  /** What a command takes from its request: the proof of the key, and the description if a webhook may get an event. */
+  /**
+   * The fields that a command takes from its request: the secret's fingerprint and, if a webhook may get an event, the
+   * request's description.
+   */
   fieldsFor(command: Command): { readonly provenBy: SecretFingerprint | undefined; readonly request?: EventRequest } {
     const { provenBy, describeRequest } = this;
     const isWanted = isFileCommand(command) && hasSubscriptions(this.#identity.catalog, command);
@@ -276,9 +289,9 @@ export class Grant {
   }
 
   /**
-   * Whether the key may do this to a name, or to everything under a prefix. Every authorization comes down to this.
-   * Hidden files hold unfinished uploads, so a key that may upload may read and change its own.
-   * The request relies on a yes: it ends if that becomes a no.
+   * Whether the key has the right on a name, or on everything under a prefix. After the answer true, the request ends
+   * if the key loses that right (`Access.relyOn`). Hidden files hold unfinished uploads, so a key that may upload may
+   * read and change the hidden files of its own uploads.
    */
   may(right: Action | Exception, name: string, details?: Details): boolean {
     if (!isHidden(name)) return this.access.relyOn(() => this.access.reach(right, name, details) === "all");
@@ -286,7 +299,10 @@ export class Grant {
     return this.mayAnywhere("add") && (this.#includesOthersUploads || this.ownsUpload(name));
   }
 
-  /** Like `may`, for a right without which the request is allowed too. */
+  /**
+   * Like `may`, but losing the right does not end the request. Use it for optional rights, such as to show more
+   * metadata.
+   */
   mayAlso(right: Action, name: string, details?: Details): boolean {
     return this.access.peek(() => this.may(right, name, details));
   }
@@ -312,7 +328,10 @@ export class Grant {
     return this.access.relyOn(() => this.access.reach(right, "", details) !== "none");
   }
 
-  /** False also if a key and its user may each list something, but nothing in common. `mayAnywhere` cannot tell that. */
+  /**
+   * Whether the key may list any name. Unlike `mayAnywhere`, this is false for a service account that is limited to
+   * `a/` while its user may list only `b/`.
+   */
   get listsAnything(): boolean {
     return this.access.peek(() => this.narrowPrefix("").length > 0);
   }
@@ -371,7 +390,8 @@ export class Grant {
     if (!isListable(prefix)) return [];
     const reach = (each: string) => {
       const ask = () => this.access.reach(right, each, { ...details, isPrefix: true });
-      // A scan of a whole folder does not ask about its names, so it relies on all of them.
+      // A scan of a fully allowed folder does not check each name, so the request must end if any name becomes
+      // forbidden.
       if (this.access.relyOn(() => ask() === "all")) return "all";
       return this.access.relyOn(() => ask() !== "none") ? "some" : "none";
     };
@@ -385,8 +405,9 @@ export class Grant {
   }
 
   /**
-   * A grant that lists the buckets in which a user has any action. Use it to find their names, never to list files. A
-   * key that is fixed to folders sees a bucket only if it sees something in it, so it gets its own grant.
+   * Returns a grant for finding the names of buckets. Never use it to list files. A user with any right on
+   * `photos/2024/` sees the bucket `photos`. A key with fixed folders sees a bucket only if it sees something in that
+   * bucket, so its grant is returned unchanged.
    */
   ofBucketNames(): Grant {
     if (this.access.reach("any", "", { action: "s3:ListAllMyBuckets" }) === "all") return this.ofClient();
@@ -399,7 +420,10 @@ export class Grant {
     return grant;
   }
 
-  /** Returns whether each of these files may be read, for a writer of listings, which cannot wait for the pacer. */
+  /**
+   * Returns a synchronous test of whether one of these files may be read. The code that writes a listing cannot await
+   * the pacer, so paced checks run here in advance.
+   */
   async readableAmong(files: readonly { readonly name: string }[]): Promise<(name: string) => boolean> {
     const mayRead = (name: string) => this.mayAlso("get", name);
     if (this.pacer === undefined) return mayRead;
@@ -408,7 +432,10 @@ export class Grant {
     return (name) => readable.has(name);
   }
 
-  /** The limits that the log will derive from the key behind a command for this name, and those that it cannot know. */
+  /**
+   * Returns the limits on a command for this name. They are the limits that the log derives from the key, tightened by
+   * what the log cannot see: an anonymous caller, a policy document that forbids deleting, or a session's limits.
+   */
   actorFor(name: FileName): Actor {
     const isNarrowed = this.anonymous !== undefined || (this.hasDocuments && !this.mayAlso("delete", name));
     const actor = isNarrowed ? onlyAdding : actorFor(this.key, this.#identity.rights, name);

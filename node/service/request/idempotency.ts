@@ -99,7 +99,7 @@ export class RequestIdempotency {
     if (this.needsDigest) return undefined;
     if (this.#request.attempt !== undefined) this.#occurrence ??= this.#findOccurrence(catalog);
     if (this.#occurrence === maxOccurrences) return undefined;
-    this.#checkLevel(catalog);
+    this.#chooseFingerprint(catalog);
     let response: StoredResponse | undefined;
     for (this.#count = 0; ; this.#count++) {
       const index = this.#indexOf(catalog, this.#count);
@@ -121,7 +121,7 @@ export class RequestIdempotency {
    * Ids include the fingerprint only if the cluster's level allows it, because older releases would not find such ids.
    * A fingerprint with a digest is salted with the key, or the stored id would confirm a guess of an encrypted file.
    */
-  #checkLevel(catalog: CatalogView): void {
+  #chooseFingerprint(catalog: CatalogView): void {
     const { fingerprint, key } = this.#request;
     if (fingerprint === undefined) return;
     const level = readLevel(catalog);

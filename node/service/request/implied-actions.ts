@@ -21,7 +21,7 @@ import type { Grant } from "./grant.ts";
 type Options = Pick<ServiceOptions, "replication">;
 
 const createBucket = "s3:CreateBucket";
-const destroy = "s3:DeleteObjectVersion";
+const deleteVersion = "s3:DeleteObjectVersion";
 
 /** `effect` says what the request would do, such as "create the bucket photos/". @throws {DepositoError} `forbidden` */
 export function refuseIfDenied(grant: Grant, action: S3Action, name: string, effect: string, details?: Details): void {
@@ -33,7 +33,10 @@ export function refuseIfDenied(grant: Grant, action: S3Action, name: string, eff
     );
 }
 
-/** For a new file or setting at `name`, which creates its bucket if that is missing. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses a new file or setting at `name` if it would create its bucket, and the key is denied `s3:CreateBucket`.
+ * @throws {DepositoError} `forbidden`
+ */
 export async function checkNewBucket({ replication }: Options, grant: Grant, name: string): Promise<void> {
   if (!risksDeniedBucket({ replication }, grant, name)) return;
   const bucket = bucketOf(name);
@@ -44,7 +47,9 @@ export async function checkNewBucket({ replication }: Options, grant: Grant, nam
     refuseIfDenied(grant, createBucket, bucket, `create the bucket ${bucket}`);
 }
 
-/** Whether `checkNewBucket` has anything to look up. A caller that must not yield without need asks this first. */
+/**
+ * Whether `checkNewBucket` has anything to look up. This test is synchronous, so a caller can avoid a needless `await`.
+ */
 export function risksDeniedBucket({ replication }: Options, grant: Grant, name: string): boolean {
   const bucket = (grant.hasDocuments || grant.canChange) && !isHidden(name) ? bucketOf(name) : "";
   if (bucket === "") return false;
@@ -56,34 +61,43 @@ export function risksDeniedBucket({ replication }: Options, grant: Grant, name: 
 }
 
 /**
- * For a move that leaves no version at the old name. A file that the key cannot destroy there must be as safe at the new
- * name: in a trash that lasts as long, and that the key cannot empty.
+ * Whether a move that leaves no version behind would evade a `Deny` of `s3:DeleteObjectVersion`. For example, a key
+ * could move a file from a folder with a 30-day trash to a folder without one, and delete the file there for good. So
+ * the new name needs a trash that lasts as long, no filtered rule that expires the version, and the same `Deny`.
  */
 export function losesGuardedTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): boolean {
   const name = originalName(file.name) ?? file.name;
-  if (grant.access.denial(destroy, name) === undefined) return false;
+  if (grant.access.denial(deleteVersion, name) === undefined) return false;
   const before = rulesOf(catalog, { clientId: file.clientId, name });
   const after = rulesOf(catalog, { clientId: file.clientId, name: newName });
   const isAsSafe =
     restorableMsOf(after) >= restorableMsOf(before) &&
     (after.s3Versions !== "enabled" || matchingRules(after.filtered, "versions", file).length === 0) &&
-    grant.access.denial(destroy, newName) !== undefined;
+    grant.access.denial(deleteVersion, newName) !== undefined;
   return restorableMsOf(before) > 0 && !isAsSafe;
 }
 
 /** @throws {DepositoError} `forbidden` if the move `losesGuardedTrash` */
 export function checkMoveFromTrash(catalog: CatalogView, grant: Grant, file: FileRecord, newName: FileName): void {
   if (losesGuardedTrash(catalog, grant, file, newName))
-    refuseIfDenied(grant, destroy, file.name, `move ${file.name} to where it can be deleted for good sooner`);
+    refuseIfDenied(grant, deleteVersion, file.name, `move ${file.name} to where it can be deleted for good sooner`);
 }
 
-/** For a new period of a folder's trash. The rules are those in force. @throws {DepositoError} `forbidden` */
+/**
+ * A shorter trash deletes versions, so a key that is denied `s3:DeleteObjectVersion` may not shorten one. `before` and
+ * `after` are the rules in force for the folder.
+ * @throws {DepositoError} `forbidden`
+ */
 export function checkTrashPeriod(grant: Grant, folder: string, before: FileRules, after: FileRules): void {
   if (restorableMsOf(after) < restorableMsOf(before))
-    refuseIfDenied(grant, destroy, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
+    refuseIfDenied(grant, deleteVersion, folder, `shorten the trash of ${folder || "all files"}`, { isPrefix: true });
 }
 
-/** For a move, copy or revert that keeps the tags, which the key could then read at the new name. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses a move, copy or revert that takes tags from a name where the key is denied reading them to a name where it is
+ * not.
+ * @throws {DepositoError} `forbidden`
+ */
 export function checkCarriedTags(grant: Grant, source: FileRecord, newName: FileName): void {
   if (Object.keys(source.attributes?.tags ?? {}).length === 0) return;
   if (grant.access.peek(() => grant.access.denial("s3:GetObjectTagging", newName)) !== undefined) return;

@@ -62,7 +62,10 @@ export function maskTags(
   };
 }
 
-/** Of an encrypted file only stored tags are kept, so that the digest of its plain bytes does not reach the log. */
+/**
+ * Returns the entity tags that `If-Match` takes to the log besides the masked forms. For an encrypted file, these are
+ * only tags that the catalog already stores, so that the digest of the plain bytes never reaches the log.
+ */
 function keptForIfMatch(keys: ClusterKeys, tags: readonly string[], file: FileRecord | undefined): readonly string[] {
   const seal = file?.blob.seal;
   if (file === undefined || seal === undefined) return tags;
@@ -73,7 +76,11 @@ function keptForIfMatch(keys: ClusterKeys, tags: readonly string[], file: FileRe
   return stored;
 }
 
-/** An encrypted file may arrive before the command is applied, and `If-None-Match` would then pass wrongly. */
+/**
+ * Without the cluster's key, this node cannot mask a tag, and `If-None-Match` would wrongly pass for an encrypted file.
+ * The key is needed even if the file is plain now, because an encrypted file may replace it before the command is
+ * applied.
+ */
 function requireOpenKeys(keys: ClusterKeys): void {
   try {
     keys.current();

@@ -29,7 +29,10 @@ export function forbiddenAction(action: S3Action, name: string, { statement }: D
   return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
 }
 
-/** Names the `Deny`, or else the right, and for a key with policies also the actions that would do. */
+/**
+ * Builds a refusal that names the `Deny` that applies, or else the missing right and, for a key with policies, its S3
+ * actions.
+ */
 export function lackOf(
   { access, hasDocuments }: Grant,
   action: Action,

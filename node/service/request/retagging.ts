@@ -1,4 +1,4 @@
-/** What a change of a stored version's tags needs, whichever request makes it. */
+/** Checks the rights to change a stored version's tags, in the same way for every request that can change them. */
 
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
@@ -10,7 +10,10 @@ import { type S3Action, versionActionOf } from "../policy/actions.ts";
 import type { Grant } from "./grant.ts";
 import { refuseIfDenied } from "./implied-actions.ts";
 
-/** For giving a file's bytes other tags, in place or by a copy onto itself. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses a change of tags that a policy denies, whether the change is made in place or by copying a file onto itself.
+ * @throws {DepositoError} `forbidden`
+ */
 export function checkTagChange(grant: Grant, version: FileRecord, attributes: FileAttributes): void {
   const { tags } = attributes;
   if (tags === undefined || isDeepStrictEqual({ ...tags }, { ...version.attributes?.tags })) return;
@@ -27,8 +30,9 @@ export function checkTagChange(grant: Grant, version: FileRecord, attributes: Fi
 }
 
 /**
- * Checks an edit of a version's attributes. A tag can put the version under a lifecycle rule. That is a way to delete it,
- * and so needs the right to. An upload may have any tags.
+ * Checks an edit of a version's tags. If a lifecycle rule expires files with the tag `temp=yes`, adding that tag
+ * deletes the file. So tags that bring a version under a further rule need the right to delete that version. The tags
+ * of a new upload do not need that right.
  * @throws {DepositoError} `forbidden`
  */
 export function requireRetagging(

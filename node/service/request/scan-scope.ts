@@ -31,7 +31,10 @@ export function listsWhole(grant: Grant, prefix: string): boolean {
   return false;
 }
 
-/** For a key whose folders never change: those under the prefix. Undefined if a policy hides names in one of them. */
+/**
+ * Returns the key's folders under the prefix. Undefined if there are none, if they can change, or if a policy hides
+ * names in one.
+ */
 export function fixedFolders(grant: Grant, prefix: string): readonly string[] | undefined {
   if (grant.canChange || grant.key === undefined) return undefined;
   const folders = within(prefix, foldersOf(grant.key));
@@ -39,8 +42,8 @@ export function fixedFolders(grant: Grant, prefix: string): readonly string[] | 
 }
 
 /**
- * For a listing across buckets that cannot be marked as partial. It may be narrowed to the key's folders, but must have
- * all of each, because a mirror deletes its copies of whatever is missing.
+ * Checks a listing across buckets whose response cannot be marked as partial. The listing may be narrowed to the key's
+ * folders, but each folder must be complete, because a mirroring tool deletes its copies of the names that are missing.
  * @throws {DepositoError} `forbidden`, with the bucket or folder that a policy hides
  */
 export function requireWholeFolders({ access, hasDocuments }: Grant, right: "list" | "add", prefix: string): void {

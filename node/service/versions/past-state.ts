@@ -109,7 +109,8 @@ export function pastStateOf(
   const source =
     typeof past === "string" ? undefined : followMoves(catalog, clientId, past, (each) => grant.may(use, each));
   if (past !== "none" && source === undefined) return { type: "lost", source, current };
-  // The reverse is no difference: restoring a version may drop its ACL, and a repeated revert must find nothing to do.
+  // A file that was private and is now public counts as changed. A file that was public and is now private does not: a
+  // revert may drop a version's ACL, and repeating that revert must find nothing to do.
   const isPublic = (file: FileRecord | undefined) =>
     file !== undefined && hasPublicAcl(catalog, clientId, originalName(file.name) ?? file.name, file);
   if (isSameContent(source, current) && (!isPublic(current) || isPublic(source)))

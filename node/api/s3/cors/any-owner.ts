@@ -1,4 +1,7 @@
-/** The CORS decision for a bucket whose client is not proven, as in a preflight. */
+/**
+ * Decides CORS for a request that is not authenticated, such as a preflight. Several clients may each have a bucket
+ * named `photos`, and only authentication would tell which bucket is meant.
+ */
 
 import { hasCode } from "../../../base/errors.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
@@ -41,7 +44,10 @@ async function keyOfLink({ sessions }: S3Options, { target }: Exchange): Promise
   return (await sessions?.openKey(accessKey, token))?.id ?? accessKey;
 }
 
-/** A page can read the 503 of its request, but not that of a preflight. */
+/**
+ * Lets a preflight go on while the cluster is unavailable. A browser reports a failed preflight only as a network
+ * error, whereas the page can read a 503 in response to the actual request.
+ */
 export function ignoreUnavailable(error: unknown): void {
   if (!hasCode(error, "no-quorum") && !hasCode(error, "too-many-requests")) throw error;
 }

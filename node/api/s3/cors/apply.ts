@@ -29,7 +29,9 @@ const commonHeaders = [
   "Retry-After",
 ];
 
-/** Follows the server's list of origins, until the request's bucket is known. */
+/**
+ * Sets CORS headers from the server's list of origins. `enforceCors` replaces them once the request's bucket is known.
+ */
 export function setDefaultCors(options: S3Options, exchange: Sides): void {
   const { headers, method } = exchange.request;
   const { origin, "access-control-request-method": announced = method } = headers;
@@ -74,8 +76,9 @@ export async function enforceCors(
     );
   }
   if (target === undefined) return;
-  // A request does not show whether the page asked for credentials. If it did, `*` would hide that the change was made.
-  // The page learns only the result of its own change, which it could also read without credentials.
+  // If the page uses `credentials: "include"`, the browser hides a response that allows `*`, although the change was
+  // made. The request does not reveal that mode, so a permitted change always allows credentials. The page learns only
+  // the result of its own change, which it could also read without credentials.
   const rule = target.isForm ? { ...permit.rule, ExposeHeader: defaultExposedHeaders } : permit.rule;
   setCorsHeaders(options, exchange, { rule, allowsCredentials: true });
 }

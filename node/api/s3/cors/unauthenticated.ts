@@ -36,7 +36,8 @@ export async function servePreflight(
   const isSigned = !isUnsigned(exchange) || fields.includes("authorization");
   if (isSigned) await options.service.buckets.catchUp().catch(ignoreUnavailable);
   const publicRules = isSigned ? undefined : publicRulesOf(options, await findPublic(bucket), method);
-  // A form has its signature in its body.
+  // A POST to the bucket may be a form upload. Its signature is in the body, so it may be signed although it looks
+  // anonymous.
   const isAnonymous = publicRules !== undefined && !(method === "POST" && key === "");
   if (isAnonymous)
     for (const field of ["Origin", "Access-Control-Request-Headers", "Access-Control-Request-Method"])
