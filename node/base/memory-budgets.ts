@@ -21,7 +21,7 @@ export function budgetsFor(limitBytes = ampleBytes) {
   return {
     /** Open connections on one port. Each may hold one read of 64 KiB before its request is admitted or refused. */
     connections: count(8192),
-    requestsInFlight: count(2000, 512),
+    requestsInFlight: count(2000, 900),
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
     /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
