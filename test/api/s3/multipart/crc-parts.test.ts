@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { schemeOf } from "../../../../node/base/hash/blob-digest.ts";
 import { partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import { shownSha256 } from "../../../../node/encryption/digests.ts";
 import { checkReplica } from "../../../../node/maintenance/replica-check.ts";
+import { damage } from "../../../support/disk-faults.ts";
 import { InProcessCluster, someBytes } from "../../../support/in-process-cluster.ts";
+import { locateBlob } from "../../../support/replicas-on-disk.ts";
 import { sha256Of } from "../../../support/sha256.ts";
 import { testKeys } from "../../../support/test-keys.ts";
 import { codeOf, uploadIdOf } from "../support/responses.ts";
@@ -54,6 +58,24 @@ for (const [kind, headers, algorithm] of [
     assert.ok(whole.equals(await cluster.retrieve(1, "films/a")));
     for (const { holder } of cluster.nodes) assert.equal(await checkReplica(holder, blob, async () => true), "sound");
   });
+
+test("S3 parts: a flipped byte in a linked encrypted blob is found and healed", async () => {
+  const upload = await startUpload(7, { "x-amz-server-side-encryption": "AES256" });
+  const { cluster } = upload;
+  await upload.put(1, first);
+  assert.equal(await upload.complete(), undefined);
+  const { blob } = await cluster.record(0, "films/a");
+  const { id, holder, dataDir } = cluster.node(0);
+  const condition = () => checkReplica(holder, blob, async () => true);
+  const links = `${(await locateBlob(dataDir, blob.blobId)).path}.links`;
+  for (const link of readdirSync(links)) if (!link.endsWith(".end")) damage(join(links, link), 3_000_000);
+  assert.equal(await condition(), "damaged");
+  // A pull from the node itself ignores the blocks' checksums, so only the digest can refuse it.
+  await assert.rejects(holder.pull(id, blob), { code: "blob-damaged" });
+  await holder.pull(cluster.node(1).id, blob);
+  assert.equal(await condition(), "sound");
+  assert.ok(first.equals(await cluster.retrieve(0, "films/a")));
+});
 
 test("S3 parts: a signed part keeps its SHA-256", async () => {
   const upload = await startUpload(7);

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Throttle } from "../../../../node/base/flow/background-throttle.ts";
+import { crcScheme, digestOf, sha256Scheme } from "../../../../node/base/hash/blob-digest.ts";
 import type { BlobId, WriteSequence } from "../../../../node/base/ids.ts";
 import { fileBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
@@ -137,27 +138,34 @@ test("Segments: a transient misread of an index row during the count loses no bl
   await harness.close();
 });
 
-test("Segments: compaction repairs a blob if only its header is damaged", async () => {
-  const harness = await blobHarness({ segments: tinySegments });
-  const { store } = harness;
-  await harness.counted();
-  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
-  const [writeSequence] = await storeAll(store, blobs);
-  const [damaged, ...others] = blobs;
-  assert.ok(damaged !== undefined);
-  const { blobId } = damaged.info;
-  await harness.damage(blobId, "header");
-  await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
-  const first = join(harness.dataDir, "segments", "00000001");
-  await store.remove(others.map(({ info }) => info.blobId));
-  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
-  assert.ok((await readBack(store, blobId)).equals(damaged.bytes));
-  assert.deepEqual(
-    (await store.list(undefined, 10)).map((blob) => blob.writeSequence),
-    [writeSequence],
-  );
-  await harness.close();
-});
+for (const [kind, schemeFor] of [
+  ["a SHA-256", () => sha256Scheme],
+  ["a CRC", crcScheme],
+] as const)
+  test(`Segments: compaction repairs a blob with ${kind} if only its header is damaged`, async () => {
+    const harness = await blobHarness({ segments: tinySegments });
+    const { store } = harness;
+    await harness.counted();
+    const blobs = Array.from({ length: stored }, () => {
+      const { info, bytes } = blobOf(sizeBytes);
+      return { info: { ...info, sha256: digestOf(bytes, schemeFor(info.blobId)) }, bytes };
+    });
+    const [writeSequence] = await storeAll(store, blobs);
+    const [damaged, ...others] = blobs;
+    assert.ok(damaged !== undefined);
+    const { blobId } = damaged.info;
+    await harness.damage(blobId, "header");
+    await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
+    const first = join(harness.dataDir, "segments", "00000001");
+    await store.remove(others.map(({ info }) => info.blobId));
+    await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+    assert.ok((await readBack(store, blobId)).equals(damaged.bytes));
+    assert.deepEqual(
+      (await store.list(undefined, 10)).map((blob) => blob.writeSequence),
+      [writeSequence],
+    );
+    await harness.close();
+  });
 
 test("Segments: if the newer of a blob's two records is damaged, compaction keeps the older one and reclaims its segment", async () => {
   const harness = await blobHarness({ segments: tinySegments });
