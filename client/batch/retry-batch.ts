@@ -35,8 +35,9 @@ export async function retryBatch<File extends { readonly name: string }, Result 
     } catch (error) {
       signal?.throwIfAborted();
       if (results.size === 0) throw error;
-      // Keep the results so far. Skip an older node rather than fall back to single-file calls, which would not carry
-      // this idempotency key.
+      // Some files already have results, so the error fails only the pending files. If a node is too old to have the
+      // batch route, another node is tried instead: single-file calls would not carry this idempotency key, and could
+      // apply a change twice.
       if (!isUnknownRoute(error)) {
         for (const file of pending) results.set(file, { name: file.name, error: error as Error });
         break;

@@ -47,7 +47,9 @@ interface ClaimFailure {
   readonly claims?: JWTPayload;
 }
 
-/** Only signatures with a private key: with HMAC, anybody who knows the public key or the client secret could sign. */
+/**
+ * Only asymmetric algorithms are accepted. With HMAC, anybody who knows the public key or the client secret could sign.
+ */
 const algorithms = ["RS", "PS", "ES"].flatMap((family) => [256, 384, 512].map((bits) => `${family}${bits}`));
 algorithms.push("EdDSA", "Ed25519");
 const clockToleranceSeconds = 30;
@@ -89,7 +91,8 @@ export class IdentityProvider {
     if (events !== undefined) throw refusal("the token", "it reports an event, such as a sign-out");
     const more = claimUserinfo === true ? await this.#userinfo(accessToken, subject) : {};
     const claims: Record<string, unknown> = { ...more, ...payload };
-    // A subject is never a list. That of a CI job ends in its branch, whose name a stranger may choose.
+    // The subject is not split at commas. A CI job's subject ends in its branch name, so a stranger could otherwise get
+    // the policy `readwrite` by naming a branch `x,readwrite`.
     const named = claimName === "sub" ? [subject] : namesIn(claims[claimName]);
     return { issuer, subject, claims, policyNames: rolePolicy ?? named };
   }
@@ -144,7 +147,11 @@ export class IdentityProvider {
     return this.verify(tokens.id_token ?? "", tokens.access_token);
   }
 
-  /** Judges the provider's own response. The library's errors also repeat the callback's query, which anybody can write. */
+  /**
+   * Sends the request that exchanges the code for tokens, and updates `failure` from the provider's response. The
+   * library's errors cannot serve for that: they also repeat errors from the callback's query, so anybody could make
+   * the provider look broken.
+   */
   async #redeemCode(...request: Parameters<ProviderFetch>): Promise<Response> {
     const noteFailure = ({ message }: DepositoError) => {
       this.#redeemFailure = { at: Math.round(this.#clock.wallMs()), message };
@@ -171,7 +178,8 @@ export class IdentityProvider {
     const cached = await this.#documents.current();
     const { keys, metadata } = hasKey(cached) ? cached : await this.#documents.latest();
     const { issuer } = metadata;
-    // Before the signature, because another issuer also has other keys, and an unknown key explains nothing.
+    // The issuer is checked before the signature. A token of another issuer would otherwise fail with an unknown key,
+    // which does not tell the operator what is wrong.
     requireIssuer("the token", decodeJwt(token).iss, issuer);
     const { payload } = await jwtVerify(token, createLocalJWKSet(keys), {
       algorithms,
@@ -184,7 +192,7 @@ export class IdentityProvider {
   }
 
   async #userinfo(accessToken: string | undefined, subject: string): Promise<object> {
-    // Otherwise the caller could hide a claim that a `Deny` tests.
+    // If the access token were optional, a caller could omit it to hide a UserInfo claim that a `Deny` tests.
     if (accessToken === undefined)
       throw refusal("the token", "this store also reads UserInfo, so send the access token in WebIdentityAccessToken");
     const { client, configuration } = await this.#client();
@@ -254,7 +262,10 @@ function refusal(what: string, reason: string, cause?: unknown): DepositoError {
   return new DepositoError("unauthenticated", `${what} was refused: ${reason}`, { cause });
 }
 
-/** Translates the libraries' errors. They wrap those of our `fetch`, and keep the provider's code in `error`. */
+/**
+ * Translates the libraries' errors. A library may wrap a `DepositoError` from `ProviderFetch`, which is then rethrown
+ * as it is. The field `error` holds the provider's OAuth error code, such as `invalid_scope`.
+ */
 function refuse(what: string): (error: unknown) => never {
   return (error) => {
     const { message, cause, error: code } = error as Error & { readonly error?: string };

@@ -19,7 +19,9 @@ export const freshMs = 60_000;
 export const staleMs = 3_600_000;
 
 const url = z.url({ protocol: /^https?$/ });
-/** Issuers of tokens for programs, such as Kubernetes, have only the first two. */
+/**
+ * Issuers of tokens for programs, such as Kubernetes, publish `issuer` and `jwks_uri` but no endpoints for signing in.
+ */
 const metadataSchema = z.object({
   issuer: z.string().min(1),
   jwks_uri: url,

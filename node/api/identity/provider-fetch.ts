@@ -91,7 +91,8 @@ async function send(
     sent.end(body instanceof URLSearchParams ? body.toString() : undefined);
     const [head] = await once(sent, "response", { signal });
     const response = await readWhole(head as IncomingMessage);
-    // Without a tunnel, the response may be the proxy's own. OAuth's refusals have the status 400 or 401.
+    // Plain HTTP passes through a proxy without a tunnel, so a 403 or 502 may come from the proxy itself. OAuth refuses
+    // with 400 or 401, so any higher status counts as a failure of this route.
     if (route !== "" && target.protocol === "http:" && response.status > 401)
       throw new Error(`it responded with status ${response.status}`);
     return response;

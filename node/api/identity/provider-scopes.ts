@@ -14,7 +14,10 @@ export interface ScopeSettings {
   readonly rolePolicy?: readonly string[] | undefined;
 }
 
-/** The scopes that providers come with. Some would ask for more than a sign-in needs, or change the claim `groups`. */
+/**
+ * Providers define these scopes themselves, so they are never tried as custom scopes. Some of them grant more than a
+ * sign-in needs, or change the claim `groups`.
+ */
 const builtInScopes = [
   /^(?:openid|profile|email|address|phone|offline|offline_access|device_sso|groups)$/,
   /^(?:roles|acr|basic|web-origins|microprofile-jwt|organization|service_account)$/, // Keycloak
@@ -44,7 +47,8 @@ export class ProviderScopes {
     const { scopes, claimName = "policy", rolePolicy } = this.#settings;
     const { scopes_supported: listed } = metadata;
     if (listed === undefined) return scopes ?? ["profile", "email"];
-    // MinIO's guide for Keycloak gives this claim as a scope, which Keycloak refuses.
+    // MinIO's guide for Keycloak lists `preferred_username` as a scope. It is a claim, and Keycloak refuses it as a
+    // scope.
     if (scopes !== undefined) return scopes.filter((scope) => scope !== "preferred_username" || listed.includes(scope));
     const usual = ["profile", "email", claimName].filter((scope) => listed.includes(scope));
     if (rolePolicy !== undefined || [...usual, ...standardClaims].includes(claimName)) return usual;
@@ -54,7 +58,8 @@ export class ProviderScopes {
     this.#verdicts.set(metadata, verdicts);
     for (const scope of custom) {
       const verdict = verdicts.get(scope) ?? (await this.#isAccepted(new URL(await signInUrl([scope]))));
-      // Not remembered, because the cause may be a redirect URI that the caller has made up.
+      // A missing verdict is not cached. One caller with a made-up redirect URI could otherwise disable the scope for
+      // everybody.
       if (verdict === undefined) break;
       verdicts.set(scope, verdict);
     }

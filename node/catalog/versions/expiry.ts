@@ -30,9 +30,12 @@ export function periodOf(view: CatalogView, entry: Noncurrent, newerCount = 0): 
 }
 
 interface AssuredPeriod {
-  /** What the version gets however many newer ones arrive. */
+  /** How long the version is kept at least, however many newer versions arrive. */
   readonly periodMs: number;
-  /** It stays longer while it is among this many newest, unless another rule's period, `atMostMs`, ends first. */
+  /**
+   * The version is kept beyond `periodMs` while it is among the `count` newest noncurrent entries of its name. If
+   * another rule deletes the version regardless of that count, `atMostMs` is that rule's period.
+   */
   readonly amongNewest?: { readonly count: number; readonly atMostMs: number | undefined };
 }
 

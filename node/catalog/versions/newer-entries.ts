@@ -20,7 +20,10 @@ export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
   return entry.record.ended === undefined || isS3Version(entry.record);
 }
 
-/** How many newer noncurrent entries these references prove. One of those that exist may be the latest. */
+/**
+ * Returns how many noncurrent entries newer than `version` the references prove. One of the entries may be the name's
+ * latest, which is not noncurrent. So three references that still exist prove two.
+ */
 export function countNewer(view: CatalogView, version: FileRecord, refs: readonly EntryRef[] = []): number {
   const { name, position } = entryOf(version);
   const found = refs.filter((ref) => {
@@ -34,7 +37,7 @@ export function countNewer(view: CatalogView, version: FileRecord, refs: readonl
 export class NewerEntries {
   readonly #view: CatalogView;
   readonly #clientId: ClientId;
-  /** No rule asks for more. */
+  /** The largest `keepsNewest` of any rule. Counting further would change no decision. */
   readonly #maxCount: number;
   #name: FileName | undefined;
   #refs: readonly EntryRef[] = [];
@@ -57,7 +60,10 @@ export class NewerEntries {
     return { refs: this.#refs, count: Math.max(0, this.#refs.length - 1) };
   }
 
-  /** Call this for each entry that stays. One that is about to be deleted must not push out an older one. */
+  /**
+   * Call this for each entry that stays. An entry that is about to be deleted must not count as newer, or a rule would
+   * delete an older version that it should keep.
+   */
   keep(entry: S3Entry): void {
     const { refs, count } = this.of(entry);
     if (count < this.#maxCount && isListedByS3(entry))

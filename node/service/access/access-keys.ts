@@ -77,7 +77,10 @@ type ServiceAccountFields = Pick<
   "parent" | "rights" | "description" | "policyDocument" | "isPolicyExact" | "hasPublishedPassword" | "isDisabled"
 >;
 
-/** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */
+/**
+ * The row of every key needs `can` and `folder`. Users and service accounts get these placeholders, which `readRights`
+ * ignores.
+ */
 export const usesRightsOnly = { can: "read", folder: "" } as const;
 
 /** For a service account, `can` is a summary of its rights. */
@@ -191,7 +194,11 @@ function describeKey(
   };
 }
 
-/** A service account manages none, or it could outlast its own removal and expiry through the keys that it made. Nor does a token that is narrowed to less than a sign-in gave. */
+/**
+ * Whether the grant may create and remove keys. A service account may not, because the keys that it made would outlast
+ * its own removal or expiry. A user's token that is limited by a session policy or to one link may not either, because
+ * a new key would have all the user's rights.
+ */
 export function managesKeys(grant: Grant): boolean {
   const { policy, link } = grant.sessionLimits ?? {};
   return grant.hasFullAccess || (grant.key?.isUser === true && policy === undefined && link === undefined);
@@ -350,7 +357,11 @@ async function removeKey(options: Options, grant: Grant, id: string, context: Se
   await removeWithAccounts(options, grant, key, context);
 }
 
-/** The service accounts go first, so that a repeated request finds those that are left. The log removes a person's. */
+/**
+ * Removes a key or a user with its service accounts. The parent is removed last, so that a retry after an interruption
+ * still finds the parent and the remaining accounts. For a person from an identity provider, the catalog removes the
+ * accounts itself (`removeExternal`).
+ */
 export async function removeWithAccounts(
   options: ListingOptions,
   grant: Grant,
@@ -374,7 +385,10 @@ async function removeKeyRow(
   await auditKeyAs(grant, publicIdOf(key), () => proposeSetting(replication, command, context, grant));
 }
 
-/** Commands carry only a key's generated id, which the audit log's other lines do not show if it has a chosen one. */
+/**
+ * Runs `change`, and makes the audit log name the changed key as `keyId`. A command carries only the key's generated
+ * UUID, but the other lines of the audit log show the chosen id, such as `alice`.
+ */
 export async function auditKeyAs<Value>(grant: Grant, keyId: string, change: () => Promise<Value>): Promise<Value> {
   const { onChange } = grant;
   grant.onChange = onChange && ((made, isCertain) => onChange({ ...made, keyId }, isCertain));

@@ -98,7 +98,8 @@ export async function authenticateOptimistically(
 ): Promise<OptimisticGrant> {
   const { replication, barrier, clock } = options;
   const row = readRow(options, credentials);
-  // The log checks secrets, but not rights, and this node may not know yet that those or a bucket policy were changed.
+  // The catalog refuses a command whose secret was replaced, but it does not check the rights on files again. This node
+  // may not know yet that the key's rights or a bucket policy have changed, so such a request passes the barrier first.
   if (row !== undefined && (row.principal.parts.canChange || readBucketsWithPolicy(row.catalog, row.client).length > 0))
     return { grant: await authenticate(options, credentials, sender), confirm: async () => undefined };
   const grant = row && (await verify(options, row, credentials, sender));
@@ -138,7 +139,8 @@ async function verify(
   let grant: Grant | undefined;
   if (row?.key?.isSecretChosen)
     grant = (await chosenSecrets.matches(row.key, credentials.secret, gate)) ? Grant.ofVerified(row) : undefined;
-  // What is left for a gate is a chosen id that no key has.
+  // In the last case, no key has this chosen id. The attempt counts as a wrong guess all the same, so that the limit
+  // does not reveal which ids exist.
   else if (gate === undefined) grant = Grant.of(row, credentials);
   else gate.evaluate(() => false);
   if (grant !== undefined) signers.sealIfMissing(grant, credentials.secret);

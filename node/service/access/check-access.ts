@@ -73,7 +73,10 @@ function parseAction(text: string): Action | S3Action {
 const isS3Action = (action: Action | S3Action): action is S3Action => action.startsWith("s3:");
 const isFolder = (path: string) => path === "" || path.endsWith("/");
 
-/** What is not done to single files is done to a folder, and most of that to its whole bucket. */
+/**
+ * Returns the path on which the action is decided. Given `photos/2024`, an action on objects is decided on that file, a
+ * listing or `configure` on the folder `photos/2024/`, and an action on buckets on `photos/`.
+ */
 function pathFor(action: Action | S3Action, text: string): string {
   if (prefixOfFolder(text) === "" || action === "s3:ListAllMyBuckets") return "";
   const path = parseFileName(text.replace(/^(?:arn:aws:s3:::)?(?:all-files\/)?(?=.)/s, ""));
@@ -83,8 +86,11 @@ function pathFor(action: Action | S3Action, text: string): string {
   return isListing(named) || action === "configure" ? folder : bucketOf(folder);
 }
 
-/** These answer for no right, but no request uses them without it. */
-const companions: Readonly<Partial<Record<S3Action, readonly Action[]>>> = {
+/**
+ * A request uses each of these actions only together with a right, so that right is checked too. For example,
+ * `s3:GetObjectAttributes` is of no use without `get`.
+ */
+const rightsNeededWith: Readonly<Partial<Record<S3Action, readonly Action[]>>> = {
   "s3:GetObjectAttributes": ["get"],
   "s3:GetObjectVersionAttributes": ["get"],
   "s3:BypassGovernanceRetention": ["lock"],
@@ -95,7 +101,7 @@ function decideAction(access: Access, action: S3Action, path: string): Decision 
   const { on, answersFor } = factsOf(action);
   const details = { action, isPrefix: isFolder(path) };
   if (isListing(action)) access.describe({ listing: new Map([["prefix", path.slice(bucketOf(path).length)]]) });
-  const rights = companions[action] ?? answersFor;
+  const rights = rightsNeededWith[action] ?? answersFor;
   if (rights.length > 0) {
     const decisions = rights.map((right) => access.decide(right, path, details));
     const best = strongest(decisions);

@@ -1,7 +1,8 @@
 /**
  * Hashes and checks the secrets that users choose. Such a secret may be weak, so the catalog stores a slow, salted hash
- * of it. A node computes that hash once for each key, and then compares with what it keeps in memory. If it can open the
- * key's sealed secret, it computes none, so that wrong guesses at some keys do not delay the sign-in of others.
+ * of it. A node computes that hash once for each key, and then compares with what it keeps in memory. A node that can
+ * decrypt the key's sealed secret skips the slow hash. Hashes wait in one queue, so wrong guesses at one key would
+ * otherwise delay the sign-in with other keys.
  */
 
 import { hash, scrypt, timingSafeEqual } from "node:crypto";

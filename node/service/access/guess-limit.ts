@@ -46,7 +46,7 @@ export interface GuessLimitOptions {
 export const guessesPerMinute = { program: 10, address: 30, shared: 60 } as const;
 const minuteMs = 60_000;
 const maxTrustedPrograms = 256;
-/** For all keys together. It keeps a status small. */
+/** The most programs that a node reports for all keys together, so that its status stays small. */
 export const maxReportedPrograms = 256;
 const maxUnknownIds = 100;
 
@@ -149,7 +149,8 @@ export class GuessLimit {
       this.#trustedPrograms = undefined;
       this.#options.onNewProgram?.();
     }
-    // Otherwise a guesser who shares a proxy's connection would get one guess for each request of the others.
+    // A connection that has sent a wrong secret is never exempt again. A proxy may carry a guesser and an honest
+    // program on one connection, and each honest request would otherwise give the guesser a free guess.
     if (this.#connections.get(connection) !== "failed")
       this.#connections.set(connection, { keyId: key.keyId, address });
     return true;

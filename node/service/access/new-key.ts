@@ -26,7 +26,8 @@ export function checkChosen({ id, secret }: ChosenCredentials): KeyName | undefi
   const name = id === undefined ? undefined : parseKeyName(id);
   if (id !== undefined && name === undefined) throw new DepositoError("invalid-body", `a key's id ${keyNameRule}`);
   if (secret === undefined) return name;
-  // Guesses at unknown ids are limited like those at real ones, which works only if the id shows that it was chosen.
+  // `GuessLimit` limits guesses at every id that looks chosen, whether or not a key has it. An unknown UUID has no
+  // limit, so limiting guesses at a key with a generated id would reveal that the key exists.
   if (name === undefined) throw new DepositoError("invalid-body", "a chosen secret needs a chosen id: give both");
   if (!isValidSecret(secret)) throw new DepositoError("invalid-body", `a key's secret ${secretRule}`);
   return name;

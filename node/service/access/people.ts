@@ -44,14 +44,14 @@ export interface ExternalSignIn {
 export type Vouched = Omit<ExternalSignIn, "untilMs">;
 export type SignInLimits = SessionLimits & { readonly policyNames: readonly string[] };
 
-/** The most people and keys of theirs together. They do not count toward `maxKeys`. */
+/** The limit for people and their service accounts, counted together. They do not count toward `maxKeys`. */
 export const maxExternalKeys = 5000;
 
 /** The most that a `Person` may take as JSON. */
 const maxPersonBytes = 32 * 1024;
 /** About as many as a user can have through groups. */
 const maxPolicies = 100;
-/** A session's token carries the names. */
+/** The policy names are limited in size because each session token carries them. */
 const maxPolicyNamesBytes = 3072;
 
 const dayMs = 86_400_000;
@@ -60,7 +60,7 @@ const keptDays = 7;
 const maxDisplayNameLength = 128;
 /** The provider does not tell when somebody leaves, so this bounds how long their keys then still work. */
 const maxKeyDays = 30;
-/** A caller that asks for exactly the limit has a clock of its own. */
+/** A caller that asks for exactly `maxKeyDays` computes the expiry by its own clock, which may be ahead. */
 const clockSlackMs = 300_000;
 
 /** Implements `UserOperations.signInExternal`. */
@@ -78,9 +78,9 @@ export async function signInExternal(options: ServiceOptions, signIn: ExternalSi
   const person = personOf(signIn);
   const named = existingPolicies(catalog, clientId, signIn);
   const fits = named.length <= maxPolicies && Buffer.byteLength(named.join("")) <= maxPolicyNamesBytes;
-  // Leaving some out could leave out a `Deny`.
+  // A person with too many policies gets none, because a subset might lack the policy with a `Deny`.
   const policies = fits ? named : [];
-  // In whole days, so that a token that is used again seldom writes anything.
+  // The row's expiry is rounded up to whole days, so that signing in again with the same token seldom changes the row.
   const endsAt = policies.length === 0 ? 0 : (Math.ceil(signIn.untilMs / dayMs) + keptDays) * dayMs;
   const origin = hasFeature(readLevel(catalog), "datedSignIns") && {
     issuedAt: issueTimeOf(signIn, clock.wallMs()),
@@ -141,7 +141,10 @@ function quoted(names: readonly string[]): string {
   return shown.join(", ") + (names.length > shown.length ? ` and ${names.length - shown.length} more` : "");
 }
 
-/** Implements `UserOperations.limitsOfSignIn`. The row cannot tell, because another sign-in may already have changed it. */
+/**
+ * Implements `UserOperations.limitsOfSignIn`. The limits come from `signIn` itself, because another sign-in may already
+ * have changed the person's row.
+ */
 export function limitsOfSignIn(catalog: CatalogReader, { clientId }: Grant, signIn: Vouched): SignInLimits {
   return {
     policyNames: existingPolicies(catalog, clientId, signIn),

@@ -30,13 +30,19 @@ export interface Policy {
   /** The IAM document, as it was given, but without `Principal`. */
   readonly document: string;
   readonly rights: Rights;
-  /** Built in, or stored before level 6: `rights` count, and they may allow more than the document says. */
+  /**
+   * Set if `rights` decide access in place of the document, and may allow more than the document says. That holds for a
+   * policy stored before level 6, and for a built-in policy that does not allow everything.
+   */
   readonly isTranslated: boolean;
   readonly isBuiltIn: boolean;
   readonly updatedAt?: WallMs | undefined;
 }
 
-/** All but the last two need a key with full access. @throws {DepositoError} `forbidden` */
+/**
+ * All operations except `exists` and `checkTemporaryKey` need a key with full access.
+ * @throws {DepositoError} `forbidden`
+ */
 export type PolicyOperations = ReturnType<typeof policyOperations>;
 
 /** Small enough to list without paging. */
@@ -80,7 +86,8 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       requireUserLevel(catalog);
       const { clientId } = grant;
       const existing = findPolicy(catalog, clientId, name);
-      // Set-up jobs send their policies at every deployment. Their programs rely on the rights of the translation.
+      // Set-up jobs send the same document at every deployment. Storing it again would make a translated policy exact,
+      // and could take away rights that running programs rely on.
       if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return;
       const fields = {
         clientId,
@@ -95,7 +102,11 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
         );
       await proposeSetting(replication, { type: "set-policy", ...fields }, {}, grant);
     },
-    /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user or the role has it */
+    /**
+     * Succeeds if there is no such policy.
+     * @throws {DepositoError} `precondition-failed`: the policy is attached to a user or a group, or `ROLE_POLICY`
+     * names it
+     */
     async remove(grant: Grant, name: string): Promise<void> {
       requireFullAccess(grant, "manage policies");
       const { clientId } = grant;

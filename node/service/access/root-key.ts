@@ -24,7 +24,9 @@ import type { Signers } from "./signers.ts";
 export interface RootCredentials {
   readonly id: string;
   readonly secret: string;
-  /** Set if each node has variables of its own, so that the nodes of one machine can disagree too. */
+  /**
+   * Set if each node reads the credentials from its own environment, so that even nodes on one machine can disagree.
+   */
   readonly isPerNode?: boolean;
 }
 
@@ -75,7 +77,7 @@ export async function ensureRootKey(
       if (wanted !== undefined) await options.signers.ensureSealed(previous, wanted.secret).catch(unlessKeyMissing);
       return { ...describe(options, previous), outcome: "unchanged", generatedSecret: undefined };
     }
-    if (wanted?.isPerNode === true) requireKeyMemory(options);
+    if (wanted?.isPerNode === true) requireReplacedKeysLevel(options);
     if (previous && wanted && (await wasReplaced(options, previous, wanted)))
       return { ...describe(options, previous), outcome: "superseded", generatedSecret: undefined };
     const ids = { keyId: newClientId(random), clientId: previous?.clientId ?? newClientId(random) };
@@ -99,8 +101,11 @@ export async function ensureRootKey(
   }
 }
 
-/** Without it, nodes whose variables differ would replace each other's key at every restart. */
-function requireKeyMemory({ replication }: Options): void {
+/**
+ * Requires a level at which the catalog remembers replaced root keys. Below that level, nodes with different root
+ * credentials in their environments would replace each other's key at every restart.
+ */
+function requireReplacedKeysLevel({ replication }: Options): void {
   const level = readLevel(replication.catalog);
   if (hasFeature(level, "replacedRootKeys")) return;
   throw new DepositoError(
@@ -110,7 +115,11 @@ function requireKeyMemory({ replication }: Options): void {
   );
 }
 
-/** Where one set of variables is all that ever sets the key, it may go back to an earlier one. */
+/**
+ * Whether `wanted` is an earlier root key that must not come back. If machine A changes the root password, and machine
+ * B restarts with the old one in its environment, B must not undo the change. A single server has only one environment,
+ * so it may return to an earlier key, unless the cluster had several machines when that key was replaced.
+ */
 async function wasReplaced(options: Options, { clientId }: AccessKey, wanted: RootCredentials): Promise<boolean> {
   const { replication } = options;
   const members = replication.members();

@@ -48,7 +48,8 @@ export class SealedSecrets {
     const cached = this.#cache.get(secretHash);
     if (cached !== undefined) return cached;
     const secret = (await this.#sealer()).open(sealedSecret, clientId);
-    // The log replaces a hash and its seal together, and a seal is bound to its id, so a chosen secret needs no slow hash here.
+    // A chosen secret is not compared with its hash, which would be slow. That is safe because the catalog replaces the
+    // hash and the sealed secret together, and a sealed secret opens only under its own key's id.
     if (secret === undefined || !(isSecretChosen || hash("sha256", secret) === secretHash)) return undefined;
     if (this.#cache.size >= maxCachedSecrets) this.#cache.clear();
     this.#cache.set(secretHash, secret);

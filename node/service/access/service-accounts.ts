@@ -62,7 +62,10 @@ export interface ServiceAccount {
   readonly parent: string;
 }
 
-/** A user manages its own, and a key with full access all. `Service.removeKey` removes a service account. */
+/**
+ * A user manages its own service accounts, and a key with full access manages all of the client's. `Service.removeKey`
+ * removes a service account.
+ */
 export function serviceAccountOperations(options: Options) {
   const { catalog } = options.replication;
   return {
@@ -102,7 +105,7 @@ export function serviceAccountOperations(options: Options) {
      */
     editServiceAccount: (grant: Grant, id: string, edit: ServiceAccountEdit, context: SettingContext = {}) =>
       editAccount(options, grant, id, edit, context),
-    /** Those of `parent`, or all; oldest first. */
+    /** Lists the service accounts of `parent`, or without `parent` all that the grant manages, oldest first. */
     async serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]> {
       requireManagesKeys(grant);
       const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
@@ -127,7 +130,7 @@ async function editAccount(
   const key = readKeyByPublicId(catalog, id);
   if (key?.clientId !== grant.clientId || key.parent === undefined)
     throw new DepositoError("key-not-found", `there is no service account ${id}`);
-  // A later expiry would bring back a secret and links that everybody takes for ended.
+  // Extending an expired account would make its secret and links valid again, although nobody guards them any more.
   if (key.endsAt !== undefined && key.endsAt <= clock.wallMs())
     throw new DepositoError("invalid-body", `the service account ${id} has expired: remove it, and add it again`);
   checkAccountTexts({ label, description });
@@ -156,14 +159,18 @@ function checkExpiry(endsAt: WallMs | undefined, nowMs: WallMs): void {
     throw new DepositoError("invalid-body", expiryInPast);
 }
 
-/** The client stands for the root key, so that a new root password does not end its service accounts. */
+/**
+ * Returns the id to store as the parent of the service accounts of `name`. For the root key, that is the client's id: a
+ * new root password replaces the root key, and the service accounts must survive that.
+ */
 function parentIdOf(catalog: CatalogView, grant: Grant, name: string): KeyId {
   const { clientId, publicId } = grant;
   if (name !== publicId) requireFullAccess(grant, "manage the service accounts of others");
   const found = readKeyByPublicId(catalog, name);
   const key = found?.clientId === clientId ? found : undefined;
   if (key !== undefined && canBeParent(catalog, key)) return key.keyId;
-  // Below level 6, the client also stands for the key with full access that calls.
+  // Below level 6, a key with full access cannot be a parent, so the accounts that it makes for itself belong to the
+  // client.
   if (name === clientId || key?.isRoot || (name === publicId && grant.hasFullAccess)) return clientId;
   throw new DepositoError("key-not-found", `there is no user ${name}`);
 }

@@ -11,7 +11,10 @@ import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { isValidSecret, secretRule } from "./chosen-secrets.ts";
 
-/** An upgrade may take days, so this is no error that clients retry. @throws {DepositoError} `forbidden` */
+/**
+ * Requires a level that stores users. An upgrade may take days, so the error is one that clients do not retry.
+ * @throws {DepositoError} `forbidden`
+ */
 export function requireUserLevel(catalog: CatalogView): void {
   requireAccountsLevel(catalog, "users, policies or sign-out", "users");
 }

@@ -55,7 +55,7 @@ export interface User {
   readonly person?: Omit<Person, "claims"> | undefined;
 }
 
-/** A user without what takes work to find out. */
+/** The fields that the user's own row holds. `effectiveRights` would also need the user's groups and policies. */
 export type StoredUser = Omit<User, "effectiveRights">;
 
 export interface UserPage {
@@ -90,7 +90,10 @@ export function userOperations(options: Options) {
     /** By name, without people from a provider. A user sees only itself, and another restricted key sees nobody. */
     list: async (grant: Grant): Promise<readonly StoredUser[]> =>
       (await readUsers(options, grant, { withExternal: false })).map(storedUser),
-    /** Those of `list`, and those people, whose names follow `after`, as many as one response should hold. */
+    /**
+     * Lists the users whose names sort after `after`, including people from an identity provider. A page ends once it
+     * holds about `maxListedRightsBytes`.
+     */
     async page(grant: Grant, after = ""): Promise<UserPage> {
       const users: User[] = [];
       let bytes = 0;
@@ -128,8 +131,9 @@ export function userOperations(options: Options) {
       await removeWithAccounts(options, grant, user, context);
     },
     /**
-     * For the user itself. Ends its sessions. The current password is needed because a session may have been left open.
-     * @throws {DepositoError} `forbidden` if that is wrong, `too-many-requests`
+     * Changes the calling user's own password, and ends the user's sessions. The current password is needed because a
+     * session may have been left open.
+     * @throws {DepositoError} `forbidden` if `current` is wrong; `too-many-requests`
      */
     async changePassword(
       grant: Grant,
@@ -147,7 +151,8 @@ export function userOperations(options: Options) {
         );
       checkPassword(password);
       const gate = sender && options.guesses.gate(grant.publicId, key, sender);
-      // A retry must know the password that the first attempt has set, and a guess at that counts as well.
+      // On a retry, `current` is no longer valid, so the new password is checked instead. That check also counts as a
+      // guess, or retries would offer a way around the guess limit.
       const wasChanged = wasDone(catalog, context);
       if (!(await options.chosenSecrets.matches(key, wasChanged ? password : current, gate)))
         throw new DepositoError(
@@ -163,7 +168,10 @@ export function userOperations(options: Options) {
      * @throws {DepositoError} `forbidden`, with a message for the person: no policy, or disabled; `limit-reached`
      */
     signInExternal: (signIn: ExternalSignIn) => signInExternal(options, signIn),
-    /** What the token of that sign-in must carry, so that it gains nothing from a later one. */
+    /**
+     * Returns the policy names and claims for the session token of a sign-in. The token carries them so that it gains
+     * no rights when the person later signs in with more policies.
+     */
     limitsOfSignIn: (grant: Grant, signIn: Vouched) => limitsOfSignIn(catalog, grant, signIn),
     /** Whether the cluster's level has links that are signed with temporary keys. */
     canEndLinks: (): boolean => hasFeature(readLevel(catalog), "accounts"),
@@ -264,8 +272,8 @@ function checkChange(
 }
 
 /**
- * Whether an earlier attempt of the request has succeeded. A request's fingerprint must not reveal the password, so it
- * is compared here.
+ * Whether an earlier attempt of the request has succeeded. The request's fingerprint leaves the password out, so as not
+ * to reveal it. This function therefore compares the password with the user's stored hash.
  * @throws {DepositoError} `precondition-failed` if the user has another password
  */
 async function isRetry(
@@ -285,7 +293,10 @@ export function wasDone(catalog: CatalogView, { idempotency }: SettingContext): 
   return idempotency?.storedResponse(catalog)?.type === "done";
 }
 
-/** The log refuses an unknown policy as something that was not found. */
+/**
+ * Throws if the command was refused. The catalog reports an unknown policy as `file-not-found`, but for the caller that
+ * is a mistake in the request, so it becomes `invalid-body`.
+ */
 export function requireDone(outcome: Outcome): void {
   if (outcome.type !== "refused") return;
   throw outcome.code === "file-not-found" ? new DepositoError("invalid-body", outcome.detail) : refusalError(outcome);

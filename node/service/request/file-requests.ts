@@ -66,8 +66,8 @@ export interface IncomingBody {
 }
 
 /**
- * Where nodes already have the body's bytes, so that they need not be sent or written again. The stage that makes the
- * copies reads it, unless `mayReuseBlobs` forbids that.
+ * Where nodes already have the body's bytes, so that they need not be sent or written again. The stage that writes the
+ * replicas reads these fields, unless `mayReuseBlobs` forbids that.
  */
 interface ReusableBytes {
   /** A file with the same bytes. Its holders copy their replicas locally; the body is read only as a fallback. */
@@ -89,7 +89,7 @@ interface VersionOrigin {
   readonly isNew?: true | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
-  /** How the bytes came, if not as the body of a request. It names the event. */
+  /** Set for a copy or a form upload, whose events are `ObjectCreated:Copy` and `ObjectCreated:Post`. */
   readonly via?: "copy" | "form" | undefined;
   /** See `imported` in the `deposit` command. Only the importer sets it: a client must not choose a version's time. */
   readonly imported?: Imported | undefined;

@@ -62,7 +62,8 @@ export async function listPast(options: VersionOptions, request: PastRequest): P
       reader.skipPrefix(subfolder);
     }
     read += 1;
-    // A file may have its folder's name. As a cursor, that name would skip a subfolder that has not been listed.
+    // A file may be named `a/`, like its folder. The cursor `a/` makes the next page skip that whole subfolder, so a
+    // page may end on this name only if the subfolder has been listed.
     const mayEnd = isListed || found.name !== subfolder;
     if (mayEnd && (read >= namesPerPage || files.length + prefixes.length >= limit)) {
       next = isListed ? (subfolder ?? found.name) : found.name;

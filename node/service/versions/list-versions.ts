@@ -45,9 +45,9 @@ export interface ListedVersion {
   readonly record: FileRecord;
   /** When the version's period ends; undefined for the current version. */
   readonly keptUntil: WallMs | undefined;
-  /** It stays beyond `keptUntil` while it is among this many newest noncurrent entries of its name. */
+  /** The version is kept beyond `keptUntil` while it is among this many newest noncurrent entries of its name. */
   readonly whileAmongNewest?: number | undefined;
-  /** With `whileAmongNewest`: when another rule deletes it even so. */
+  /** When another rule deletes the version even if it is still among the newest. Set only with `whileAmongNewest`. */
   readonly keptAtMostUntil?: WallMs | undefined;
 }
 export interface VersionsPage {
@@ -117,7 +117,8 @@ export async function listVersions(source: HistorySource, request: VersionsReque
       return { versions, events, next: last };
     last = { name, version: isCurrent(entry) ? beforeAll : entry.position };
     if (entry.type === "marker" && entry.movedTo === undefined) deleted = name;
-    // Check the version too: its marker may have been deleted by id, which makes only an S3 version current again.
+    // A deleted file may have no marker, because S3 can delete the marker by id. That makes an S3 version current
+    // again, but any other version stays in the trash. So the version's own record is checked too.
     if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
     if (onlyRemoved && entry.type !== "marker") reader.skipName(name);
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;

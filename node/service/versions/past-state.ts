@@ -117,7 +117,8 @@ export function pastStateOf(
     return { type: "same", source, current };
   if (source !== undefined) return { type: "differs", source, current };
   const { evictedUpTo = 0 } = readClient(catalog, clientId) ?? {};
-  // Deleting a file that the revert cannot put back under its old name would leave it under neither.
+  // After `mv a b`, a revert to a time before the move would delete `b` and bring back `a`. If the history of `a` no
+  // longer shows the move, the file would end up under neither name. So the state of `b` is then `unknown`.
   const origin = current && forgottenOrigin(catalog, current, to);
   const isUnknown =
     (origin?.startsWith(folder) === true && grant.may("list", origin)) ||

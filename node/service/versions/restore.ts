@@ -42,7 +42,8 @@ export function restoreCommand(
   const from = originalName(source.name) ?? source.name;
   const isInside = from === name || (within !== undefined && from.startsWith(within));
   if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
-  // With versioning, S3 lists this current file as version `null`, and the same revert may delete its name first.
+  // In a bucket with versioning, S3 lists this current file as version `null`. An earlier step of the same revert may
+  // delete the file, which can make it a noncurrent S3 version. Such a version cannot be moved, so the file is copied.
   if (source.ended === undefined && rulesOf(options.replication.catalog, source).s3Versions !== undefined)
     return undefined;
   const { clientId, blob, holders } = source;

@@ -21,7 +21,10 @@ import { findS3Entry, s3EntriesOf } from "./s3-find.ts";
 import { listS3Versions, type S3VersionsRequest } from "./s3-list.ts";
 import { type RemoveVersionsRequest, removeS3Versions } from "./s3-remove.ts";
 
-/** Rights on a file are also rights on its versions. A policy names the two apart. */
+/**
+ * A right such as `get` covers a file and its versions alike. A policy has separate actions, such as `s3:GetObject` and
+ * `s3:GetObjectVersion`, so `find` tells the access check that the request names a version.
+ */
 export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
   const source = historySourceOf(options);
   const { catalog } = source;
@@ -70,7 +73,10 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
   };
 }
 
-/** Anonymous readers see only current files. A change that they may not make is refused like any other. */
+/**
+ * Anonymous readers see only current files. Reading a version gives them `file-not-found`. A lookup for a change
+ * (`purpose`) gets the usual access check.
+ */
 function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined, details?: Details): void {
   if (grant.anonymous !== undefined && purpose === undefined) throw fileNotFound();
   requireLookup(grant, name, purpose, details);

@@ -124,13 +124,13 @@ async function executeSteps(
       outcomes.push(...(await proposeAllAs(grant, new BatchProposer(replication, undefined), proposals)));
   };
   for (const step of steps) {
-    const isStored = hasFolderAndVersionRows(readLevel(replication.catalog));
+    const hasVersionRows = hasFolderAndVersionRows(readLevel(replication.catalog));
     const allowed = mayBypassGovernance(grant, step.removal.name) ? request : { ...request, mayShorten: undefined };
-    const command = isStored
+    const command = hasVersionRows
       ? await commandFor(options, allowed, step.entry)
       : await legacyRemovalCommand(options, allowed, step.removal);
     const id = step.removal.idempotency?.next();
-    if (isStored && id === undefined && command !== undefined) {
+    if (hasVersionRows && id === undefined && command !== undefined) {
       if (batch.push(command) === commandsPerBatch) await flush();
       continue;
     }

@@ -47,7 +47,10 @@ export function decideAddKey(draft: Draft, actor: Actor, command: CommandOf<"add
   return { type: "done" };
 }
 
-/** As for a user, disabling and a new secret end the sessions and links, which must not come back with the old state. */
+/**
+ * Edits a service account. Disabling the account or changing its secret ends its sessions and links permanently: they
+ * stay invalid even if the account is enabled again or gets its old secret back.
+ */
 export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcome {
   const { clientId, secretHash, sealedSecret, hasPublishedPassword, policyDocument, rights = [] } = edit;
   const refusal = refuseByClient(readClient(draft, clientId), edit);
@@ -57,7 +60,8 @@ export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcom
     return refuse("file-not-found", "the service account has been removed");
   const { label = key.label, description = key.description, isDisabled = key.isDisabled } = edit;
   const endsAt = edit.endsAt === noExpiry ? undefined : (edit.endsAt ?? key.endsAt);
-  // The expiry is what ends the access of somebody who has left the provider.
+  // The identity provider does not report that a person has left, so the expiry must remain to end that person's
+  // access.
   if (key.isExternal && (endsAt === undefined || endsAt > (key.endsAt ?? 0)))
     return refuse("forbidden", "the key of a person from the identity provider cannot be extended: make a new key");
   const isNewSecret = secretHash !== undefined && secretHash !== key.secretHash;

@@ -31,7 +31,8 @@ export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome 
   const policies = changedPolicies(before?.policies, command);
   if (policies.length > maxAttachedPolicies)
     return refuse("precondition-failed", `a group can have at most ${maxAttachedPolicies} policies: detach some first`);
-  // A mistyped name must not look detached while the intended policy stays.
+  // The policies to detach must exist too. Otherwise detaching `readwirte` would succeed and leave `readwrite`
+  // attached.
   const missing = refuseMissingPolicy(draft, clientId, [...policies, ...detach]);
   if (missing !== undefined) return missing;
 
@@ -59,7 +60,10 @@ export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome 
   return { type: "done" };
 }
 
-/** A group with members stays: it may restrict them, and removing it would then give them rights as a side effect. */
+/**
+ * Removes an empty group. A group may restrict its members, for example with a `Deny`, so removing a group with members
+ * could give them rights as a side effect.
+ */
 export function decideRemoveGroup(draft: Draft, command: CommandOf<"remove-group">): Outcome {
   const { clientId, group: name } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);

@@ -11,8 +11,9 @@ import { isClientIdTaken, readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
 
 /**
- * Creates or updates a person. Its policies are not counted as attached: the provider names them anew at each sign-in,
- * so the operator could not detach them. A token that is older than the row's only makes the row last.
+ * Creates or updates a person. The person's policies do not count as attached, because an attached policy cannot be
+ * removed, and the operator cannot detach what the provider names at each sign-in. A token older than the one that the
+ * row was written from can extend `endsAt`, but changes neither claims nor policies.
  */
 export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">): Outcome {
   const { clientId, keyId, secretHash, person, policies, issuedAt, authority, endsAt, at } = command;
@@ -36,12 +37,15 @@ export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">):
   return { type: "done" };
 }
 
-/** A disabled person stays, or the next sign-in would be admitted again. */
+/**
+ * Whether the row of a person, or of a person's key, has expired and may be removed. A disabled person's row never
+ * lapses, because the next sign-in would create a new row that is enabled.
+ */
 export function hasLapsed({ isExternal, person, isDisabled, endsAt }: AccessKey, at: WallMs): boolean {
   return isExternal === true && !(person !== undefined && isDisabled) && endsAt !== undefined && endsAt <= at;
 }
 
-/** Judges again, because the person may have signed in since the proposer looked. */
+/** Removes lapsed rows. Each is checked again, because the person may have signed in since the command was proposed. */
 export function decideRemoveLapsed(draft: Draft, { keyIds, at }: CommandOf<"remove-lapsed">): Outcome {
   for (const keyId of keyIds) {
     const key = readAccessKey(draft, keyId);
@@ -50,7 +54,10 @@ export function decideRemoveLapsed(draft: Draft, { keyIds, at }: CommandOf<"remo
   return { type: "done" };
 }
 
-/** A person's id returns with the next sign-in, so no key of theirs may outlast the row. */
+/**
+ * Removes a person with all the person's keys, or one such key. A person gets the same id at the next sign-in, so a key
+ * that was left behind would work again.
+ */
 export function removeExternal(draft: Draft, key: AccessKey): void {
   for (const keyId of key.madeKeys ?? []) {
     const made = readAccessKey(draft, keyId);

@@ -20,7 +20,10 @@ import {
 import { readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
 
-/** Disabling and a new password end the user's sessions and links, which must not come back with the old state. */
+/**
+ * Edits a user. Disabling the user or changing the password ends the user's sessions and, from level 6, links. They
+ * stay invalid even if the user is enabled again or gets the old password back.
+ */
 export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   const { clientId, secretHash } = edit;
   const refusal = refuseByClient(readClient(draft, clientId), edit);
@@ -29,7 +32,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   if (user === undefined) return refuseMissingUser();
   if (user.person !== undefined && [secretHash, edit.rights, edit.policies, edit.attach, edit.detach].some(Boolean))
     return refuseForPerson();
-  if (!isAsSeen(user, edit))
+  if (!meetsPreconditions(user, edit))
     return refuse(
       "precondition-failed",
       "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
@@ -63,12 +66,15 @@ export function changedPolicies(before: readonly string[] | undefined, change: U
   return [...new Set([...policies, ...attach])].filter((name) => !detach.includes(name)).sort();
 }
 
-function isAsSeen({ rights = [], policies = [] }: AccessKey, edit: EditUserCommand): boolean {
+function meetsPreconditions({ rights = [], policies = [] }: AccessKey, edit: EditUserCommand): boolean {
   const { ifRights = rights, ifPolicies = policies } = edit;
   return isDeepStrictEqual([ifRights, ifPolicies], [rights, policies]);
 }
 
-/** A published password is no proof of who asks, so its user cannot replace it. */
+/**
+ * Whether the user changes its own password, and not its rights, policies or `isDisabled`. A user with a published
+ * password, such as the default of MinIO's Helm chart, may not: anybody could sign in and take the user over.
+ */
 export function isOwnPasswordChange(key: AccessKey, edit: EditUserCommand): boolean {
   const others = [edit.rights, edit.isDisabled, edit.policies, edit.attach, edit.detach];
   return edit.keyId === key.keyId && !key.hasPublishedPassword && others.every((value) => value === undefined);
@@ -106,12 +112,16 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
   return { type: "done" };
 }
 
-/** A policy that is attached stays: otherwise a later one of the same name would give rights that nobody attached. */
+/**
+ * Removes a policy that is not attached. Users and groups refer to a policy by name, so after the removal of an
+ * attached policy, a new policy with that name would give them rights that nobody meant them to have.
+ */
 export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-policy">): Outcome {
   const { clientId, policy: name } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
-  // Removing a redefinition would give its users the built-in rights.
+  // A client may redefine a built-in policy such as `readwrite`. Removing that definition would give the policy's users
+  // the built-in rights, which may be wider.
   if (builtInRights.has(name)) return refuseBuiltIn(draft, name);
   const policy = readPolicy(draft, clientId, name);
   if (policy === undefined) return { type: "done" };

@@ -1,4 +1,7 @@
-/** The catalog's one row of root keys that have been replaced. It keeps a machine's old variables from bringing one back. */
+/**
+ * The catalog's one row of root keys that have been replaced. The row keeps a machine that restarts with old
+ * credentials in its environment from making them the root key again.
+ */
 
 import { booleanOf, decodeFields, encodeFields, idOf, sha256Field, sha256Of, uuidField } from "../../codec/fields.ts";
 import { type Field, repeated, rowOf, verbatim } from "../../codec/layouts.ts";
@@ -13,7 +16,7 @@ export interface ReplacedRootKey extends Pick<AccessKey, "keyId" | "secretHash">
   readonly wasShared: boolean;
 }
 
-/** A start with an unknown password computes a slow hash for each. */
+/** The list is short because a start with a new root password may compute one slow hash for each remembered key. */
 const maxKeys = 16;
 
 const row: Field<readonly ReplacedRootKey[]> = repeated(

@@ -20,7 +20,8 @@ import { isOwnAccountChange } from "./service-accounts.ts";
 export function resolveActor<C extends Command>(view: CatalogView, command: C): Resolved<C> {
   const resolved = resolveKey(view, command);
   if (command.type !== "deposit" && command.type !== "edit") return resolved;
-  // Only the coordinator knows of a `Deny`, of a token's limits, and of a caller without a key, so the command says it.
+  // The key's rights do not show every limit. Only the coordinator knows whether a `Deny` applies, a session token is
+  // narrowed, or the caller is anonymous. So the coordinator puts the resulting limits into the command.
   const { keepsNoncurrent, isLimited } = command;
   if (keepsNoncurrent && hasFeature(readLevel(view), "exactPolicies")) return { ...resolved, actor: onlyAdding };
   return isLimited ? { ...resolved, actor: { ...resolved.actor, isLimited } } : resolved;
@@ -32,7 +33,11 @@ interface Resolved<C extends Command> {
   readonly key?: AccessKey;
 }
 
-/** Returns the command unchanged unless a key may propose it. `refuseByClient` then refuses the proof of any key. */
+/**
+ * If an access key may propose the command, replaces the key's fingerprint in `provenBy` with the client's. Otherwise
+ * the command is returned unchanged. `refuseByClient` accepts no fingerprint but the client's, so it then refuses the
+ * key's command.
+ */
 function resolveKey<C extends Command>(view: CatalogView, command: C): Resolved<C> {
   const unchanged = { command, actor: owner };
   if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return unchanged;

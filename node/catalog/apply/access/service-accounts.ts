@@ -12,7 +12,10 @@ import { readLevel } from "../../tables/read-rows.ts";
 /** How many service accounts a user can make itself. The log counts them, so concurrent requests cannot pass this. */
 export const maxMadeKeys = 20;
 
-/** The root key is no parent, because a new root password replaces it. The client stands for it. */
+/**
+ * Whether the key can have service accounts: a user can, and from level 6 so can a key with full access. The root key
+ * cannot, because a new root password replaces that key. The client is the parent of the root key's accounts.
+ */
 export function canBeParent(view: CatalogView, key: AccessKey): boolean {
   return key.isUser ?? (hasFeature(readLevel(view), "accounts") && isFullAccess(key) && key.isRoot === undefined);
 }
@@ -28,8 +31,9 @@ export function isOwnAccountChange(view: CatalogView, key: AccessKey, command: C
 }
 
 /**
- * Notes in the user's row that it makes this account. A person's row notes all its accounts, and lasts as long as they
- * do. Writes nothing if it returns a refusal.
+ * Adds a new service account to the user's `madeKeys`. For a person from an identity provider, that list includes
+ * accounts made by an administrator, and the person's row is extended so that it does not expire before the account.
+ * Writes nothing if it returns a refusal.
  */
 export function countMadeKey(
   draft: Draft,
