@@ -120,7 +120,8 @@ async function runPhase(
 function probeLivenessMs({ api }: ClusterMember): Promise<number> {
   const startMs = performance.now();
   return new Promise((resolve, reject) => {
-    const socket = connect({ port: Number(new URL(api).port), host: "127.0.0.1" });
+    // A supervisor has its own address. The load's addresses may have used up their shares of the connections.
+    const socket = connect({ port: Number(new URL(api).port), host: "127.0.0.1", localAddress: "127.0.0.99" });
     socket.write("GET /livez HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n\r\n");
     socket.on("error", reject);
     socket.once("data", () => {
