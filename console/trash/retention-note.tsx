@@ -8,7 +8,7 @@ import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { may } from "../state/access/own-key.ts";
-import { undoDays } from "../state/files/undo-days.ts";
+import { restorableDays } from "../state/files/restorable-days.ts";
 import { locale } from "../state/preferences.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -72,5 +72,5 @@ async function readRetention(folder: string, signal: AbortSignal): Promise<Reten
   if (!may("list", folder)) return { rules, leastDays: 0 };
   const { records, prefixes, next } = await api.page({ prefix: folder, delimiter: "/", limit: 1000, signal });
   const entries = [...records.filter(({ name }) => name !== folder), ...prefixes.map((name) => ({ name }))];
-  return { rules, leastDays: next === null ? (undoDays(entries, rules) ?? 0) : 0 };
+  return { rules, leastDays: next === null ? (restorableDays(entries, rules) ?? 0) : 0 };
 }

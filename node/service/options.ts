@@ -14,7 +14,7 @@ import type { ProviderRules } from "./policy/provider-rules.ts";
 export interface ServiceOptions extends MaintenanceOptions {
   /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
   readonly defaultReplicas: number;
-  /** How long the folders of new clients keep noncurrent versions, until a rule overrides it. Default: 0. */
+  /** The trash's period that a new client gets, as a rule for all files. Default: 0. */
   readonly newClientTrashMs?: number;
   /** The size of the in-memory cache of small blobs that this node recently received or sent. 0 disables it. */
   readonly blobCacheBytes: number;

@@ -1,22 +1,19 @@
 /**
- * `deposito rule set|ls|remove`: manages per-folder lifecycle rules for replica counts, remotes, expiry, version
- * retention, unfinished uploads, encryption and locks.
+ * `deposito rule set|ls|remove`: manages a folder's own rules for replica counts, remotes, expiry, versions, unfinished
+ * uploads, encryption and locks. `set` and `remove` each build a `RulesEdit`, in which null removes a rule. `change`
+ * previews the edit, asks for a confirmation and sends it.
  */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
-import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../../../client/display/filtered-rules.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
-import { ageText } from "../../../client/display/format.ts";
-import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import type { Output } from "../../output/output.ts";
-import { plainFilesLines } from "../../output/plain-files.ts";
+import { daySeconds, describeEffect, onRequest, rulesTable } from "../../output/rules.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 
 interface ChangeOptions extends CommonOptions {
@@ -38,8 +35,6 @@ interface SetOptions extends ChangeOptions {
 type Lock = NonNullable<RulesEdit["lock"]>;
 
 const maxDays = 36_500;
-const daySeconds = 86_400;
-const onRequest = "on-request";
 const parseDays = (text: string): number => durationParser(maxDays)(text) / daySeconds;
 const parseOptionalDays = (text: string | undefined) =>
   text === undefined ? undefined : text === "0" ? 0 : parseDays(text);
@@ -50,6 +45,9 @@ const validateDuration = (text: string): string => {
 };
 const dryRun = ["--dry-run", "only show the immediate effect"] as const;
 const force = ["-f, --force", "skip the confirmation before deleting data or setting a lock"] as const;
+/** Printed after a change, even a forced one: files lie only on a remote, or existing files stay unencrypted. */
+const lastingEffects = new Set<RuleEffect["type"]>(["cold-rule", "only-on-remote", "stay-plain"]);
+/** The kinds that `rule remove` takes, and their fields in the HTTP API. */
 const kinds = {
   replicas: "replicas",
   later: "later",
@@ -131,7 +129,7 @@ export function addRule(program: Command): void {
       const { output, signal } = session;
       const { folders } = await session.client().rules.overview({ signal });
       if (output.isJson) for (const entry of folders) output.result(entry, "");
-      else output.result(folders, await tableOf(folders, output));
+      else output.result(folders, await rulesTable(folders, output));
     },
   );
   clusterCommand(
@@ -200,32 +198,53 @@ async function change(
   const { output, signal } = session;
   const { rules } = session.client();
   for (const warning of warnings) output.note(warning);
-  let accepted = edit;
-  let plan: RulesPlanJson | undefined;
-  // Only the dry run tells whether a forced removal has to accept an earlier expiry.
-  const removesExpiry = edit.deleteAfterDays === null || edit.endUploadsAfterDays === null;
-  if (options.dryRun === true || (options.force === true ? removesExpiry : canPrompt(session))) {
-    plan = await rules.plan(edit, { signal });
-    const effects = effectsOf(plan, edit);
-    const lines = effects.map((effect) => describeEffect(effect, output));
-    if (lines.length === 0) lines.push(output.texts.wouldAffectNone(plan.files));
-    if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
-    const mustAsk = options.force !== true && (warnings.length > 0 || effects.some(isRisky));
-    if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
-    accepted = acceptedEdit(edit, plan);
-  }
-  const affectsCounts = [edit.replicas, edit.later, edit.remote].some((rule) => rule !== undefined);
-  // The response leaves out a lock and filtered rules, which stay. They are read first, so that a failure cannot hide a done change.
-  const before = output.isJson && !affectsCounts ? [] : (await rules.overview({ signal })).folders;
-  // The count and the remote may come from different folders, so only the node can tell.
-  const hasRemotes = [edit, ...before].some(({ remote }) => (remote ?? noRemote) !== noRemote);
-  if ((affectsCounts && hasRemotes) || edit.encryption) plan ??= await rules.plan(edit, { signal });
-  const { lock, filtered } = before.find(({ folder }) => folder === edit.folder) ?? {};
-  const changed = await rules.set(accepted, { signal });
-  output.result(changed, await tableOf([{ lock, filtered, ...changed }], output));
+  if (!needsPlanFirst(session, edit, options)) return applyAndReport(session, edit);
+
+  const plan = await rules.plan(edit, { signal });
+  const effects = effectsOf(plan, edit);
+  const lines = effects.map((effect) => describeEffect(effect, output));
+  if (lines.length === 0) lines.push(output.texts.wouldAffectNone(plan.files));
+  if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
+  const mustAsk = options.force !== true && (warnings.length > 0 || effects.some(isRisky));
+  if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
+  await applyAndReport(session, acceptedEdit(edit, plan), plan);
+}
+
+/** A plan is the node's dry run. It scans the whole folder, so it is requested only if something depends on it. */
+function needsPlanFirst(session: Session, edit: RulesEdit, options: ChangeOptions): boolean {
+  if (options.dryRun === true) return true;
+  if (options.force !== true) return canPrompt(session);
+  // Removing an expiry may put a parent's shorter one in force. `--force` accepts that if the plan reports it.
+  return edit.deleteAfterDays === null || edit.endUploadsAfterDays === null;
+}
+
+/**
+ * Sends the edit, and prints the folder's new rules and the `lastingEffects`. Everything else is read before the edit
+ * is sent: a read that failed afterwards would make a successful change look like a failed one.
+ */
+async function applyAndReport(session: Session, edit: RulesEdit, knownPlan?: RulesPlanJson): Promise<void> {
+  const { output, signal } = session;
+  const { rules } = session.client();
+  const needsExisting = !output.isJson || changesPlacement(edit);
+  const existing = needsExisting ? (await rules.overview({ signal })).folders : [];
+  const plan = knownPlan ?? (mayHaveLastingEffects(edit, existing) ? await rules.plan(edit, { signal }) : undefined);
+
+  const changed = await rules.set(edit, { signal });
+  // The response omits an unchanged lock and the filtered rules, but the table shows them.
+  const { lock, filtered } = existing.find(({ folder }) => folder === edit.folder) ?? {};
+  output.result(changed, await rulesTable([{ lock, filtered, ...changed }], output));
   for (const effect of plan === undefined ? [] : effectsOf(plan, edit))
-    if (["cold-rule", "only-on-remote", "stay-plain"].includes(effect.type))
-      output.note(describeEffect(effect, output));
+    if (lastingEffects.has(effect.type)) output.note(describeEffect(effect, output));
+}
+
+function changesPlacement({ replicas, later, remote }: RulesEdit): boolean {
+  return replicas !== undefined || later !== undefined || remote !== undefined;
+}
+
+/** Any folder's remote counts: with a remote on `/`, `--replicas 1` on `photos/` leaves the photos only there. */
+function mayHaveLastingEffects(edit: RulesEdit, existing: readonly FolderRulesJson[]): boolean {
+  const hasRemote = [edit, ...existing].some(({ remote }) => (remote ?? noRemote) !== noRemote);
+  return (changesPlacement(edit) && hasRemote) || Boolean(edit.encryption);
 }
 
 /** @throws {CommandError} `usage` */
@@ -265,76 +284,4 @@ function parseLock(text: string): Lock {
   if ((mode !== "governance" && mode !== "compliance") || time === undefined)
     throw new InvalidArgumentError(`Write it as governance=30d, compliance=30d or ${onRequest}.`);
   return { retention: { mode, days: parseDays(time) } };
-}
-
-function lockText(lock: FolderRulesJson["lock"]): string {
-  if (lock === undefined) return "-";
-  // S3 can set a retention in years, which is not a whole number of days.
-  return lock.retention === undefined ? onRequest : `${lock.retention.mode} ${Math.ceil(lock.retention.days)} d`;
-}
-
-async function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
-  const { columns, replicasAfterAge } = output.texts;
-  const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
-  const versions = ({ keepVersionsDays, trashDays, s3VersionsDays }: Partial<FolderRulesJson>) => {
-    const { besidesTrash, besidesVersions } = output.texts.buckets;
-    if (trashDays !== undefined) return besidesTrash(age(keepVersionsDays), age(trashDays));
-    return s3VersionsDays === undefined
-      ? age(keepVersionsDays)
-      : besidesVersions(age(keepVersionsDays), age(s3VersionsDays));
-  };
-  const ifRemotes = (cell: string) => (folders.some(({ remote }) => remote !== undefined) ? [cell] : []);
-  const ifEncrypted = (cell: string) => (folders.some(({ encryption }) => encryption !== undefined) ? [cell] : []);
-  const ifLocks = (cell: string) => (folders.some(({ lock }) => lock !== undefined) ? [cell] : []);
-  const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
-  const table = await output.table(
-    [...head, ...ifRemotes(output.texts.remotes.column), ...ifEncrypted(columns.encryption), ...ifLocks(columns.lock)],
-    folders.map(({ folder, replicas, later, deleteAfterDays, endUploadsAfterDays, remote, lock, ...others }) => [
-      folder || "/",
-      String(replicas ?? "-"),
-      later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
-      age(deleteAfterDays),
-      versions(others),
-      age(endUploadsAfterDays),
-      ...ifRemotes(remote ?? "-"),
-      ...ifEncrypted(others.encryption ?? "-"),
-      ...ifLocks(lockText(lock)),
-    ]),
-  );
-  const { locale } = output.texts;
-  const filtered = filteredRulesIn(folders).map((rule) => `  ${describeFilteredRule(rule, locale)}`);
-  const { title, hint } = filteredRuleLabels(locale);
-  return filtered.length === 0 ? table : [...table, "", `${title}:`, ...filtered, hint];
-}
-
-function describeEffect(effect: RuleEffect, { texts }: Output): string {
-  const size = (bytes: number) => sizeText(bytes, texts.locale);
-  switch (effect.type) {
-    case "delete-files":
-      return texts.wouldDelete(effect.count, size(effect.bytes));
-    case "delete-versions":
-      return texts.wouldDeleteVersions(effect.count, size(effect.bytes));
-    case "shorten-versions":
-      return texts.wouldShortenVersions(effect.count);
-    case "abort-uploads":
-      return texts.wouldAbortUploads(effect.count);
-    case "uncounted":
-      return texts.versionsNotCounted;
-    case "earlier-expiry":
-      return texts.wouldExpireEarlier;
-    case "recount":
-      return texts.wouldChangeReplicas(effect.count, size(effect.bytesToCopy), size(effect.bytesToFree));
-    case "stay-plain":
-      return plainFilesLines(effect, texts).join("; ");
-    case "keep-count":
-      return texts.wouldKeepCount(effect.count);
-    case "upload":
-      return texts.remotes.wouldUpload(effect.count, size(effect.bytes));
-    case "return":
-      return texts.remotes.wouldReturn(effect.count, size(effect.bytes));
-    case "only-on-remote":
-      return texts.remotes.wouldBeCold(effect.count, size(effect.bytes));
-    case "cold-rule":
-      return texts.remotes.coldRule(effect.remote);
-  }
 }

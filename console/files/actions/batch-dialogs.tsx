@@ -15,9 +15,9 @@ import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { areEmptyFolders } from "../../state/files/folders.ts";
 import { baseNameOf, isTopFolder } from "../../state/files/names.ts";
+import { keepsSome, restorableDays } from "../../state/files/restorable-days.ts";
 import { hasRulesBesidesTrash } from "../../state/files/top-folders.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
-import { keepsSome, undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { useReplicaChoices } from "../use-replica-choices.ts";
@@ -47,7 +47,7 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   // The sum is also 0 until the sizes of folders have loaded.
   const { data: isEmpty = false } = useQuery("empty", async () => sum.files === 0 && (await areEmptyFolders(names)));
   const { warning, isTurningOn, prepare } = useLossWarning(isEmpty ? [] : names, rules);
-  const days = undoDays(entries, rules);
+  const days = restorableDays(entries, rules);
   const buckets = names.filter((name) => isTopFolder(name) && may("bucket", name));
   const describe = () => {
     if (isEmpty) return actions.buckets.nothingLost;

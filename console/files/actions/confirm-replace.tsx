@@ -3,7 +3,7 @@
 import { effect, signal } from "@preact/signals";
 import type { FolderRulesJson } from "../../../client/index.ts";
 import { Confirm } from "../../components/dialog.tsx";
-import { undoDays } from "../../state/files/undo-days.ts";
+import { restorableDays } from "../../state/files/restorable-days.ts";
 import { client, owner } from "../../state/session.ts";
 import type { Deposit } from "../../state/transfers/deposit-stage.ts";
 import { retry } from "../../state/transfers/deposits.ts";
@@ -30,7 +30,7 @@ export async function replaceOrAsk(conflicts: readonly Deposit[]): Promise<void>
     ?.rules.list()
     .catch(() => undefined);
   if (owner.peek() !== initialOwner) return;
-  if ((undoDays(conflicts, rules) ?? 0) > 0) retry(conflicts);
+  if ((restorableDays(conflicts, rules) ?? 0) > 0) retry(conflicts);
   else asked.value = { conflicts, rules };
 }
 

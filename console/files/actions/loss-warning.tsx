@@ -6,8 +6,8 @@ import type { FolderRulesJson } from "../../../client/index.ts";
 import { Choice } from "../../components/form-fields.tsx";
 import { list } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
+import { restorableDays } from "../../state/files/restorable-days.ts";
 import { foldersLackingTrash, turnOnTrash } from "../../state/files/trash-period.ts";
-import { undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { NameList } from "./name-list.tsx";
@@ -20,7 +20,7 @@ export function useLossWarning(names: readonly string[], rules: readonly FolderR
   const [isTicked, setTicked] = useState(false);
   const { deposits } = text.value;
   const strings = text.value.actions.buckets;
-  const lost = names.filter((name) => undoDays([{ name }], rules) === 0);
+  const lost = names.filter((name) => restorableDays([{ name }], rules) === 0);
   const folders = foldersLackingTrash(lost, rules ?? [], (folder) => may("configure", folder));
   const offeredPeriod = useOfferedPeriod(folders) ?? "…";
   const named = folders.slice(0, maxFoldersNamed).map(escapeUnprintable);

@@ -17,6 +17,7 @@ export interface SetRootKeyCommand
   /** The id, secret hash and undo history of the client. They are used only if there is no root key yet. */
   readonly clientId: ClientId;
   readonly clientSecretHash: Sha256;
+  /** The trash's period for all files, if the command creates the client. */
   readonly newClientTrashMs: number;
   readonly at: WallMs;
 }

@@ -1,5 +1,5 @@
 /**
- * Tracks how far back a name's version history is complete. The retention rule alone cannot tell, because extending it
+ * Tracks how far back a name's version history is complete. The period alone cannot tell, because extending it
  * does not bring back versions that have already expired.
  */
 import type { WallMs } from "../model/types.ts";
@@ -8,14 +8,14 @@ import { trashPeriodMs } from "../tables/rules.ts";
 import { bucketOf, type Folder } from "./folder.ts";
 
 /** The period that a folder sets, if any. */
-type Retention = (folder: Folder | undefined) => number | undefined;
+type PeriodReader = (folder: Folder | undefined) => number | undefined;
 
-const trashRetention: Retention = (folder) => folder?.rules && trashPeriodMs(folder.rules);
+const trashMsOf: PeriodReader = (folder) => folder?.rules && trashPeriodMs(folder.rules);
 
 /** The trash's period does not apply to the versions of a bucket that has S3 versioning. */
-function retentionIn(bucket: Folder | undefined): Retention {
+function periodReaderIn(bucket: Folder | undefined): PeriodReader {
   if (bucket?.rules?.s3Versions !== undefined) return (folder) => folder?.rules?.s3VersionsMs;
-  return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.s3VersionsMs : trashRetention(folder));
+  return (folder) => (folder?.rules?.trashMs === undefined ? folder?.rules?.s3VersionsMs : trashMsOf(folder));
 }
 
 /** The time after which the folder's filtered rules may delete some versions. */
@@ -28,13 +28,13 @@ function bucketAround(folders: readonly Folder[], name: string): Folder | undefi
   return folders.find(({ prefix }) => prefix === bucket);
 }
 
-/** The innermost folder that contains the name and sets the retention. */
-function retentionFolderOf(folders: Iterable<Folder>, name: string, retentionMsOf: Retention): Folder | undefined {
+/** The innermost folder that contains the name and sets the period. */
+function periodFolderOf(folders: Iterable<Folder>, name: string, periodMsOf: PeriodReader): Folder | undefined {
   let innermost: Folder | undefined;
   for (const row of folders)
     if (
       name.startsWith(row.prefix) &&
-      retentionMsOf(row) !== undefined &&
+      periodMsOf(row) !== undefined &&
       row.prefix.length >= (innermost?.prefix.length ?? 0)
     )
       innermost = row;
@@ -43,19 +43,17 @@ function retentionFolderOf(folders: Iterable<Folder>, name: string, retentionMsO
 
 /** The time from which the name's history is complete. Versions that ended earlier may have left no trace. */
 export function historyCompleteSince(folders: readonly Folder[], name: string, nowMs: WallMs): WallMs {
-  const sinceBy = (retentionMsOf: Retention) => {
-    const innermost = retentionFolderOf(folders, name, retentionMsOf);
-    return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
+  const sinceBy = (periodMsOf: PeriodReader) => {
+    const innermost = periodFolderOf(folders, name, periodMsOf);
+    return Math.max(nowMs - (periodMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
   };
   const bucket = bucketAround(folders, name);
   const filteredMs = folders
     .filter(({ prefix }) => name.startsWith(prefix))
     .reduce((shortestMs, row) => Math.min(shortestMs, filteredPeriodMs(row, bucket)), Number.POSITIVE_INFINITY);
-  const since = Math.max(sinceBy(retentionIn(bucket)), nowMs - filteredMs);
+  const since = Math.max(sinceBy(periodReaderIn(bucket)), nowMs - filteredMs);
   // What was replaced before versioning began lies in the trash, and goes on expiring.
-  return bucket?.versionedAt === undefined
-    ? since
-    : Math.max(since, Math.min(bucket.versionedAt, sinceBy(trashRetention)));
+  return bucket?.versionedAt === undefined ? since : Math.max(since, Math.min(bucket.versionedAt, sinceBy(trashMsOf)));
 }
 
 /**
@@ -69,21 +67,21 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
     for (const rows of [written, after]) rows.set(folder.prefix, { ...folder, historySince });
   };
   const bucket = bucketOf(changed[0]?.prefix ?? "");
-  const [oldRetentionMsOf, retentionMsOf] = [retentionIn(old.get(bucket)), retentionIn(after.get(bucket))];
-  const retentionChanged = changed.filter((row) => {
+  const [oldPeriodMsOf, periodMsOf] = [periodReaderIn(old.get(bucket)), periodReaderIn(after.get(bucket))];
+  const periodChanged = changed.filter((row) => {
     const oldRow = old.get(row.prefix);
-    const hasOtherTrash = retentionMsOf(row) !== undefined && row.rules?.trashMs !== oldRow?.rules?.trashMs;
-    return hasOtherTrash || retentionMsOf(row) !== oldRetentionMsOf(oldRow);
+    const hasOtherTrash = periodMsOf(row) !== undefined && row.rules?.trashMs !== oldRow?.rules?.trashMs;
+    return hasOtherTrash || periodMsOf(row) !== oldPeriodMsOf(oldRow);
   });
-  for (const folder of retentionChanged)
+  for (const folder of periodChanged)
     setHistorySince(
       folder,
-      retentionMsOf(folder) === undefined ? undefined : historyCompleteSince(before, folder.prefix, at),
+      periodMsOf(folder) === undefined ? undefined : historyCompleteSince(before, folder.prefix, at),
     );
   // A folder whose rule is removed may have no row left, so the enclosing folder whose rule applies next records the
   // gap.
-  for (const { prefix } of retentionChanged.filter((row) => retentionMsOf(row) === undefined)) {
-    const successor = retentionFolderOf(after.values(), prefix, retentionMsOf);
+  for (const { prefix } of periodChanged.filter((row) => periodMsOf(row) === undefined)) {
+    const successor = periodFolderOf(after.values(), prefix, periodMsOf);
     const since = historyCompleteSince(before, prefix, at);
     if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
       setHistorySince(successor, since);
@@ -92,9 +90,9 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
   for (const row of changed) {
     const oldMs = filteredPeriodMs(old.get(row.prefix), old.get(bucket));
     if (oldMs >= filteredPeriodMs(row, after.get(bucket))) continue;
-    const around = retentionFolderOf(after.values(), row.prefix, retentionMsOf);
+    const around = periodFolderOf(after.values(), row.prefix, periodMsOf);
     for (const folder of after.values()) {
-      const isInside = folder.prefix.startsWith(row.prefix) && retentionMsOf(folder) !== undefined;
+      const isInside = folder.prefix.startsWith(row.prefix) && periodMsOf(folder) !== undefined;
       if ((folder === around || isInside) && at - oldMs > (folder.historySince ?? 0))
         setHistorySince(folder, at - oldMs);
     }

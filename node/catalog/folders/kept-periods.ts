@@ -17,7 +17,7 @@ import { keptPeriodsKey } from "../tables/keys.ts";
 import { type Rules, trashPeriodMs } from "../tables/rules.ts";
 
 /** The two parts of a version history, which have separate periods. */
-export const historyParts = ["undo", "s3"] as const;
+export const historyParts = ["trash", "s3"] as const;
 export type HistoryPart = (typeof historyParts)[number];
 
 export interface KeptPeriod {
@@ -55,7 +55,7 @@ export function encodeKeptPeriods(kept: readonly KeptPeriod[]): Uint8Array | und
 
 /** Whether the folder sets the period of this part itself. The kept periods of enclosing folders then stop at it. */
 export function setsPeriod(rules: Rules | undefined, part: HistoryPart): boolean {
-  return rules !== undefined && (part === "undo" ? trashPeriodMs(rules) : rules.s3VersionsMs) !== undefined;
+  return rules !== undefined && (part === "trash" ? trashPeriodMs(rules) : rules.s3VersionsMs) !== undefined;
 }
 
 /** The kept periods that reach a name. `ruledFolder` is the innermost enclosing folder for which `setsPeriod` holds. */

@@ -1,7 +1,8 @@
 /**
  * The gate that every change of folder rules passes, so that no setting destroys data as a side effect. It compares
- * each folder's effective periods before and after the change. If a period gets shorter, and the request did not name
- * the shorter one:
+ * each folder's effective periods before and after the change. A request *names* a period if it states that period
+ * itself. Setting 7 days on `logs/` names 7 days. Removing the 90 days of `logs/`, so that the 7 days of `/` take over,
+ * names nothing. If a period gets shorter, and the request did not name the shorter one:
  *
  *   noncurrent versions       those that exist keep the longer period (`kept-periods.ts`)
  *   files, unfinished uploads the change is refused, unless the request accepts an earlier expiry
@@ -55,7 +56,7 @@ export interface RulesTransition extends RulesChanged {
 export function requestOfChange(folder: string, change: RowPatch, acceptsEarlierExpiry?: true): PeriodRequest {
   return {
     names(after, period) {
-      const kind = period === "undo" && after.trashMs !== undefined ? "trashMs" : ruleKindOf(period);
+      const kind = period === "trash" && after.trashMs !== undefined ? "trashMs" : ruleKindOf(period);
       return after.folder === folder && typeof change[kind] === "number";
     },
     acceptsEarlierExpiry,
@@ -63,14 +64,14 @@ export function requestOfChange(folder: string, change: RowPatch, acceptsEarlier
   };
 }
 
-/** A request that replaces a bucket's rules names only those of a lifecycle configuration, which has no undo history. */
+/** A request that replaces a bucket's rules names only those of a lifecycle configuration, and so never the trash's. */
 export function requestOfReplacement(request: {
   readonly isLifecycle?: true | undefined;
   readonly acceptsEarlierExpiry?: true | undefined;
 }): PeriodRequest {
   return {
     names: ({ own }, period) =>
-      request.isLifecycle === true && period !== "undo" && own?.[ruleKindOf(period)] !== undefined,
+      request.isLifecycle === true && period !== "trash" && own?.[ruleKindOf(period)] !== undefined,
     acceptsEarlierExpiry: request.acceptsEarlierExpiry,
     namesFiltered: request.isLifecycle,
   };
@@ -212,7 +213,7 @@ function periodsToKeep(
 ): readonly KeptPeriod[] {
   // A bucket has S3 versions only while it has a versioning state.
   if (part === "s3" && (before.s3Versions === undefined || after.s3Versions === undefined)) return [];
-  const periodOf = (rules: FileRules) => (part === "undo" ? rules.trashMs : rules.s3VersionsMs) ?? 0;
+  const periodOf = (rules: FileRules) => (part === "trash" ? rules.trashMs : rules.s3VersionsMs) ?? 0;
   const ruled = ruledFolder[part] ?? "";
   const isNewlyRuled = ruled !== prefix && setsPeriod(row, part);
   // A copy for a subfolder would outlast the next request that sets the period of the enclosing folder.
@@ -240,5 +241,5 @@ function withoutCovered(kept: readonly KeptPeriod[]): readonly KeptPeriod[] {
 }
 
 function ruleKindOf(period: Period): AgeKind | "s3VersionsMs" {
-  return period === "undo" || period === "s3" ? "s3VersionsMs" : period;
+  return period === "trash" || period === "s3" ? "s3VersionsMs" : period;
 }

@@ -67,9 +67,11 @@ export interface Rules {
   /** New files are encrypted. Read it with `defaultEncryption`. */
   readonly encryption?: ServerSealKind | undefined;
   /**
-   * The fields above are the rules in force. Where S3's lifecycle configuration has set one of them, this holds the
-   * folder's own rule of that kind, or null for none, which returns when the configuration lets go. It also tells an own
-   * period of `foreverMs` from the default of a versioned bucket.
+   * The folder's own rules that a lifecycle configuration overrides; null where the folder had none. They return when
+   * the configuration is deleted. For example, a lifecycle rule of 7 days over an own rule of 90 is stored as
+   * `removeAfterMs` of 7 days and `own.removeAfterMs` of 90.
+   *
+   * An own `s3VersionsMs` of `foreverMs` is stored here too, because it looks like a versioned bucket's default.
    */
   readonly own?: OwnRules | undefined;
 }
@@ -191,8 +193,8 @@ function hasSeparatePeriods(row: Rules): boolean {
 }
 
 /**
- * The filtered rules of enclosing folders reach a folder as their periods do: not past a period that the folder has set
- * itself, and for no shorter a time than that of its trash.
+ * The filtered rules that a folder inherits. A folder with its own period for files, or for versions, inherits no rule
+ * that deletes those. An inherited rule for versions waits at least for the period of the folder's trash.
  */
 function inheritFiltered(outer: readonly FilteredRule[], row: Rules): readonly FilteredRule[] {
   const { removeAfterMs = row.removeAfterMs ?? null } = row.own ?? {};

@@ -10,7 +10,7 @@ import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types
 import { matchingRules, maxKeptNewest } from "../tables/filtered-rules.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type FolderRules, foreverMs, rulesFor } from "../tables/rules.ts";
-import { type HistoryEvent, historyRetentionMs, isS3Version } from "./history-entries.ts";
+import { type HistoryEvent, historyPeriodMs, isS3Version } from "./history-entries.ts";
 
 type Noncurrent = FileRecord | HistoryEvent;
 
@@ -71,9 +71,9 @@ function periodByRules({ rules, kept }: Periods, entry: Noncurrent, newerCount: 
   const filtered = isS3Version(entry) ? inForce.filtered : undefined;
   const inForceMs = matchingRules(filtered, "versions", "type" in entry ? undefined : entry)
     .filter(({ keepsNewest = 0 }) => keepsNewest <= newerCount)
-    .reduce((shortestMs, { afterMs }) => Math.min(shortestMs, afterMs), historyRetentionMs(inForce, entry));
+    .reduce((shortestMs, { afterMs }) => Math.min(shortestMs, afterMs), historyPeriodMs(inForce, entry));
   if (kept.length === 0) return inForceMs;
-  const part = isS3Version(entry) ? "s3" : "undo";
+  const part = isS3Version(entry) ? "s3" : "trash";
   const ruledFolder = rules.findLast((row) => name.startsWith(row.folder) && setsPeriod(row, part))?.folder ?? "";
   return keptPeriodsOf(kept, name, part, ruledFolder)
     .filter(({ upTo }) => endedBy(entry) <= upTo)

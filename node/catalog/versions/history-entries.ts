@@ -165,7 +165,7 @@ export function isS3Version({ s3Version }: Pick<FileRecord, "s3Version">): boole
 }
 
 /** The period of an entry that becomes noncurrent now; 0 keeps it only if it is locked. For older ones see `expiry.ts`. */
-export function historyRetentionMs(rules: FileRules, entry: Pick<FileRecord, "s3Version">): number {
+export function historyPeriodMs(rules: FileRules, entry: Pick<FileRecord, "s3Version">): number {
   return (isS3Version(entry) ? rules.s3VersionsMs : undefined) ?? rules.trashMs ?? 0;
 }
 

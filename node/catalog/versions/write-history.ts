@@ -21,7 +21,7 @@ import {
   encodeEvent,
   encodeEventExpiry,
   type HistoryEvent,
-  historyRetentionMs,
+  historyPeriodMs,
   isS3Version,
   keyOfEvent,
   type MarkerPositions,
@@ -91,7 +91,7 @@ export function asNoncurrent(
 ): FileRecord | undefined {
   const { rules, time } = change;
   const s3Version = s3VersionOnceNoncurrent(change, current);
-  const isKept = historyRetentionMs(rules, { s3Version }) > 0 && mayHaveBytes(current);
+  const isKept = historyPeriodMs(rules, { s3Version }) > 0 && mayHaveBytes(current);
   // A locked version is kept even without replicas, because a disk that has its bytes may still come back.
   if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
   return {
@@ -136,7 +136,7 @@ function s3VersionOfReplacedNull(
   { rules, time, mustKeep }: Omit<NameChange, "index">,
   file: FileRecord,
 ): "own" | "displaced" {
-  return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "displaced";
+  return (mustKeep && historyPeriodMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "displaced";
 }
 
 /** Replaces the current version with `noncurrent`, the result of `asNoncurrent`. */
@@ -206,7 +206,7 @@ export function addDeleteMarker(
   const { clientId, name, rules, time, importedId } = change;
   const s3Version = rules.s3Versions && (addsOwnId(change) ? "own" : "null");
   // Without S3 versioning, a move needs no marker: its move event is enough.
-  if (s3Version === undefined && (movedTo !== undefined || historyRetentionMs(rules, {}) === 0)) return undefined;
+  if (s3Version === undefined && (movedTo !== undefined || historyPeriodMs(rules, {}) === 0)) return undefined;
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
   if (s3Version === "null") displaceNullVersion(draft, change);
   const ref = { type: "marker", position: version(change.index) } as const;
@@ -234,10 +234,10 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
   // Without an undo history, the trace takes the period of the S3 delete marker that the move leaves.
   const isBehindMarker =
     rules.s3Versions === "suspended" &&
-    historyRetentionMs(rules, {}) === 0 &&
+    historyPeriodMs(rules, {}) === 0 &&
     hasFeature(draft.cluster.level, "suspendedMoveTraces");
   const s3Version = rules.s3Versions === "enabled" || isBehindMarker ? "own" : undefined;
-  if (historyRetentionMs(rules, { s3Version }) === 0) return;
+  if (historyPeriodMs(rules, { s3Version }) === 0) return;
   const { version: position, at: since } = originOf(source);
   const ref = { type: "moved", position } as const;
   changeEvent(draft, undefined, {

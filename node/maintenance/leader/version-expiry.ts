@@ -114,8 +114,8 @@ export class VersionExpiry {
     const hasSamePeriods = lastScan?.rules === rules.fingerprint && lastScan.keptPeriods === keptPeriods;
     const isUnchanged = hasSamePeriods && nowMs < lastScan.untilMs && excessBytes <= lastScan.excessBytes;
     if (isUnchanged && !shortage.mayEvict(clientId, lastScan.oldestMs)) return;
-    const [minRetentionMs, hasUndo] = [shortestRetentionMs(rules.all), undoBytesOf(client) > 0];
-    const scan = new ClientScan({ cluster, clientId, shortage, nowMs, minRetentionMs, hasUndo }, excessBytes);
+    const [minPeriodMs, hasUndo] = [shortestPeriodMs(rules.all), undoBytesOf(client) > 0];
+    const scan = new ClientScan({ cluster, clientId, shortage, nowMs, minPeriodMs, hasUndo }, excessBytes);
     for await (const rows of rangePages(cluster, expiryRange(clientId), pageRows)) {
       const hasMore = await scan.processPage(rows);
       yield;
@@ -131,7 +131,7 @@ interface ClientScanOptions {
   readonly shortage: DiskShortage;
   readonly nowMs: WallMs;
   /** No entry younger than this can expire. */
-  readonly minRetentionMs: number;
+  readonly minPeriodMs: number;
   readonly hasUndo: boolean;
 }
 
@@ -184,10 +184,10 @@ class ClientScan {
   }
 
   #mayBeDue(endedAt: WallMs): boolean {
-    const { clientId, shortage, nowMs, minRetentionMs, hasUndo } = this.#options;
+    const { clientId, shortage, nowMs, minPeriodMs, hasUndo } = this.#options;
     // An event's expiry row is dated one millisecond after the event.
-    const earliestExpiryMs = endedAt - 1 + minRetentionMs;
-    if (minRetentionMs === 0 || earliestExpiryMs <= nowMs) return true;
+    const earliestExpiryMs = endedAt - 1 + minPeriodMs;
+    if (minPeriodMs === 0 || earliestExpiryMs <= nowMs) return true;
     const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.mayEvict(clientId, endedAt);
     if (hasUndo && mayEvict) return true;
     this.#untilMs = Math.min(this.#untilMs, earliestExpiryMs);
@@ -248,9 +248,9 @@ class ClientScan {
     return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(fromMs, removeAfterMs) - at));
   }
 
-  #isExpired(endedAt: WallMs, retentionMs: number): boolean {
-    if (expiresAt(endedAt, retentionMs) <= this.#options.nowMs) return true;
-    this.#untilMs = Math.min(this.#untilMs, endedAt + retentionMs);
+  #isExpired(endedAt: WallMs, periodMs: number): boolean {
+    if (expiresAt(endedAt, periodMs) <= this.#options.nowMs) return true;
+    this.#untilMs = Math.min(this.#untilMs, endedAt + periodMs);
     return false;
   }
 
@@ -263,7 +263,7 @@ class ClientScan {
 }
 
 /** The shortest time for which any folder keeps entries. */
-function shortestRetentionMs(rules: readonly FolderRules[]): number {
+function shortestPeriodMs(rules: readonly FolderRules[]): number {
   if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
   const atRoot = rulesFor(rules, "").trashMs ?? 0;
   // The rules that count versions are applied by `surplus-versions.ts`.

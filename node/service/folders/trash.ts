@@ -1,4 +1,4 @@
-/** Changes of a bucket's rules that concern its trash, and leave the period of its S3 versions alone. */
+/** Lengthens a bucket's trash, and turns a shared period into the trash's. See `docs/periods.md`. */
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import {
@@ -18,7 +18,7 @@ export function restorableMsOf({ s3Versions, s3VersionsMs = 0, trashMs = 0 }: Fi
 
 /**
  * Returns the bucket's rules with a trash of at least `atLeastMs`. `inForce` includes the inherited rules.
- * @throws {DepositoError} `precondition-failed` below level 6, if the one period for both would shorten that of others
+ * @throws {DepositoError} `precondition-failed` below level 6, if the new shared period would shorten a longer one
  */
 export function withTrash(
   level: number,
@@ -27,12 +27,12 @@ export function withTrash(
   { inForce, atLeastMs }: { readonly inForce: FileRules; readonly atLeastMs: number },
 ): readonly FolderRules[] {
   if (restorableMsOf(inForce) >= atLeastMs) return rules;
-  const own = rules.find((row) => row.folder === bucket);
-  const ofVersions = withOwnRules(own, { s3VersionsMs: atLeastMs }, own);
+  const row = rules.find(({ folder }) => folder === bucket);
+  const versionsPatch = withOwnRules(row, { s3VersionsMs: atLeastMs }, row);
   const { s3VersionsMs = 0, trashMs = 0, s3Versions } = inForce;
   if (hasFeature(level, "separatePeriods"))
     return patchRules(rules, bucket, {
-      ...(s3Versions === "enabled" && ofVersions),
+      ...(s3Versions === "enabled" && versionsPatch),
       trashMs: Math.max(atLeastMs, trashMs),
     });
   const longestMs = Math.max(s3VersionsMs, trashMs);
@@ -41,12 +41,12 @@ export function withTrash(
       "precondition-failed",
       `it keeps other versions for ${longestMs / dayMs} days, which this would shorten: choose one period for all with deposito rule set`,
     );
-  return patchRules(rules, bucket, ofVersions);
+  return patchRules(rules, bucket, versionsPatch);
 }
 
 /**
- * Prepares a bucket for its first S3 versions. The periods that its folders got before level 6 were set for the trash,
- * but are stored where those of S3 versions are.
+ * Prepares a bucket for its first S3 versions. A shared period in a bucket without versioning was meant for the trash.
+ * It moves to `trashMs`, because it would otherwise expire the new S3 versions too.
  */
 export function withSeparateTrash(
   level: number,

@@ -12,7 +12,7 @@ import { hasSameContent } from "../../catalog/model/seal.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";
-import { type HistoryEntry, historyRetentionMs } from "../../catalog/versions/history-entries.ts";
+import { type HistoryEntry, historyPeriodMs } from "../../catalog/versions/history-entries.ts";
 import { type PointInTimeEntry, PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import { followMoves, forgottenOrigin } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
@@ -167,7 +167,7 @@ function isSameContent(one: FileRecord | undefined, other: FileRecord | undefine
  * undo history.
  */
 function historyMs(rules: FileRules): number {
-  const undoMs = historyRetentionMs(rules, {});
-  const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
-  return isUndoOnly ? undoMs : historyRetentionMs(rules, { s3Version: "own" });
+  const trashMs = historyPeriodMs(rules, {});
+  const isTrashOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && trashMs > 0);
+  return isTrashOnly ? trashMs : historyPeriodMs(rules, { s3Version: "own" });
 }

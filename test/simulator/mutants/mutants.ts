@@ -282,7 +282,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/leader/version-expiry.ts",
-        from: "if (expiresAt(endedAt, retentionMs) <= this.#options.nowMs) return true;",
+        from: "if (expiresAt(endedAt, periodMs) <= this.#options.nowMs) return true;",
         to: "if (expiresAt(endedAt, 0) <= this.#options.nowMs) return true;",
       },
       // `decide` refuses a removal that is marked as an expiry and comes too early.

@@ -64,7 +64,7 @@ function supersedeNullVersion(draft: Draft, { clientId, name }: Pick<FileRecord,
  * How many milliseconds a noncurrent version is kept, or a current file would be kept if it became noncurrent now. 0
  * means that it is deleted at once, unless it is locked.
  */
-function retentionMsOf(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
+function periodMsOf(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
   const effective = ended === undefined ? (s3Version ?? implicitS3Version(rules)) : s3Version;
   return (effective === "own" || effective === "null" ? rules.s3VersionsMs : rules.trashMs) ?? 0;
 }
@@ -89,7 +89,7 @@ function asNoncurrent(
 ): FileRecord | undefined {
   const rules = rulesOf(draft, existing);
   const hasReplica = existing.holders.some(({ state }) => state === "present");
-  if (!(hasReplica && retentionMsOf(rules, existing) > 0) && !isLocked(existing, expiryTime(time))) return undefined;
+  if (!(hasReplica && periodMsOf(rules, existing) > 0) && !isLocked(existing, expiryTime(time))) return undefined;
   const s3Version = existing.s3Version ?? implicitS3Version(rules);
   if (s3Version === "null") supersedeNullVersion(draft, existing);
   return {

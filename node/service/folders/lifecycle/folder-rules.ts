@@ -5,9 +5,11 @@
  *   S3         all rules that match a file apply, and the first that is due acts
  *   deposito   for each kind of rule, the longest matching folder decides
  *
- * So each folder that has an S3 rule of some kind gets the shortest time of all matching rules of that kind. A folder's
- * own rules are a separate fact, which the S3 API reports (`own-rules.ts`) but does not remove: where the configuration
- * sets the same kind, the own rule waits in `Rules.own`. Filtered rules need no translation: all that match apply.
+ * So each folder that has an S3 rule of some kind gets the shortest time of all matching rules of that kind. For example,
+ * S3 rules of 30 days on `logs/` and of 90 days on `logs/audit/` give both folders 30 days.
+ *
+ * A configuration never erases a folder's own rule. An overridden own rule is saved in `Rules.own`, and returns when the
+ * configuration is deleted. Filtered rules need no translation: all that match apply.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { OrNull } from "../../../catalog/codec/optional-fields.ts";
@@ -115,8 +117,8 @@ function actionsInForce(row: TransitionRules, requested: LifecycleActions = {}):
 function ownRulesOf(row: TransitionRules, requested: LifecycleActions | undefined, gotRemote: boolean): RowPatch {
   const actions = actionsInForce(row, requested);
   const losesRemote = gotRemote && actions.later?.remote !== undefined && row.remote === requested?.later?.remote;
-  const [plain = row] = splitRemotes([row]);
-  const inForce = { ...plain, s3VersionsMs: ownS3VersionsMs(row) };
+  const [catalogRow = row] = splitRemotes([row]);
+  const inForce = { ...catalogRow, s3VersionsMs: ownS3VersionsMs(row) };
   // A configuration from before level 5 has overwritten the own rules, so nothing returns for it.
   const own = lifecycleKinds.map((kind) => [kind, (kind in actions ? row.own : inForce)?.[kind] ?? null]);
   return { ...Object.fromEntries(own), ...(losesRemote && { remote: null }) };
@@ -132,9 +134,9 @@ function withActions(
   actions: LifecycleActions,
   exclusive: OrNull<Pick<FolderRules, "expiresLoneMarkers" | "filtered">>,
 ): readonly TransitionRules[] {
-  const isStored = (kind: keyof OwnRules) =>
+  const isSavedInOwn = (kind: keyof OwnRules) =>
     kind in actions || (kind === "s3VersionsMs" && row.s3Versions !== undefined && ownRules[kind] === foreverMs);
-  const own = lifecycleKinds.filter(isStored).map((kind) => [kind, ownRules[kind]] as const);
+  const own = lifecycleKinds.filter(isSavedInOwn).map((kind) => [kind, ownRules[kind]] as const);
   return patchRules([row], row.folder, {
     ...ownRules,
     ...actions,

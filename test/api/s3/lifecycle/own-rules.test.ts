@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
+import { restorableMsOf } from "../../../../node/service/folders/trash.ts";
 import { type Buckets, lifecycle, openBuckets, versioning } from "../support/buckets.ts";
 
 const dayMs = 86_400_000;
@@ -173,4 +175,27 @@ test("Own rules: a period from before level 6 stays that of S3 versions only in 
   ]);
   await requestOk("DELETE", "/listed?lifecycle");
   assert.equal(days("listed/logs/a"), "versions 36500, trash 30");
+});
+
+test("Own rules: each step of the manual's example leaves the periods that its table shows", async () => {
+  const { service, cluster, requestOk } = await openBuckets();
+  await requestOk("PUT", "/photos");
+  const setDays = (days: number) => service.rules.set(cluster.grant, "photos/", { restorableMs: days * dayMs });
+  const daysText = (ms: number | undefined) => (ms === undefined ? "none" : (ms / dayMs).toLocaleString("en"));
+  const found: string[] = [];
+  for (const step of [
+    () => setDays(30),
+    () => requestOk("PUT", "/photos?versioning", enable),
+    () => setDays(90),
+    () => requestOk("PUT", "/photos?lifecycle", { body: lifecycle(noncurrent(7)).replace("logs/", "") }),
+    () => requestOk("DELETE", "/photos?lifecycle"),
+    () => requestOk("PUT", "/photos?versioning", { body: versioning("Suspended") }),
+  ]) {
+    await step();
+    const rules = service.rules.of({ clientId: cluster.client, name: parseFileName("photos/a") });
+    found.push([rules.trashMs, rules.s3VersionsMs, restorableMsOf(rules)].map(daysText).join(" | "));
+  }
+
+  const page = readFileSync(new URL("../../../../docs/periods.md", import.meta.url), "utf8");
+  assert.deepEqual(found, page.match(/(?<=^\| \d\. [^|]+\| ).+(?= \|$)/gm));
 });

@@ -9,7 +9,7 @@ import type { FileRecord, Outcome } from "../../../../node/catalog/model/types.t
 import { fileRange } from "../../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../../node/catalog/tables/read-rows.ts";
 import { foreverMs, type RulesChange, type S3Versions } from "../../../../node/catalog/tables/rules.ts";
-import { historyRetentionMs } from "../../../../node/catalog/versions/history-entries.ts";
+import { historyPeriodMs } from "../../../../node/catalog/versions/history-entries.ts";
 import { ann, atLevel3, deposit, edit, id, n1, n2, refusal, remove, type TestCatalog } from "../../support/fixture.ts";
 import { checkCatalog } from "../../support/invariant-checker.ts";
 
@@ -149,7 +149,7 @@ test("S3 versions: they are kept forever, while the undo history follows the rul
   const rules = (folder: string, change: RulesChange) =>
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
   const keeps = () =>
-    noncurrentVersions(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
+    noncurrentVersions(catalog).map((file) => historyPeriodMs(rulesOf(catalog, { clientId: ann, name }), file));
   rules("", { restorableMs: 7 });
   for (const blob of [1, 2]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "enabled" });

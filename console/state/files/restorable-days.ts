@@ -9,7 +9,7 @@ import type { Entry } from "./entries.ts";
  * Returns the number of days for which all `entries` can be restored after deletion, or undefined if the rules are
  * unknown.
  */
-export function undoDays(
+export function restorableDays(
   entries: readonly Pick<Entry, "name">[],
   rules: readonly FolderRulesJson[] | undefined,
 ): number | undefined {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keepsSome, undoDays } from "../../console/state/files/undo-days.ts";
+import { keepsSome, restorableDays } from "../../console/state/files/restorable-days.ts";
 
 test("Console: the undo period of a deletion is the shortest retention among the rules that apply", () => {
   const rules = [
@@ -12,7 +12,7 @@ test("Console: the undo period of a deletion is the shortest retention among the
     { folder: "photos/", replicas: 3 },
   ];
   const daysOf = (...names: readonly string[]) =>
-    undoDays(
+    restorableDays(
       names.map((name) => ({ name })),
       rules,
     );
@@ -22,8 +22,8 @@ test("Console: the undo period of a deletion is the shortest retention among the
     ["logs/", "logs/old/", "logs/old/a"].map((name) => keepsSome([{ name }], rules)),
     [true, false, false],
   );
-  assert.equal(undoDays([{ name: "a" }], []), 0);
-  assert.equal(undoDays([{ name: "a" }], undefined), undefined, "the rules are unknown");
+  assert.equal(restorableDays([{ name: "a" }], []), 0);
+  assert.equal(restorableDays([{ name: "a" }], undefined), undefined, "the rules are unknown");
 });
 
 test("Console: a filtered rule shortens the undo period, unless it keeps the newest versions", () => {
@@ -33,7 +33,7 @@ test("Console: a filtered rule shortens the undo period, unless it keeps the new
     { folder: "b/big/", filtered: [{ ...rule, largerThanBytes: 9 }] },
   ];
   assert.deepEqual(
-    ["b/a", "b/big/a", "b/"].map((name) => undoDays([{ name }], rules)),
+    ["b/a", "b/big/a", "b/"].map((name) => restorableDays([{ name }], rules)),
     [30, 2, 2],
   );
 });
