@@ -14,13 +14,8 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
 /** The problems that any route with a JSON body can return. */
 export const bodyProblems = ["invalid-body", "unsupported-media-type", "upload-timeout"] as const;
 
-/** Describes a required JSON body for the OpenAPI document. */
-export function jsonBody(schema: z.ZodType) {
-  return { required: true, content: { "application/json": { schema } } };
-}
-
 /** How a route reads its JSON body. */
-interface JsonBodyOptions {
+export interface JsonBodyOptions {
   /** The deadline for the whole body, so that a slow client cannot hold its slot forever. */
   readonly uploadIdleMs: number;
   /** Whether a missing body counts as `{}`. */

@@ -6,7 +6,6 @@
 import express from "express";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { S3Action } from "../../service/policy/actions.ts";
 import type { ClientAccess } from "../admission/client-access.ts";
 import type { EventLoopThrottle } from "../admission/event-loop-throttle.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
@@ -19,7 +18,6 @@ import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { ProblemHandler } from "./problems/problem-handler.ts";
 import { isChange, type Route, refusesConditions } from "./route.ts";
-import { actionsOfRoute } from "./route-actions.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
@@ -42,10 +40,8 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
       return { request, response, target: requestTarget(request.url), clock, throttle };
     };
     for (const route of pathRoutes) {
-      const actions = route.auth === "client" || route.auth === "either" ? actionsOfRoute(route) : [];
-      invariant(actions !== undefined, () => `${route.method} ${path} declares no actions`);
       mount[route.method]((request: express.Request, response: ApiResponse) =>
-        handle(route, actions, options, exchangeOf(request, response)),
+        handle(route, options, exchangeOf(request, response)),
       );
     }
     const allow = allowedMethods(pathRoutes);
@@ -59,7 +55,7 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
 
 async function handle(
   route: Route,
-  actions: readonly S3Action[],
+
   options: MountOptions,
   exchange: Exchange,
 ): Promise<void> {
@@ -78,7 +74,7 @@ async function handle(
   if ("handleOptimistically" in route) {
     const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
     access.admit(grant, response, reauthenticate);
-    grant.access.declare(actions);
+    grant.access.declare(route.actions);
     if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
     return route.handleOptimistically(exchange, {
       grant,
@@ -94,7 +90,7 @@ async function handle(
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
   if (grant !== undefined) access.admit(grant, response, reauthenticate);
-  grant?.access.declare(actions);
+  grant?.access.declare(route.actions);
   const root = caller.type === "operator" ? caller.grant : undefined;
   if (root !== undefined) access.admitRoot(root, response, reauthenticate);
   if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);

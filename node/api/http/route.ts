@@ -1,10 +1,11 @@
 /**
  * Defines `Route`, the type of every endpoint in `routes/`: its method, path, authentication rule, OpenAPI description
- * and handler.
+ * and handler. `declare-route.ts` makes routes.
  */
 
 import type { RouteConfig } from "@asteasolutions/zod-to-openapi";
 import type { SealedCursors } from "../../service/access/sealed-cursors.ts";
+import type { S3Action } from "../../service/policy/actions.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
 import type { RequestQueue } from "../admission/request-queue.ts";
@@ -27,13 +28,25 @@ export interface RouteDoc {
   readonly problems?: readonly ProblemCode[];
 }
 
-interface RouteBase {
+export interface RouteBase {
+  /** The OpenAPI `operationId`. Code generators and the anchors of `/docs` use it, so a released id must never change. */
+  readonly id: string;
   readonly method: "get" | "head" | "put" | "patch" | "post" | "delete" | "options";
   /** The path in OpenAPI syntax. `{parameter}` matches one segment; a trailing `{name}` matches the rest, undecoded. */
   readonly path: string;
+  /**
+   * The S3 actions that a client's policy must allow; the service asks for them name by name. A client's route with none
+   * reads or changes no file: it is open to every key, or needs the right to administer.
+   */
+  readonly actions: readonly S3Action[];
   readonly doc: RouteDoc;
   /** Set if the handler evaluates or refuses conditional headers itself; see `refusesConditions`. */
   readonly readsConditions?: true;
+  /**
+   * Set if the route replaces the client's secret. A retry may then use the previous secret with the same idempotency
+   * key.
+   */
+  readonly replacesSecret?: true;
 }
 
 /** One method of one path. */
@@ -41,12 +54,7 @@ export type Route = RouteBase &
   (
     | {
         readonly auth: "client";
-        /**
-         * Set if the route replaces the client's secret. A retry may then use the previous secret with the same
-         * idempotency key.
-         */
-        readonly replacesSecret?: true;
-        readonly handle: (exchange: Exchange, grant: Grant) => Promise<void>;
+        readonly handle: (exchange: Exchange, grant: Grant) => Promise<void> | void;
       }
     /**
      * For a handler that starts before the read barrier. Its grant comes from this node's catalog, which may be stale,
@@ -55,7 +63,7 @@ export type Route = RouteBase &
      */
     | {
         readonly auth: "client";
-        readonly handleOptimistically: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void>;
+        readonly handleOptimistically: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void> | void;
       }
     /** `grant` is undefined for an operator. `root` is set for an operator with the root key, who also has files. */
     | {

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type MountOptions, mountRoutes } from "../../../node/api/http/mount-routes.ts";
-import { actionsOfRoute } from "../../../node/api/http/route-actions.ts";
 import { s3Operations } from "../../inputs/support/source-names.ts";
 import { http, s3 } from "../requests.ts";
 import { startNodes } from "../server.ts";
@@ -11,14 +9,12 @@ test("Access: every operation of both APIs declares its actions", async (t) => {
   t.after(() => nodes.close());
 
   const routes = nodes.httpRoutes.filter(({ auth }) => auth === "client" || auth === "either");
-  const withoutActions = routes.filter((route) => (actionsOfRoute(route) ?? []).length === 0);
+  const withoutActions = routes.filter(({ actions }) => actions.length === 0);
   assert.deepEqual(
     [...new Set(withoutActions.map(({ path }) => path.split("/")[2] ?? ""))].toSorted(),
     ["clients", "groups", "keys", "password", "remotes", "sessions", "users"],
     "only a route that reads and changes no file may have no action",
   );
-  const undeclared = routes.slice(0, 1).map((route) => ({ ...route, path: "/v1/novelties" }));
-  assert.throws(() => mountRoutes(undeclared, {} as MountOptions), /\/v1\/novelties declares no actions/);
 
   // Only an operation's declaration can put an action into the refusal.
   const nobody = { clientId: "nobody", secret: "the password of nobody" };

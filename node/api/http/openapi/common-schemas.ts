@@ -64,9 +64,6 @@ export const recordHeaders = z.object({
   "Preference-Applied": headerSchema("The maximum wait that was applied, if the request had `Prefer: wait`").optional(),
 });
 
-/** The path parameter of requests about one node. */
-export const nodeIdParameter = z.object({ id: z.string().meta({ example: "n3" }) });
-
 /** Describes a response whose body is one JSON document. */
 export function jsonResponse(description: string, schema: z.ZodType, headers?: z.ZodObject): ResponseConfig {
   return { description, content: { "application/json": { schema } }, ...(headers && { headers }) };

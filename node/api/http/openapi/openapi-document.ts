@@ -2,12 +2,10 @@
 
 import { OpenAPIRegistry, OpenApiGeneratorV31, type ResponseConfig } from "@asteasolutions/zod-to-openapi";
 import { problemDocument } from "../../../../client/wire.ts";
-import { invariant } from "../../../base/invariant.ts";
 import { bodyProblems } from "../json-body.ts";
 import { problemMediaType } from "../problems/problem-document.ts";
 import { type ProblemCode, problems } from "../problems/problems.ts";
 import { type AuthRule, type Route, refusesConditions } from "../route.ts";
-import { operationNames } from "./operation-names.ts";
 
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
@@ -82,7 +80,7 @@ export function openApiDocument(routes: readonly Route[]): Document {
         .filter(({ pathPrefix }) => path.startsWith(pathPrefix))
         .slice(0, 1)
         .map(({ name }) => name),
-      operationId: operationId(method, path),
+      operationId: route.id,
       security: security[auth],
       ...(doc.request && { request: doc.request }),
       responses: {
@@ -152,10 +150,4 @@ function responseHeaders(codes: readonly ProblemCode[]): NonNullable<ResponseCon
     "X-Request-Id": header("The id that the client sent, or a generated one", true),
     ...(codes.some(isRetried) ? { "Retry-After": header("Seconds", codes.every(isRetried)) } : {}),
   };
-}
-
-function operationId(method: string, path: string): string {
-  const name = operationNames[`${method} ${path}`];
-  invariant(name !== undefined, () => `${method} ${path} is missing from operationNames`);
-  return name;
 }

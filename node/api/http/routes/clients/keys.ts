@@ -3,15 +3,8 @@
  * be limited to folders, to certain permissions or by an expiry time.
  */
 
-import { z } from "zod";
-import {
-  type ClientKey,
-  type ClientKeys,
-  clientKey,
-  clientKeys,
-  createdKey,
-  newKey,
-} from "../../../../../client/wire.ts";
+import type { z } from "zod";
+import { type ClientKey, clientKey, clientKeys, createdKey, newKey } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { prefixesOf } from "../../../../catalog/model/rights.ts";
@@ -22,48 +15,33 @@ import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { percentDecode } from "../../../request-target.ts";
-import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { lastUseJson } from "../../json/last-use-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
+import { idempotencyHeader, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
+import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
 
 const path = "/v1/keys";
+const keyParameter = pathSegment(clientKey.shape.keyId, (keyId) => ({ keyId }));
 
 export function keyRoutes({ service, config, clock }: ApiOptions): readonly Route[] {
   return [
-    {
-      method: "get",
-      path,
-      auth: "client",
-      doc: {
-        summary:
-          "List the client's access keys and service accounts, oldest first. A user sees its own service accounts, and another key without full access only itself",
-        responses: { 200: jsonResponse("The keys, without their secrets", clientKeys) },
-      },
-      async handle(exchange, grant) {
-        const json: ClientKeys = { keys: (await service.keys(grant)).map(listedKeyJson) };
-        sendCompressedJson(exchange, json);
-      },
-    },
-    {
-      method: "post",
-      path,
-      auth: "client",
-      doc: {
-        summary:
-          "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once. A user gets a service account, which never has more rights than the user. That of a person from the identity provider expires after 30 days at the latest",
-        request: {
-          headers: secretIdempotencyHeader,
-          body: jsonBody(newKey),
-        },
-        responses: { 201: jsonResponse("The new key", createdKey) },
-        problems: ["invalid-header", "limit-reached", "name-taken"],
-      },
-      async handle(exchange, grant) {
+    clientRoute("listKeys", "get", path, [])
+      .describe(
+        "List the client's access keys and service accounts, oldest first. A user sees its own service accounts, and another key without full access only itself",
+      )
+      .largeJson("The keys, without their secrets", clientKeys, async ({ grant }) => ({
+        keys: (await service.keys(grant)).map(listedKeyJson),
+      })),
+    clientRoute("makeKey", "post", path, [])
+      .describe(
+        "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once. A user gets a service account, which never has more rights than the user. That of a person from the identity provider expires after 30 days at the latest",
+      )
+      .problems("invalid-header", "limit-reached", "name-taken")
+      .headers(secretIdempotencyHeader)
+      .body(newKey, config.limits)
+      .json(201, "The new key", createdKey, async ({ exchange, grant, body }) => {
         const { request, response } = exchange;
-        const body = await readJson(exchange, newKey, config.limits);
         const { label, can, endsAt: end, admin: isAdmin } = body;
         const endsAt = end === null ? undefined : Date.parse(end);
         if (endsAt !== undefined && endsAt <= clock.wallMs())
@@ -76,33 +54,22 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
             isAborted: () => response.destroyed,
           },
         );
-        sendJson(exchange, 201, { ...listedKeyJson(key), secret });
-      },
-    },
-    {
-      method: "delete",
-      path: `${path}/{id}`,
-      auth: "client",
-      doc: {
-        summary:
-          "Revoke an access key. The key and its service accounts stop working, and their requests in flight are aborted. A user may revoke its own service accounts",
-        request: {
-          params: z.object({ id: clientKey.shape.keyId }),
-          headers: idempotencyHeader,
-        },
-        responses: { 204: { description: "The key was revoked" } },
-        problems: ["invalid-header", "key-not-found"],
-      },
-      async handle(exchange, grant) {
-        const keyId = percentDecode(exchange.target.path.slice(`${path}/`.length), "invalid-request");
-        await service.removeKey(
+        return { ...listedKeyJson(key), secret };
+      }),
+    clientRoute("removeKey", "delete", `${path}/{id}`, [])
+      .describe(
+        "Revoke an access key. The key and its service accounts stop working, and their requests in flight are aborted. A user may revoke its own service accounts",
+      )
+      .problems("invalid-header", "key-not-found")
+      .headers(idempotencyHeader)
+      .parameter(keyParameter)
+      .empty("The key was revoked", ({ exchange, grant, keyId }) =>
+        service.removeKey(
           grant,
           keyId,
           requestContextOf(exchange, grant, { name: keyId as FileName, operation: "remove-key" }),
-        );
-        sendEmpty(exchange, 204);
-      },
-    },
+        ),
+      ),
   ];
 }
 

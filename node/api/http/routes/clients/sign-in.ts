@@ -13,9 +13,6 @@ import type { Request } from "express";
 import { z } from "zod";
 import { maxSessionSeconds } from "../../../../../client/session-wire.ts";
 import {
-  type SignInFinishJson,
-  type SignInOptionsJson,
-  type SignInStartJson,
   signInFinish,
   signInFinishRequest,
   signInOptions,
@@ -30,14 +27,12 @@ import type { IdentityProvider } from "../../../identity/identity-provider.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiConfig } from "../../../options.ts";
 import { forwardHostAdvice } from "../../../proxy-signs.ts";
-import { sendEmpty, sendJson } from "../../../response.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { jsonResponse } from "../../openapi/common-schemas.ts";
+import { sendEmpty } from "../../../response.ts";
+import { openRoute } from "../../declare-route.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 import { SignInCookie } from "../../sign-in-cookie.ts";
 
 const callbackPath = "/oauth_callback";
-const noStore = { "Cache-Control": "no-store" };
 
 /** None if the console is turned off. */
 export function signInRoutes(options: RouteOptions): readonly Route[] {
@@ -63,76 +58,39 @@ export function signInRoutes(options: RouteOptions): readonly Route[] {
     throw new DepositoError("provider-unusable", "the identity provider cannot be used: the node's log says why");
   };
   return [
-    {
-      method: "get",
-      path: "/v1/sign-in",
-      auth: "none",
-      doc: {
-        summary: "Find out whether the console can sign in through an OpenID provider",
-        responses: { 200: jsonResponse("The provider", signInOptions) },
-      },
-      handle(exchange) {
-        const json: SignInOptionsJson = { provider: identity?.displayName ?? null };
-        exchange.response.set(noStore);
-        sendJson(exchange, 200, json);
-      },
-    },
-    {
-      method: "post",
-      path: "/v1/sign-in/start",
-      auth: "none",
-      doc: {
-        summary: "Start a browser's sign-in through the provider. It must be finished within 10 minutes",
-        request: { body: jsonBody(signInStartRequest) },
-        responses: { 200: jsonResponse("Where to go. The response also sets a cookie", signInStart) },
-        problems: ["forbidden", "too-many-requests", "provider-unusable"],
-      },
-      async handle(exchange) {
-        const { request, response } = exchange;
-        await attempts.count(request, response);
-        const { baseUrl } = await readJson(exchange, signInStartRequest, config.limits);
+    openRoute("readSignInOptions", "get", "/v1/sign-in")
+      .describe("Find out whether the console can sign in through an OpenID provider")
+      .json(200, "The provider", signInOptions, () => ({ provider: identity?.displayName ?? null })),
+    openRoute("startSignIn", "post", "/v1/sign-in/start")
+      .describe("Start a browser's sign-in through the provider. It must be finished within 10 minutes")
+      .problems("forbidden", "too-many-requests", "provider-unusable")
+      .guard(({ exchange }) => attempts.count(exchange.request, exchange.response))
+      .body(signInStartRequest, config.limits)
+      .json(200, "Where to go. The response also sets a cookie", signInStart, async ({ exchange, body }) => {
+        const { request } = exchange;
+        const { baseUrl } = body;
         const redirectUri = redirectUriOf(provider(), config, request, new URL(baseUrl));
         const { url, checks } = await provider().beginLogin(redirectUri).catch(hideAddresses);
         await cookie.set(exchange, { redirectUri, checks });
-        const json: SignInStartJson = { url };
-        response.set(noStore);
-        sendJson(exchange, 200, json);
-      },
-    },
-    {
-      method: "get",
-      path: callbackPath,
-      auth: "none",
-      doc: {
-        summary: "Pass the provider's response on to the console",
-        responses: { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
-      },
-      handle(exchange) {
-        const query = new URLSearchParams(exchange.target.query).toString();
-        sendEmpty(exchange, 302, { Location: `./console#/sign-in?${query}`, ...noStore });
-      },
-    },
-    {
-      method: "post",
-      path: "/v1/sign-in/finish",
-      auth: "none",
-      doc: {
-        summary: "Finish the sign-in that this browser has started, and open a session",
-        request: { body: jsonBody(signInFinishRequest) },
-        responses: { 201: jsonResponse("The session", signInFinish) },
-        problems: [
-          "unauthenticated",
-          "forbidden",
-          "too-many-requests",
-          "limit-reached",
-          "no-quorum",
-          "provider-unusable",
-        ],
-      },
-      async handle(exchange) {
-        const { request, response } = exchange;
-        await attempts.count(request, response);
-        const { query } = await readJson(exchange, signInFinishRequest, config.limits);
+        return { url };
+      }),
+    openRoute("returnFromProvider", "get", callbackPath)
+      .describe("Pass the provider's response on to the console")
+      .respond(
+        { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
+        ({ exchange }) => {
+          const query = new URLSearchParams(exchange.target.query).toString();
+          sendEmpty(exchange, 302, { Location: `./console#/sign-in?${query}`, "Cache-Control": "no-store" });
+        },
+      ),
+    openRoute("finishSignIn", "post", "/v1/sign-in/finish")
+      .describe("Finish the sign-in that this browser has started, and open a session")
+      .problems("unauthenticated", "forbidden", "too-many-requests", "limit-reached", "no-quorum", "provider-unusable")
+      .guard(({ exchange }) => attempts.count(exchange.request, exchange.response))
+      .body(signInFinishRequest, config.limits)
+      .json(201, "The session", signInFinish, async ({ exchange, body }) => {
+        const { response } = exchange;
+        const { query } = body;
         const { redirectUri, checks } = await cookie.take(exchange);
         const callbackUrl = Object.assign(new URL(redirectUri), { search: query });
         const person = await provider().finishLogin(callbackUrl, checks).catch(hideAddresses);
@@ -144,11 +102,8 @@ export function signInRoutes(options: RouteOptions): readonly Route[] {
           { type: "client", id },
           { fingerprint: grant.sessionFingerprint, expiresAtMs, limits: service.users.limitsOfSignIn(grant, person) },
         );
-        const json: SignInFinishJson = { id, token, expiresAt: isoTime(expiresAtMs) };
-        response.set(noStore);
-        sendJson(exchange, 201, json);
-      },
-    },
+        return { id, token, expiresAt: isoTime(expiresAtMs) };
+      }),
   ];
 }
 

@@ -1,11 +1,9 @@
 /** HTTP routes to manage a client's users, and for a user to change the password. */
 
-import { z } from "zod";
 import {
   newUser,
   passwordChange,
   type User as UserJson,
-  type UserList,
   user,
   userEdit,
   userList,
@@ -17,124 +15,76 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import { senderOf } from "../../../admission/sender.ts";
 import type { Exchange } from "../../../exchange.ts";
-import { nameAfter } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { lastUseJson } from "../../json/last-use-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { restOfPath } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 const path = "/v1/users";
-const params = z.object({ name: user.shape.name });
+const userParameter = restOfPath(user.shape.name, (name) => ({ name }));
 
 export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
-    {
-      method: "get",
-      path,
-      auth: "client",
-      doc: {
-        summary: "List the client's users by name. A user sees only itself, and a restricted key sees nobody",
-        request: { query: usersQuery },
-        responses: { 200: jsonResponse("One page of users", userList) },
-      },
-      async handle(exchange, grant) {
-        const { users, next } = await service.users.page(grant, readQuery(exchange, usersQuery).after);
-        const json: UserList = { users: users.map(userJson), next };
-        sendCompressedJson(exchange, json);
-      },
-    },
-    {
-      method: "post",
-      path,
-      auth: "client",
-      doc: {
-        summary: "Add a user, who shares the client's files and quota. Without rights or policies, it may do nothing",
-        request: { headers: idempotencyHeader, body: jsonBody(newUser) },
-        responses: { 201: jsonResponse("The new user", user) },
-        problems: ["invalid-header", "name-taken", "limit-reached", "key-not-found", "precondition-failed"],
-      },
-      async handle(exchange, grant) {
-        const body = await readJson(exchange, newUser, config.limits);
-        const added = await service.users.add(grant, body, contextOf(exchange, grant, body.name, body));
-        sendJson(exchange, 201, userJson(added));
-      },
-    },
-    {
-      method: "get",
-      path: `${path}/{name}`,
-      auth: "client",
-      doc: {
-        summary: "Get a user. A user may ask only for itself",
-        request: { params },
-        responses: { 200: jsonResponse("The user", user) },
-        problems: ["invalid-name", "key-not-found"],
-      },
-      async handle(exchange, grant) {
-        sendJson(exchange, 200, userJson(await service.users.get(grant, nameAfter(exchange, `${path}/`))));
-      },
-    },
-    {
-      method: "patch",
-      path: `${path}/{name}`,
-      auth: "client",
-      doc: {
-        summary:
-          "Change a user's password, rights or policies, disable it, or sign it out. A new password and disabling end its sessions too",
-        request: { params, headers: idempotencyHeader, body: jsonBody(userEdit) },
-        responses: { 200: jsonResponse("The updated user", user) },
-        problems: ["invalid-name", "invalid-header", "key-not-found", "precondition-failed"],
-      },
-      async handle(exchange, grant) {
-        const name = nameAfter(exchange, `${path}/`);
-        const { disabled: isDisabled, signOut, ...rest } = await readJson(exchange, userEdit, config.limits);
+    clientRoute("listUsers", "get", path, [])
+      .describe("List the client's users by name. A user sees only itself, and a restricted key sees nobody")
+      .query(usersQuery)
+      .largeJson("One page of users", userList, async ({ grant, query }) => {
+        const { users, next } = await service.users.page(grant, query.after);
+        return { users: users.map(userJson), next };
+      }),
+    clientRoute("addUser", "post", path, [])
+      .describe("Add a user, who shares the client's files and quota. Without rights or policies, it may do nothing")
+      .problems("invalid-header", "name-taken", "limit-reached", "key-not-found", "precondition-failed")
+      .headers(idempotencyHeader)
+      .body(newUser, config.limits)
+      .json(201, "The new user", user, async ({ exchange, grant, body }) =>
+        userJson(await service.users.add(grant, body, contextOf(exchange, grant, body.name, body))),
+      ),
+    clientRoute("readUser", "get", `${path}/{name}`, [])
+      .describe("Get a user. A user may ask only for itself")
+      .problems("invalid-name", "key-not-found")
+      .parameter(userParameter)
+      .json(200, "The user", user, async ({ grant, name }) => userJson(await service.users.get(grant, name))),
+    clientRoute("editUser", "patch", `${path}/{name}`, [])
+      .describe(
+        "Change a user's password, rights or policies, disable it, or sign it out. A new password and disabling end its sessions too",
+      )
+      .problems("invalid-name", "invalid-header", "key-not-found", "precondition-failed")
+      .parameter(userParameter)
+      .headers(idempotencyHeader)
+      .body(userEdit, config.limits)
+      .json(200, "The updated user", user, async ({ exchange, grant, name, body }) => {
+        const { disabled: isDisabled, signOut, ...rest } = body;
         const change = { ...rest, isDisabled, endsSessions: signOut || undefined };
-        const changed = await service.users.set(grant, name, change, contextOf(exchange, grant, name, change));
-        sendJson(exchange, 200, userJson(changed));
-      },
-    },
-    {
-      method: "delete",
-      path: `${path}/{name}`,
-      auth: "client",
-      doc: {
-        summary: "Remove a user with its sessions and service accounts. The files stay",
-        request: { params, headers: idempotencyHeader },
-        responses: { 204: { description: "The user was removed" } },
-        problems: ["invalid-name", "invalid-header", "key-not-found"],
-      },
-      async handle(exchange, grant) {
-        const name = nameAfter(exchange, `${path}/`);
-        await service.users.remove(grant, name, contextOf(exchange, grant, name, {}));
-        sendEmpty(exchange, 204);
-      },
-    },
+        return userJson(await service.users.set(grant, name, change, contextOf(exchange, grant, name, change)));
+      }),
+    clientRoute("removeUser", "delete", `${path}/{name}`, [])
+      .describe("Remove a user with its sessions and service accounts. The files stay")
+      .problems("invalid-name", "invalid-header", "key-not-found")
+      .parameter(userParameter)
+      .headers(idempotencyHeader)
+      .empty("The user was removed", ({ exchange, grant, name }) =>
+        service.users.remove(grant, name, contextOf(exchange, grant, name, {})),
+      ),
   ];
 }
 
 export function passwordRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "put",
-    path: "/v1/password",
-    auth: "client",
-    doc: {
-      summary:
-        "Change the calling user's password, which ends the user's sessions. A wrong `current` is `forbidden`, and counts as a guess",
-      request: { headers: idempotencyHeader, body: jsonBody(passwordChange) },
-      responses: { 204: { description: "The password was changed" } },
-      problems: ["invalid-header", "too-many-requests", "key-not-found", "precondition-failed"],
-    },
-    async handle(exchange, grant) {
-      const passwords = await readJson(exchange, passwordChange, config.limits);
+  return clientRoute("changePassword", "put", "/v1/password", [])
+    .describe(
+      "Change the calling user's password, which ends the user's sessions. A wrong `current` is `forbidden`, and counts as a guess",
+    )
+    .problems("invalid-header", "too-many-requests", "key-not-found", "precondition-failed")
+    .headers(idempotencyHeader)
+    .body(passwordChange, config.limits)
+    .empty("The password was changed", ({ exchange, grant, body }) => {
       const context = contextOf(exchange, grant, grant.publicId, {});
-      await service.users.changePassword(grant, passwords, senderOf(exchange.request), context);
-      sendEmpty(exchange, 204);
-    },
-  };
+      return service.users.changePassword(grant, body, senderOf(exchange.request), context);
+    });
 }
 
 /**

@@ -6,30 +6,24 @@
 import { z } from "zod";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendEmpty, startResponse } from "../../../response.ts";
+import { startResponse } from "../../../response.ts";
 import { waitForClient } from "../../../transfer/send-bytes.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
+import { operatorRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 
 export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "limits">): Route {
-  return {
-    method: "get",
-    path: "/v1/cluster/backup",
-    auth: "operator",
-    doc: {
-      summary: "Download a backup of the cluster's metadata",
-      responses: {
+  return operatorRoute("readBackup", "get", "/v1/cluster/backup")
+    .describe("Download a backup of the cluster's metadata")
+    .problems("too-many-requests", "no-quorum")
+    .respond(
+      {
         200: {
           description: "The backup. A backup that lacks its end marker is incomplete",
           content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
         },
       },
-      problems: ["too-many-requests", "no-quorum"],
-    },
-    async handle(exchange) {
-      await sendChunks(exchange, backup(), limits.downloadIdleMs);
-    },
-  };
+      ({ exchange }) => sendChunks(exchange, backup(), limits.downloadIdleMs),
+    );
 }
 
 const confirmation = z.strictObject({
@@ -37,22 +31,11 @@ const confirmation = z.strictObject({
 });
 
 export function confirmBackupRoute({ confirmBackup, config }: Pick<ApiOptions, "confirmBackup" | "config">): Route {
-  return {
-    method: "post",
-    path: "/v1/cluster/backup/confirm",
-    auth: "operator",
-    doc: {
-      summary:
-        "Confirm that a backup from this node is saved and verified, which can end the problem `backup-outdated`",
-      request: { body: jsonBody(confirmation) },
-      responses: { 204: { description: "The backup is recorded" } },
-      problems: ["precondition-failed"],
-    },
-    async handle(exchange) {
-      confirmBackup((await readJson(exchange, confirmation, config.limits)).index);
-      sendEmpty(exchange, 204);
-    },
-  };
+  return operatorRoute("confirmBackup", "post", "/v1/cluster/backup/confirm")
+    .describe("Confirm that a backup from this node is saved and verified, which can end the problem `backup-outdated`")
+    .problems("precondition-failed")
+    .body(confirmation, config.limits)
+    .empty("The backup is recorded", ({ body }) => confirmBackup(body.index));
 }
 
 /**

@@ -10,14 +10,12 @@ import {
 import type { EncryptionKeysState, KeyChange } from "../../../../service/cluster/encryption-keys.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendJson } from "../../../response.ts";
-import { jsonResponse } from "../../openapi/common-schemas.ts";
-import type { Route, RouteDoc } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
+import { operatorRoute } from "../../declare-route.ts";
+import type { Route } from "../../route.ts";
 
 const path = "/v1/cluster/encryption-keys";
-const responses = { 200: jsonResponse("The cluster's keys, and those of each node", encryptionKeys) };
-const changeResponses = { 200: jsonResponse("The keys before and after the request", encryptionKeyChange) };
+const changeDescription = "The keys before and after the request";
+
 const startOverQuery = z.strictObject({
   gone: z.string().min(1).max(4096).optional().meta({
     description: "The nodes that are down and will never return, separated by commas. Any other node must be up",
@@ -25,42 +23,29 @@ const startOverQuery = z.strictObject({
 });
 
 export function encryptionKeyRoutes({ service }: ApiOptions): readonly Route[] {
-  const change = (
-    suffix: string,
-    doc: Pick<RouteDoc, "summary" | "request">,
-    run: (exchange: Exchange) => Promise<KeyChange>,
-  ): Route => ({
-    method: "post",
-    path: `${path}/${suffix}`,
-    auth: "operator",
-    doc: { ...doc, responses: changeResponses, problems: ["precondition-failed"] },
-    async handle(exchange) {
-      const result = await run(exchange);
-      if (result.changed) exchange.response.locals.audit?.onChange({ change: "set-cluster-keys" }, true);
-      sendJson(exchange, 200, changeJson(result));
-    },
-  });
+  const reportChange = ({ response }: Exchange, result: KeyChange) => {
+    if (result.changed) response.locals.audit?.onChange({ change: "set-cluster-keys" }, true);
+    return changeJson(result);
+  };
   return [
-    {
-      method: "get",
-      path,
-      auth: "operator",
-      doc: { summary: "Show the cluster's encryption keys, and which key each node has", responses },
-      handle: async (exchange) => sendJson(exchange, 200, stateJson(service.encryptionKeys.state())),
-    },
-    change(
-      "rotate",
-      { summary: "Finish a rotation: only the key that all nodes now have opens the cluster's keys" },
-      () => service.encryptionKeys.finishRotation(),
-    ),
-    change(
-      "start-over",
-      {
-        summary: "Add a key for new files, because the operator's key is lost. Nothing is deleted",
-        request: { query: startOverQuery },
-      },
-      (exchange) => service.encryptionKeys.startOver(readQuery(exchange, startOverQuery).gone?.split(",")),
-    ),
+    operatorRoute("getEncryptionKeys", "get", path)
+      .describe("Show the cluster's encryption keys, and which key each node has")
+      .json(200, "The cluster's keys, and those of each node", encryptionKeys, () =>
+        stateJson(service.encryptionKeys.state()),
+      ),
+    operatorRoute("rotateEncryptionKey", "post", `${path}/rotate`)
+      .describe("Finish a rotation: only the key that all nodes now have opens the cluster's keys")
+      .problems("precondition-failed")
+      .json(200, changeDescription, encryptionKeyChange, async ({ exchange }) =>
+        reportChange(exchange, await service.encryptionKeys.finishRotation()),
+      ),
+    operatorRoute("startEncryptionOver", "post", `${path}/start-over`)
+      .describe("Add a key for new files, because the operator's key is lost. Nothing is deleted")
+      .problems("precondition-failed")
+      .query(startOverQuery)
+      .json(200, changeDescription, encryptionKeyChange, async ({ exchange, query }) =>
+        reportChange(exchange, await service.encryptionKeys.startOver(query.gone?.split(","))),
+      ),
   ];
 }
 

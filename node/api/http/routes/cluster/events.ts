@@ -27,10 +27,10 @@ import type { ClusterEvent, ReplicaEvent } from "../../../../service/types.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import type { EventStreams } from "../../../transfer/event-streams.ts";
+import { eitherRoute } from "../../declare-route.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
 import { setPartialHeader } from "../../json/partial-mark.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 const format = {
   opening: "retry: 1000\n\n",
@@ -40,14 +40,12 @@ const format = {
 
 /** `GET /v1/cluster/events`. */
 export function clusterEventsRoute({ service }: ApiOptions, streams: EventStreams): Route {
-  return {
-    method: "get",
-    path: "/v1/cluster/events",
-    auth: "either",
-    doc: {
-      summary: "Stream changes of the leader, nodes, membership, replicas and files, as seen by this node",
-      request: { query: eventsQuery },
-      responses: {
+  return eitherRoute("watchCluster", "get", "/v1/cluster/events", ["s3:ListBucket"])
+    .describe("Stream changes of the leader, nodes, membership, replicas and files, as seen by this node")
+    .problems("invalid-query", "forbidden", "too-many-requests")
+    .query(eventsQuery)
+    .respond(
+      {
         200: {
           description:
             "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated. The header `Deposito-Partial: true` says that the caller may not list every name under `changes`",
@@ -66,33 +64,31 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
           },
         },
       },
-      problems: ["invalid-query", "forbidden", "too-many-requests"],
-    },
-    handle(exchange, client, root) {
-      const grant = client ?? root;
-      const { changes: prefix } = readQuery(exchange, eventsQuery);
-      if (prefix !== undefined && grant === undefined)
-        throw new DepositoError("forbidden", "the admin token may not list files: use a key, or leave out `changes`");
-      const changes = prefix === undefined ? undefined : grant && service.fileChanges(grant, prefix);
-      if (prefix !== undefined && grant !== undefined) setPartialHeader(exchange.response, grant, prefix);
-      // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
-      const isAuthorized = () => grant === undefined || service.isValid(grant);
-      // An operator can always watch the cluster.
-      const share = (changes === undefined ? client : grant)?.share;
-      streams.serve(exchange, { ...format, share, isAuthorized }, ({ send, end }) => {
-        const emit = (event: ClusterEvent | ReplicaEvent) => send(textOf(toServerSentEvent(event)));
-        const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
-        const unsubscribers = [
-          service.clusterEvents((event) => (client !== undefined && isForOperators(event) ? undefined : emit(event))),
-          grant && service.replicaEvents(grant, emit),
-          changes?.({ onEvents: (events) => send(events.map(changeText).join("")), onLost: end }),
-        ];
-        return () => {
-          for (const unsubscribe of unsubscribers) unsubscribe?.();
-        };
-      });
-    },
-  };
+      ({ exchange, grant: client, root, query }) => {
+        const grant = client ?? root;
+        const { changes: prefix } = query;
+        if (prefix !== undefined && grant === undefined)
+          throw new DepositoError("forbidden", "the admin token may not list files: use a key, or leave out `changes`");
+        const changes = prefix === undefined ? undefined : grant && service.fileChanges(grant, prefix);
+        if (prefix !== undefined && grant !== undefined) setPartialHeader(exchange.response, grant, prefix);
+        // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
+        const isAuthorized = () => grant === undefined || service.isValid(grant);
+        // An operator can always watch the cluster.
+        const share = (changes === undefined ? client : grant)?.share;
+        streams.serve(exchange, { ...format, share, isAuthorized }, ({ send, end }) => {
+          const emit = (event: ClusterEvent | ReplicaEvent) => send(textOf(toServerSentEvent(event)));
+          const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
+          const unsubscribers = [
+            service.clusterEvents((event) => (client !== undefined && isForOperators(event) ? undefined : emit(event))),
+            grant && service.replicaEvents(grant, emit),
+            changes?.({ onEvents: (events) => send(events.map(changeText).join("")), onLost: end }),
+          ];
+          return () => {
+            for (const unsubscribe of unsubscribers) unsubscribe?.();
+          };
+        });
+      },
+    );
 }
 
 /** One event of a `text/event-stream` (WHATWG HTML §9.2); `data` is sent as one line of JSON. */

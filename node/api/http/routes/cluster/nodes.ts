@@ -8,31 +8,26 @@ import {
   addNodeRequest,
   clusterLevel,
   editQuery,
-  type Leadership,
   leadership,
   type MachineRemovalJson,
   machineRemoval,
   moveLeadershipRequest,
-  type NodePruning,
   nodeEdit,
   nodeMembership,
   nodePruning,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import { type NodeId, parseNodeId } from "../../../../base/ids.ts";
+import { parseNodeId } from "../../../../base/ids.ts";
 import { invariant } from "../../../../base/invariant.ts";
 import { isRandomKey } from "../../../../service/access/derived-credentials.ts";
 import type { MembershipContext } from "../../../../service/request/propose-once.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { percentDecode } from "../../../request-target.ts";
-import { sendJson } from "../../../response.ts";
+import { operatorRoute } from "../../declare-route.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { jsonResponse, nodeIdParameter } from "../../openapi/common-schemas.ts";
+import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 export const randomIdempotencyHeader = z.object({
   "Idempotency-Key": z.string().min(1).optional().meta({
@@ -41,71 +36,61 @@ export const randomIdempotencyHeader = z.object({
   }),
 });
 
+const committed = "The change is committed; `GET /v1/cluster` shows its progress";
+
+export const nodeParameter = pathSegment(z.string().meta({ example: "n3" }), (text) => {
+  const id = parseNodeId(text);
+  if (id === undefined) throw new DepositoError("node-not-found", `'${text}' is not a valid node id`);
+  return { id };
+});
+
 export function addNodeRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/cluster/nodes",
-    auth: "operator",
-    doc: {
-      summary: "Add a node. It joins as a learner; if its role is voter, it starts voting once it has nearly caught up",
-      request: { headers: randomIdempotencyHeader, body: jsonBody(addNodeRequest) },
-      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
-      problems: ["node-busy", "already-a-member", "node-mismatch", "node-unreachable", "invalid-header"],
-    },
-    async handle(exchange) {
-      const { id: text, peer } = await readJson(exchange, addNodeRequest, config.limits);
+  return operatorRoute("addNode", "post", "/v1/cluster/nodes")
+    .describe("Add a node. It joins as a learner; if its role is voter, it starts voting once it has nearly caught up")
+    .problems("node-busy", "already-a-member", "node-mismatch", "node-unreachable", "invalid-header")
+    .headers(randomIdempotencyHeader)
+    .body(addNodeRequest, config.limits)
+    .json(202, committed, nodeMembership, async ({ exchange, body }) => {
+      const { id: text, peer } = body;
       const id = parseNodeId(text);
       invariant(id !== undefined, () => `the schema accepted the invalid node id ${text}`);
-      sendJson(exchange, 202, nodeMembershipJson(await service.addMember(id, peer, membershipContextOf(exchange))));
-    },
-  };
+      return nodeMembershipJson(await service.addMember(id, peer, membershipContextOf(exchange)));
+    });
 }
 
 export function editNodeRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "patch",
-    path: nodePath(),
-    auth: "operator",
-    doc: {
-      summary: "Change a node's role, zone or machine. Votes and replicas then move as needed",
-      request: { params: nodeIdParameter, headers: randomIdempotencyHeader, body: jsonBody(nodeEdit) },
-      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
-      problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header"],
-    },
-    async handle(exchange) {
-      const id = nodeIdOf(exchange);
-      const edit = await readJson(exchange, nodeEdit, config.limits);
-      sendJson(exchange, 202, nodeMembershipJson(await service.setMember(id, edit, membershipContextOf(exchange))));
-    },
-  };
+  return operatorRoute("editNode", "patch", nodePath())
+    .describe("Change a node's role, zone or machine. Votes and replicas then move as needed")
+    .problems("node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header")
+    .headers(randomIdempotencyHeader)
+    .parameter(nodeParameter)
+    .body(nodeEdit, config.limits)
+    .json(202, committed, nodeMembership, async ({ exchange, id, body: edit }) =>
+      nodeMembershipJson(await service.setMember(id, edit, membershipContextOf(exchange))),
+    );
 }
-
-const suffix = "/drain";
 
 /** `POST` and `DELETE /v1/cluster/nodes/{id}/drain`: start and cancel moving a node's replicas to other nodes. */
 export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
-  const route = (method: "post" | "delete", summary: string, acceptedDescription: string): Route => ({
-    method,
-    path: nodePath(suffix),
-    auth: "operator",
-    doc: {
-      summary,
-      request: { params: nodeIdParameter, headers: randomIdempotencyHeader },
-      responses: { 202: jsonResponse(acceptedDescription, nodeMembership) },
-      problems: ["node-not-found", "node-busy", "invalid-header"],
-    },
-    async handle(exchange) {
-      const context = { ...membershipContextOf(exchange), cancel: method === "delete" };
-      sendJson(exchange, 202, nodeMembershipJson(await service.drainMember(nodeIdOf(exchange, suffix), context)));
-    },
-  });
+  const route = (routeId: string, method: "post" | "delete", summary: string, acceptedDescription: string): Route =>
+    operatorRoute(routeId, method, nodePath("/drain"))
+      .describe(summary)
+      .problems("node-not-found", "node-busy", "invalid-header")
+      .headers(randomIdempotencyHeader)
+      .read(({ exchange }) => ({ context: membershipContextOf(exchange) }))
+      .parameter(nodeParameter)
+      .json(202, acceptedDescription, nodeMembership, async ({ context, id }) =>
+        nodeMembershipJson(await service.drainMember(id, { ...context, cancel: method === "delete" })),
+      );
   return [
     route(
+      "drainNode",
       "post",
       "Drain a node: move its replicas to other nodes. The node keeps its vote and remains a member until it is removed",
       "The change is committed; the node is empty when `GET /v1/cluster` shows no replicas on it",
     ),
     route(
+      "cancelDrain",
       "delete",
       "Stop draining a node",
       "The change is committed; the node keeps its remaining replicas and accepts new ones again",
@@ -114,28 +99,22 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
 }
 
 export function pruneNodeRoute({ service }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: nodePath("/prune"),
-    auth: "operator",
-    doc: {
-      summary: "Delete the file data on a node that the restored backup does not know",
-      request: { params: nodeIdParameter, query: editQuery },
-      responses: {
-        200: jsonResponse("What the node now deletes in the background or, with `dryRun`, would delete", nodePruning),
+  return operatorRoute("pruneNode", "post", nodePath("/prune"))
+    .describe("Delete the file data on a node that the restored backup does not know")
+    .problems("node-not-found", "node-busy", "node-unreachable")
+    .query(editQuery)
+    .parameter(nodeParameter)
+    .json(
+      200,
+      "What the node now deletes in the background or, with `dryRun`, would delete",
+      nodePruning,
+      async ({ query: { dryRun }, id }) => {
+        return { id, ...(await service.pruneNode(id, dryRun)) };
       },
-      problems: ["node-not-found", "node-busy", "node-unreachable"],
-    },
-    async handle(exchange) {
-      const { dryRun } = readQuery(exchange, editQuery);
-      const id = nodeIdOf(exchange, "/prune");
-      const json: NodePruning = { id, ...(await service.pruneNode(id, dryRun)) };
-      sendJson(exchange, 200, json);
-    },
-  };
+    );
 }
 
-const query = z.strictObject({
+const removalQuery = z.strictObject({
   "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
     description:
       "If present, replicas that only this node or machine holds are abandoned. Use it for one that is permanently gone",
@@ -143,93 +122,57 @@ const query = z.strictObject({
 });
 
 export function removeNodeRoute({ service }: ApiOptions): Route {
-  return {
-    method: "delete",
-    path: nodePath(),
-    auth: "operator",
-    doc: {
-      summary:
-        "Remove a node. Its vote ends or moves first, and it leaves the cluster once other nodes hold its replicas",
-      request: { params: nodeIdParameter, query, headers: randomIdempotencyHeader },
-      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
-      problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "invalid-header"],
-    },
-    async handle(exchange) {
-      const acceptLoss = readQuery(exchange, query)["accept-data-loss"] !== undefined;
-      const context = { ...membershipContextOf(exchange), acceptLoss };
-      sendJson(exchange, 202, nodeMembershipJson(await service.removeMember(nodeIdOf(exchange), context)));
-    },
-  };
+  return operatorRoute("removeNode", "delete", nodePath())
+    .describe(
+      "Remove a node. Its vote ends or moves first, and it leaves the cluster once other nodes hold its replicas",
+    )
+    .problems("node-not-found", "node-busy", "last-voter", "node-unreachable", "invalid-header")
+    .headers(randomIdempotencyHeader)
+    .query(removalQuery)
+    .read(({ exchange }) => ({ context: membershipContextOf(exchange) }))
+    .parameter(nodeParameter)
+    .json(202, committed, nodeMembership, async ({ query, context, id }) => {
+      const acceptLoss = query["accept-data-loss"] !== undefined;
+      return nodeMembershipJson(await service.removeMember(id, { ...context, acceptLoss }));
+    });
 }
 
-const machinePrefix = "/v1/cluster/machines/";
+const machineParameter = pathSegment(z.string().meta({ example: "10.0.0.3" }), (machine) => ({ machine }));
 
 export function removeMachineRoute({ service }: ApiOptions): Route {
-  return {
-    method: "delete",
-    path: `${machinePrefix}{machine}`,
-    auth: "operator",
-    doc: {
-      summary: "Remove all nodes of a machine. They leave the cluster once other machines hold their replicas",
-      request: {
-        params: z.object({ machine: z.string().meta({ example: "10.0.0.3" }) }),
-        query,
-        headers: randomIdempotencyHeader,
-      },
-      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", machineRemoval) },
-      problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header"],
-    },
-    async handle(exchange) {
-      const acceptLoss = readQuery(exchange, query)["accept-data-loss"] !== undefined;
-      const machine = percentDecode(exchange.target.path.slice(machinePrefix.length), "invalid-request");
+  return operatorRoute("removeMachine", "delete", "/v1/cluster/machines/{machine}")
+    .describe("Remove all nodes of a machine. They leave the cluster once other machines hold their replicas")
+    .problems("node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header")
+    .headers(randomIdempotencyHeader)
+    .query(removalQuery)
+    .parameter(machineParameter)
+    .json(202, committed, machineRemoval, async ({ exchange, query, machine }): Promise<MachineRemovalJson> => {
+      const acceptLoss = query["accept-data-loss"] !== undefined;
       const nodes = await service.removeMachine(machine, { ...membershipContextOf(exchange), acceptLoss });
-      const json: MachineRemovalJson = {
-        machine,
-        membership: nodes.length > 0 ? "leaving" : "removed",
-        nodes: [...nodes],
-      };
-      sendJson(exchange, 202, json);
-    },
-  };
+      return { machine, membership: nodes.length > 0 ? "leaving" : "removed", nodes: [...nodes] };
+    });
 }
 
 export function moveLeadershipRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/cluster/leader",
-    auth: "operator",
-    doc: {
-      summary: "Transfer leadership to a voter",
-      request: { body: jsonBody(moveLeadershipRequest) },
-      responses: { 200: jsonResponse("The node is the leader", leadership) },
-      problems: ["node-not-found", "node-mismatch", "node-unreachable"],
-    },
-    async handle(exchange) {
-      const body = await readJson(exchange, moveLeadershipRequest, config.limits);
+  return operatorRoute("moveLeadership", "post", "/v1/cluster/leader")
+    .describe("Transfer leadership to a voter")
+    .problems("node-not-found", "node-mismatch", "node-unreachable")
+    .body(moveLeadershipRequest, config.limits)
+    .json(200, "The node is the leader", leadership, async ({ body }) => {
       const to = parseNodeId(body.to);
       invariant(to !== undefined, () => `the schema accepted the invalid node id ${body.to}`);
       const { term } = await service.moveLeadership(to);
-      const json: Leadership = { leader: to, term };
-      sendJson(exchange, 200, json);
-    },
-  };
+      return { leader: to, term };
+    });
 }
 
 export function raiseLevelRoute({ service }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/cluster/level",
-    auth: "operator",
-    doc: {
-      summary:
-        "Raise the cluster's feature level to the highest that every node supports. The leader also does this automatically once all nodes have been up for a while",
-      responses: { 200: jsonResponse("The level that is now in effect", clusterLevel) },
-      problems: ["node-mismatch"],
-    },
-    async handle(exchange) {
-      sendJson(exchange, 200, await service.raiseLevel());
-    },
-  };
+  return operatorRoute("raiseLevel", "post", "/v1/cluster/level")
+    .describe(
+      "Raise the cluster's feature level to the highest that every node supports. The leader also does this automatically once all nodes have been up for a while",
+    )
+    .problems("node-mismatch")
+    .json(200, "The level that is now in effect", clusterLevel, () => service.raiseLevel());
 }
 
 export function membershipContextOf({ request, response }: Exchange): MembershipContext {
@@ -239,20 +182,7 @@ export function membershipContextOf({ request, response }: Exchange): Membership
   return { key: isRandomKey(key) ? key : undefined, isAborted: () => response.destroyed };
 }
 
-const prefix = "/v1/cluster/nodes/";
-
 /** Returns the OpenAPI path template of a route that addresses one node. */
 export function nodePath(suffix = ""): string {
-  return `${prefix}{id}${suffix}`;
-}
-
-/**
- * Parses the node id between `/v1/cluster/nodes/` and `suffix` in the request path.
- * @throws {DepositoError} `node-not-found`, `invalid-request`
- */
-export function nodeIdOf({ target: { path } }: Exchange, suffix = ""): NodeId {
-  const text = percentDecode(path.slice(prefix.length, path.length - suffix.length), "invalid-request");
-  const id = parseNodeId(text);
-  if (id === undefined) throw new DepositoError("node-not-found", `'${text}' is not a valid node id`);
-  return id;
+  return `/v1/cluster/nodes/{id}${suffix}`;
 }

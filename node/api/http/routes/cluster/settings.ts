@@ -4,33 +4,25 @@ import { type StoreSettingsJson, storeSettings, storeSettingsEdit } from "../../
 import type { StoreSettings } from "../../../../catalog/tables/store-settings.ts";
 import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendJson } from "../../../response.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { jsonResponse } from "../../openapi/common-schemas.ts";
+import { operatorRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 import { encryptionJson, sealKinds } from "../files/rules.ts";
 import { membershipContextOf, randomIdempotencyHeader } from "./nodes.ts";
 
 export function editSettingsRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "patch",
-    path: "/v1/cluster/settings",
-    auth: "operator",
-    doc: {
-      summary: "Change the store's settings. A period also applies to the uploads that exist",
-      request: { headers: randomIdempotencyHeader, body: jsonBody(storeSettingsEdit) },
-      responses: { 200: jsonResponse("The settings after the change", storeSettings) },
-      problems: ["node-mismatch", "invalid-header", "encryption-not-set-up", "encryption-key-missing"],
-    },
-    async handle(exchange) {
-      const { idleUploadsDays: days, encryption } = await readJson(exchange, storeSettingsEdit, config.limits);
+  return operatorRoute("editSettings", "patch", "/v1/cluster/settings")
+    .describe("Change the store's settings. A period also applies to the uploads that exist")
+    .problems("node-mismatch", "invalid-header", "encryption-not-set-up", "encryption-key-missing")
+    .headers(randomIdempotencyHeader)
+    .body(storeSettingsEdit, config.limits)
+    .json(200, "The settings after the change", storeSettings, async ({ exchange, body }) => {
+      const { idleUploadsDays: days, encryption } = body;
       const idleUploadsMs = days === undefined ? undefined : idlePeriodMs(days);
       const change = { idleUploadsMs, encryption: encryption && sealKinds[encryption] };
       const settings = await service.setStoreSettings(change, membershipContextOf(exchange));
       exchange.response.locals.audit?.onChange({ change: "set-store" }, true);
-      sendJson(exchange, 200, storeSettingsJson(settings));
-    },
-  };
+      return storeSettingsJson(settings);
+    });
 }
 
 /** A tiny period must not become 0, which means never. */

@@ -31,11 +31,9 @@ import type { ScrubProgress } from "../../../../storage/types.ts";
 import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendCompressedJson, sendJson } from "../../../response.ts";
-import { jsonResponse } from "../../openapi/common-schemas.ts";
+import { eitherRoute } from "../../declare-route.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
-import { readQuery } from "../../validation.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
 import { problemsJson } from "./problems-json.ts";
 import { storeSettingsJson } from "./settings.ts";
@@ -43,15 +41,9 @@ import { webhookJson } from "./webhooks.ts";
 
 export function clusterStatusRoute(options: ApiOptions): Route {
   const { service, endpoints } = options;
-  return {
-    method: "get",
-    path: "/v1/cluster",
-    auth: "either",
-    doc: {
-      summary: "Get the cluster's status",
-      responses: { 200: jsonResponse("The status as seen by this node", clusterStatus) },
-    },
-    async handle(exchange, grant) {
+  return eitherRoute("readCluster", "get", "/v1/cluster", ["s3:ListBucket"])
+    .describe("Get the cluster's status")
+    .json(200, "The status as seen by this node", clusterStatus, async ({ exchange, grant }) => {
       const links = linkAddress(options, exchange.request);
       await service.refreshFacts(grant?.clientId);
       const current = await service.clusterStatus();
@@ -68,9 +60,8 @@ export function clusterStatusRoute(options: ApiOptions): Route {
         s3: s3Url(options, exchange.request.headers.host),
         ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),
       };
-      sendJson(exchange, 200, grant === undefined ? status : roundForClients(status));
-    },
-  };
+      return grant === undefined ? status : roundForClients(status);
+    });
 }
 
 function clusterStatusJson(
@@ -270,32 +261,25 @@ function scrubJson(progress: ScrubProgress): ClusterNodeJson["scrub"] {
 }
 
 export function clusterTrafficRoute({ traffic, largeRequests }: RouteOptions): Route {
-  return {
-    method: "get",
-    path: "/v1/cluster/traffic",
-    auth: "either",
-    doc: {
-      summary: "Get recent request rates and latencies across all nodes",
-      request: { query: trafficQuery },
-      responses: {
-        200: jsonResponse("The samples that this node has collected in the last 15 minutes", clusterTraffic),
+  return eitherRoute("readTraffic", "get", "/v1/cluster/traffic", ["s3:ListBucket"])
+    .describe("Get recent request rates and latencies across all nodes")
+    .query(trafficQuery)
+    .largeJson(
+      "The samples that this node has collected in the last 15 minutes",
+      clusterTraffic,
+      async ({ exchange, grant, query: { after } }) => {
+        if (grant !== undefined) await largeRequests.acquire(grant.share, exchange.response, largeResponseBytes);
+        const samples = traffic.after(after === undefined ? undefined : Date.parse(after));
+        return {
+          everyMs: sampleEveryMs,
+          samples: samples.map(({ at, deposits, retrievals }) => ({
+            at: isoTime(at),
+            deposits: rateJson(deposits),
+            retrievals: rateJson(retrievals),
+          })),
+        };
       },
-    },
-    async handle(exchange, grant) {
-      const { after } = readQuery(exchange, trafficQuery);
-      if (grant !== undefined) await largeRequests.acquire(grant.share, exchange.response, largeResponseBytes);
-      const samples = traffic.after(after === undefined ? undefined : Date.parse(after));
-      const json: ClusterTrafficJson = {
-        everyMs: sampleEveryMs,
-        samples: samples.map(({ at, deposits, retrievals }) => ({
-          at: isoTime(at),
-          deposits: rateJson(deposits),
-          retrievals: rateJson(retrievals),
-        })),
-      };
-      sendCompressedJson(exchange, json);
-    },
-  };
+    );
 }
 
 function rateJson({

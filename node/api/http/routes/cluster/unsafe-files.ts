@@ -3,13 +3,7 @@
  * draining of a node.
  */
 
-import {
-  heldFilesQuery,
-  type UnsafeFileJson,
-  type UnsafeFilePage,
-  unsafeFilePage,
-  unsafeFilesQuery,
-} from "../../../../../client/wire.ts";
+import { heldFilesQuery, type UnsafeFileJson, unsafeFilePage, unsafeFilesQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { parseBlobId } from "../../../../base/ids.ts";
 import { isHidden, originalName } from "../../../../catalog/model/names.ts";
@@ -17,80 +11,70 @@ import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { UnsafeFile } from "../../../../service/types.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendCompressedJson } from "../../../response.ts";
+import { eitherRoute, operatorRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { healthJson } from "../../json/record-json.ts";
-import { jsonResponse, nodeIdParameter } from "../../openapi/common-schemas.ts";
 import type { Route, RouteOptions } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
-import { nodeIdOf, nodePath } from "./nodes.ts";
+import { nodeParameter, nodePath } from "./nodes.ts";
 
-const drainSuffix = "/drain";
 /** Concurrency is low because scanning the records competes with repair. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
 export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
   const queue = new RequestQueue(queueLimits);
-  return {
-    method: "get",
-    path: "/v1/cluster/unsafe-files",
-    auth: "either",
-    doc: {
-      summary:
-        "List files that are lost, unreachable, at risk or short of replicas. A client gets its own files; an operator gets those of all clients",
-      request: { query: unsafeFilesQuery },
-      responses: { 200: jsonResponse("One page of files, ordered by client and name", unsafeFilePage) },
-    },
-    async handle(exchange, grant, root) {
-      const { state, after: text, limit } = readQuery(exchange, unsafeFilesQuery);
-      const after = text === undefined ? undefined : await cursors.open(text);
-      const isAborted = () => exchange.response.destroyed;
-      if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
-      const { files, next } = await service.unsafeFiles({ grant, state, after, limit, isAborted });
-      const json: UnsafeFilePage = {
-        files: files.map((file) =>
-          file.record.clientId === (grant ?? root)?.clientId && !isHidden(file.record.name)
-            ? { name: file.record.name, ...fileJson(file) }
-            : fileJson(file),
-        ),
-        next: next === undefined ? null : await cursors.seal(next),
-        ...(grant && partialMark(grant, "")),
-      };
-      sendCompressedJson(exchange, json);
-    },
-  };
+  return eitherRoute("listUnsafeFiles", "get", "/v1/cluster/unsafe-files", ["s3:ListBucket"])
+    .describe(
+      "List files that are lost, unreachable, at risk or short of replicas. A client gets its own files; an operator gets those of all clients",
+    )
+    .query(unsafeFilesQuery)
+    .largeJson(
+      "One page of files, ordered by client and name",
+      unsafeFilePage,
+      async ({ exchange, grant, root, query }) => {
+        const { state, after: text, limit } = query;
+        const after = text === undefined ? undefined : await cursors.open(text);
+        const isAborted = () => exchange.response.destroyed;
+        if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
+        const { files, next } = await service.unsafeFiles({ grant, state, after, limit, isAborted });
+        return {
+          files: files.map((file) =>
+            file.record.clientId === (grant ?? root)?.clientId && !isHidden(file.record.name)
+              ? { name: file.record.name, ...fileJson(file) }
+              : fileJson(file),
+          ),
+          next: next === undefined ? null : await cursors.seal(next),
+          ...(grant && partialMark(grant, "")),
+        };
+      },
+    );
 }
 
 export function heldFilesRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path: nodePath(drainSuffix),
-    auth: "operator",
-    doc: {
-      summary:
-        "List the files that block draining a node, because no other node can take their replica, and the remedy for each",
-      request: { params: nodeIdParameter, query: heldFilesQuery },
-      responses: {
-        200: jsonResponse("One page of files. No files are listed if nothing blocks the drain", unsafeFilePage),
+  return operatorRoute("listHeldFiles", "get", nodePath("/drain"))
+    .describe(
+      "List the files that block draining a node, because no other node can take their replica, and the remedy for each",
+    )
+    .problems("node-not-found")
+    .query(heldFilesQuery)
+    .read(({ query }) => ({ after: parseBlobCursor(query.after) }))
+    .parameter(nodeParameter)
+    .largeJson(
+      "One page of files. No files are listed if nothing blocks the drain",
+      unsafeFilePage,
+      async ({ exchange, query: { limit }, after, id }) => {
+        const isAborted = () => exchange.response.destroyed;
+        const { files, next } = await service.heldFiles({ node: id, after, limit, isAborted });
+        return { files: files.map(fileJson), next: next ?? null };
       },
-      problems: ["node-not-found"],
-    },
-    async handle(exchange) {
-      const { after: text, limit } = readQuery(exchange, heldFilesQuery);
-      const after = text === undefined ? undefined : parseBlobId(text);
-      if (text !== undefined && after === undefined)
-        throw new DepositoError("invalid-query", "'after' must be the `next` value of the previous page");
-      const isAborted = () => exchange.response.destroyed;
-      const { files, next } = await service.heldFiles({
-        node: nodeIdOf(exchange, drainSuffix),
-        after,
-        limit,
-        isAborted,
-      });
-      const json: UnsafeFilePage = { files: files.map(fileJson), next: next ?? null };
-      sendCompressedJson(exchange, json);
-    },
-  };
+    );
+}
+
+/** @throws {DepositoError} `invalid-query` */
+function parseBlobCursor(text: string | undefined) {
+  const after = text === undefined ? undefined : parseBlobId(text);
+  if (text !== undefined && after === undefined)
+    throw new DepositoError("invalid-query", "'after' must be the `next` value of the previous page");
+  return after;
 }
 
 function fileJson({ record, ...health }: UnsafeFile): UnsafeFileJson {

@@ -11,10 +11,8 @@ import { machineOf } from "../../../../catalog/placement/machines.ts";
 import type { FilesAtRisk } from "../../../../maintenance/health/risk-counter.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { sendCompressedJson } from "../../../response.ts";
-import { jsonResponse } from "../../openapi/common-schemas.ts";
+import { eitherRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 import { machineNamer } from "./machine-names.ts";
 
 /** Concurrency is low because one request may scan all records of a client. */
@@ -22,51 +20,46 @@ const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
 export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
-  return {
-    method: "get",
-    path: "/v1/cluster/what-if",
-    auth: "either",
-    doc: {
-      summary:
-        "Predict whether writes would stop, and which files would be unreachable, at risk or lost, if the given nodes, machines or remotes were switched off",
-      request: { query: whatIfQuery },
-      responses: {
-        200: jsonResponse("The prediction for the client's own files or, for an operator, for all files", whatIf),
+  return eitherRoute("foreseeOutage", "get", "/v1/cluster/what-if", ["s3:ListBucket"])
+    .describe(
+      "Predict whether writes would stop, and which files would be unreachable, at risk or lost, if the given nodes, machines or remotes were switched off",
+    )
+    .problems("node-not-found")
+    .query(whatIfQuery)
+    .largeJson(
+      "The prediction for the client's own files or, for an operator, for all files",
+      whatIf,
+      async ({ exchange, grant, query }) => {
+        const names = query.nodes.split(",");
+        const status = await service.clusterStatus();
+        const members = status.nodes.map(({ member }) => member);
+        const remotes = status.remotes
+          .map(({ record }) => record)
+          .filter((remote) => names.some((name) => isNamed(remote, name)));
+        const others = names.filter((name) => !remotes.some((remote) => isNamed(remote, name)));
+        const nameOf = machineNamer(members, endpoints?.() ?? [], grant);
+        const nodes = [...new Set(others.flatMap((name) => nodesNamed(name, members, nameOf)))];
+        if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
+        const forecast = await service.whatIf({
+          grant,
+          nodes,
+          remotes: remotes.map(({ id }) => id),
+          isAborted: () => exchange.response.destroyed,
+        });
+        return {
+          nodes,
+          ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
+          safe: forecast.harm === undefined,
+          majority: forecast.hasMajority,
+          ...(status.quorums.keyHolders !== undefined && { keys: forecast.hasKey }),
+          ...(forecast.harm === "voter-with-key" && { losesVoterWithKey: true }),
+          writes: forecast.acceptsWrites,
+          files: countsJson(forecast.files),
+          folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
+          names: [...forecast.names],
+        };
       },
-      problems: ["node-not-found"],
-    },
-    async handle(exchange, grant) {
-      const names = readQuery(exchange, whatIfQuery).nodes.split(",");
-      const status = await service.clusterStatus();
-      const members = status.nodes.map(({ member }) => member);
-      const remotes = status.remotes
-        .map(({ record }) => record)
-        .filter((remote) => names.some((name) => isNamed(remote, name)));
-      const others = names.filter((name) => !remotes.some((remote) => isNamed(remote, name)));
-      const nameOf = machineNamer(members, endpoints?.() ?? [], grant);
-      const nodes = [...new Set(others.flatMap((name) => nodesNamed(name, members, nameOf)))];
-      if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
-      const forecast = await service.whatIf({
-        grant,
-        nodes,
-        remotes: remotes.map(({ id }) => id),
-        isAborted: () => exchange.response.destroyed,
-      });
-      const json: WhatIfJson = {
-        nodes,
-        ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
-        safe: forecast.harm === undefined,
-        majority: forecast.hasMajority,
-        ...(status.quorums.keyHolders !== undefined && { keys: forecast.hasKey }),
-        ...(forecast.harm === "voter-with-key" && { losesVoterWithKey: true }),
-        writes: forecast.acceptsWrites,
-        files: countsJson(forecast.files),
-        folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
-        names: [...forecast.names],
-      };
-      sendCompressedJson(exchange, json);
-    },
-  };
+    );
 }
 
 function isNamed(remote: { readonly name: string }, name: string): boolean {

@@ -23,8 +23,8 @@ import { sendCompressedJson } from "../../../response.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { parseOrRefuse, refusedFile, runValidItems } from "../../batch/item-refusals.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse, optionalHeader } from "../../openapi/common-schemas.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 
@@ -40,37 +40,36 @@ type ChangeJson = z.output<typeof changesRequest>["changes"][number];
 
 export function batchChangesRoute(options: RouteOptions): Route {
   const { service, config } = options;
-  return {
-    method: "post",
-    path: "/v1/changes",
-    auth: "client",
-    doc: {
-      summary:
-        "Delete, rename or edit many files, or deposit them by digest if their content is unchanged. A refused change does not affect the others",
-      request: {
-        headers,
-        body: {
-          ...jsonBody(changesRequest),
-          description: `At most 2 MiB. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
-        },
+  return clientRoute("changeFiles", "post", "/v1/changes", [
+    "s3:ListBucket",
+    "s3:GetObject",
+    "s3:PutObject",
+    "s3:DeleteObject",
+  ])
+    .describe(
+      "Delete, rename or edit many files, or deposit them by digest if their content is unchanged. A refused change does not affect the others",
+    )
+    .problems("invalid-header")
+    .headers(headers)
+    .guard(({ exchange, grant }) => options.largeRequests.acquire(grant.share, exchange.response, largeResponseBytes))
+    .body(
+      changesRequest,
+      { ...config.limits, maxBytes: maxBodyBytes },
+      {
+        required: true,
+        description: `At most 2 MiB. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
       },
-      responses: { 200: jsonResponse("The result of each change", changesResponse) },
-      problems: ["invalid-header"],
-    },
-    async handle(exchange, grant) {
-      const { response } = exchange;
-      await options.largeRequests.acquire(grant.share, response, largeResponseBytes);
-      const { uploadIdleMs } = config.limits;
-      const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: maxBodyBytes });
+    )
+    .respond({ 200: jsonResponse("The result of each change", changesResponse) }, async ({ exchange, grant, body }) => {
+      const { changes } = body;
       let isCopying = false;
       const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
       await sendJsonWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
         maxBytes: Number.POSITIVE_INFINITY,
         mayStart: () => isCopying,
-        send: (body) => sendCompressedJson(exchange, body),
+        send: (json) => sendCompressedJson(exchange, json),
       });
-    },
-  };
+    });
 }
 
 async function changeAll(

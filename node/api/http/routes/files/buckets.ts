@@ -9,7 +9,6 @@ import {
   type Bucket,
   type BucketDetails,
   type BucketEdit,
-  type BucketPage,
   bucket,
   bucketDetails,
   bucketEdit,
@@ -27,89 +26,68 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import { creationTimeOf, type ListedBucket, listBucketPage } from "../../../bucket-listing.ts";
-import type { Exchange } from "../../../exchange.ts";
-import { nameAfter } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { restOfPath } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 import { idlePeriodMs } from "../cluster/settings.ts";
 
 const path = "/v1/buckets";
-const params = z.object({ name: bucket.shape.name });
+const bucketParameter = restOfPath(bucket.shape.name, (text) => ({ name: parseBucketName(text) }));
+const folderParameter = restOfPath(z.string().meta({ description: "The folder's name, without `/`" }), (name) => ({
+  name,
+}));
 
 export function bucketRoutes(options: ApiOptions): readonly Route[] {
   return [listRoute(options), showRoute(options), createRoute(options), editRoute(options), deleteRoute(options)];
 }
 
 function listRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path,
-    auth: "client",
-    doc: {
-      summary: "List the buckets: the top-level folders that S3 lists",
-      request: { query: bucketsQuery },
-      responses: { 200: jsonResponse("One page of buckets", bucketPage) },
-    },
-    async handle(exchange, grant) {
-      const { after, limit } = readQuery(exchange, bucketsQuery);
+  return clientRoute("listBuckets", "get", path, ["s3:ListBucket"])
+    .describe("List the buckets: the top-level folders that S3 lists")
+    .query(bucketsQuery)
+    .largeJson("One page of buckets", bucketPage, async ({ grant, query }) => {
+      const { after, limit } = query;
       const { buckets, next } = await listBucketPage(service, grant, { prefix: "", after, limit });
-      const json: BucketPage = {
+      return {
         buckets: buckets.map((each) => bucketJson(service, grant, each)),
         next: next ?? null,
         ...partialMark(grant.ofBucketNames(), ""),
       };
-      sendCompressedJson(exchange, json);
-    },
-  };
+    });
 }
 
 function showRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path: `${path}/{name}`,
-    auth: "client",
-    doc: {
-      summary: "Read a bucket's settings",
-      request: { params },
-      responses: { 200: jsonResponse("The bucket", bucketDetails) },
-      problems: ["invalid-name", "bucket-not-found"],
-    },
-    async handle(exchange, grant) {
-      sendJson(exchange, 200, detailsJson(service, grant, await findBucket(service, grant, bucketNameOf(exchange))));
-    },
-  };
+  return clientRoute("getBucket", "get", `${path}/{name}`, ["s3:ListBucket"])
+    .describe("Read a bucket's settings")
+    .problems("invalid-name", "bucket-not-found")
+    .parameter(bucketParameter)
+    .json(200, "The bucket", bucketDetails, async ({ grant, name }) =>
+      detailsJson(service, grant, await findBucket(service, grant, name)),
+    );
 }
 
 function editRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "patch",
-    path: `${path}/{name}`,
-    auth: "client",
-    doc: {
-      summary: "Change a bucket's settings. That needs the right to configure it, and for the quota full access",
-      request: { params, headers: idempotencyHeader, body: jsonBody(bucketEdit) },
-      responses: { 200: jsonResponse("The bucket", bucketDetails) },
-      problems: ["invalid-name", "invalid-header", "precondition-failed", "bucket-not-found"],
-    },
-    async handle(exchange, grant) {
-      const name = bucketNameOf(exchange);
+  return clientRoute("editBucket", "patch", `${path}/{name}`, ["s3:PutBucketPolicy", "s3:PutLifecycleConfiguration"])
+    .describe("Change a bucket's settings. That needs the right to configure it, and for the quota full access")
+    .problems("invalid-name", "invalid-header", "precondition-failed", "bucket-not-found")
+    .headers(idempotencyHeader)
+    .parameter(bucketParameter)
+    .body(bucketEdit, config.limits)
+    .json(200, "The bucket", bucketDetails, async ({ exchange, grant, name, body }) => {
       const folder = parseFileName(`${name}/`);
-      const change = changeOf(await readJson(exchange, bucketEdit, config.limits));
+      const change = changeOf(body);
       // Checked first, so that the refusal does not depend on whether the bucket exists.
       requireBucketOptions(grant, folder, change);
       const found = await findBucket(service, grant, name);
       const request = { name: folder, operation: "set", fingerprint: JSON.stringify(change) } as const;
       await service.buckets.set(grant, folder, change, requestContextOf(exchange, grant, request));
-      sendJson(exchange, 200, detailsJson(service, grant, found));
-    },
-  };
+      return detailsJson(service, grant, found);
+    });
 }
 
 /** The period cannot be removed, because the store's own may be shorter, and would then abort uploads. */
@@ -133,20 +111,15 @@ async function findBucket(service: Service, grant: Grant, name: string): Promise
 }
 
 function createRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "put",
-    path: `${path}/{name}`,
-    auth: "client",
-    doc: {
-      summary: "Create a bucket unless it exists, and give it a trash. A trash needs the right to change its rules",
-      request: { params, headers: idempotencyHeader, body: { ...jsonBody(newBucket), required: false } },
-      responses: { 200: jsonResponse("The bucket", bucket) },
-      problems: ["invalid-name", "invalid-header", "precondition-failed", "limit-reached", "bucket-not-found"],
-    },
-    async handle(exchange, grant) {
-      const name = bucketNameOf(exchange);
+  return clientRoute("createBucket", "put", `${path}/{name}`, ["s3:CreateBucket", "s3:PutLifecycleConfiguration"])
+    .describe("Create a bucket unless it exists, and give it a trash. A trash needs the right to change its rules")
+    .problems("invalid-name", "invalid-header", "precondition-failed", "limit-reached", "bucket-not-found")
+    .headers(idempotencyHeader)
+    .parameter(bucketParameter)
+    .body(newBucket, { ...config.limits, isOptional: true })
+    .json(200, "The bucket", bucket, async ({ exchange, grant, name, body }) => {
       const folder = parseFileName(`${name}/`);
-      const { trashDays = 0 } = await readJson(exchange, newBucket, { ...config.limits, isOptional: true });
+      const { trashDays = 0 } = body;
       const trashMs = Math.round(trashDays * dayMs);
       const step = (stepName: string) =>
         requestContextOf(exchange, grant, {
@@ -162,9 +135,8 @@ function createRoute({ service, config }: ApiOptions): Route {
       if (createdAt === undefined)
         throw new DepositoError("bucket-not-found", `${name} was created, and another request has deleted it since`);
       await service.rules.lengthenTrash(grant, folder, trashMs, step("trash")).catch(reportMissingTrash);
-      sendJson(exchange, 200, bucketJson(service, grant, { name, createdAt }));
-    },
-  };
+      return bucketJson(service, grant, { name, createdAt });
+    });
 }
 
 function reportMissingTrash(error: unknown): never {
@@ -174,21 +146,12 @@ function reportMissingTrash(error: unknown): never {
 }
 
 function deleteRoute({ service }: ApiOptions): Route {
-  return {
-    method: "delete",
-    path: `${path}/{name}`,
-    auth: "client",
-    doc: {
-      summary: "Delete an empty bucket or other top-level folder, with its settings. Its trash keeps its period",
-      request: {
-        params: z.object({ name: z.string().meta({ description: "The folder's name, without `/`" }) }),
-        headers: idempotencyHeader,
-      },
-      responses: { 204: { description: "The bucket was deleted" } },
-      problems: ["invalid-name", "invalid-header", "precondition-failed", "bucket-not-found", "bucket-not-empty"],
-    },
-    async handle(exchange, grant) {
-      const name = nameAfter(exchange, `${path}/`);
+  return clientRoute("deleteBucket", "delete", `${path}/{name}`, ["s3:DeleteBucket"])
+    .describe("Delete an empty bucket or other top-level folder, with its settings. Its trash keeps its period")
+    .problems("invalid-name", "invalid-header", "precondition-failed", "bucket-not-found", "bucket-not-empty")
+    .headers(idempotencyHeader)
+    .parameter(folderParameter)
+    .empty("The bucket was deleted", async ({ exchange, grant, name }) => {
       if (name.includes("/")) throw new DepositoError("invalid-name", "name a top-level folder, without any '/'");
       const folder = parseFileName(`${name}/`);
       const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint: "deletion" });
@@ -200,9 +163,7 @@ function deleteRoute({ service }: ApiOptions): Route {
       const whenEmpty = () => refuseUnfinishedUploads(service, grant.ofClient(), folder);
       if (!(await service.buckets.remove(grant, folder, { ...context, whenEmpty })))
         throw new DepositoError("bucket-not-empty", `${name} still has files or S3 versions: delete them first`);
-      sendEmpty(exchange, 204);
-    },
-  };
+    });
 }
 
 /**
@@ -218,8 +179,7 @@ async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: F
 }
 
 /** @throws {DepositoError} `invalid-name` */
-function bucketNameOf(exchange: Exchange): string {
-  const name = nameAfter(exchange, `${path}/`);
+function parseBucketName(name: string): string {
   if (isBucketName(name)) return name;
   throw new DepositoError(
     "invalid-name",

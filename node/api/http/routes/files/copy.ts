@@ -11,7 +11,7 @@ import { contentTag } from "../../../../catalog/model/preconditions.ts";
 import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { DepositResult, RequestContext } from "../../../../service/types.ts";
-import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import type { Exchange } from "../../../exchange.ts";
 import { matchesTag, parsePreconditions, shownFileTag } from "../../../headers/entity-tags.ts";
 import { isMetadataHeader, metadataFromJson } from "../../../headers/file-metadata.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -19,15 +19,10 @@ import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields } from "../../../transfer/copy-source.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import {
-  fileNameParameter,
-  idempotencyHeader,
-  jsonResponse,
-  optionalHeader,
-  recordHeaders,
-} from "../../openapi/common-schemas.ts";
+import { idempotencyHeader, jsonResponse, optionalHeader, recordHeaders } from "../../openapi/common-schemas.ts";
+import { fileParameter } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
 import { unmodifiedSinceDescription, withUnmodifiedSince } from "../../unmodified-since.ts";
 
@@ -35,49 +30,50 @@ type CopyRequestJson = z.infer<typeof copyRequest>;
 
 export function copyRoute(options: ApiOptions): Route {
   const { service, config } = options;
-  const route: Route = {
-    method: "post",
-    path: "/v1/copies/{name}",
-    auth: "client",
-    doc: {
-      summary: "Copy an existing file to this name without uploading its bytes again",
-      request: {
-        params: fileNameParameter,
-        headers: z.object({
-          "If-Match": optionalHeader("Replace the destination only if it has this entity tag"),
-          "If-None-Match": optionalHeader("`*`: copy only if the destination does not exist"),
-          "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
-          ...idempotencyHeader.shape,
-        }),
-        body: jsonBody(copyRequest),
+  const route = clientRoute("copyFile", "post", "/v1/copies/{name}", ["s3:GetObject", "s3:PutObject"])
+    .describe("Copy an existing file to this name without uploading its bytes again")
+    .problems(
+      "invalid-name",
+      "invalid-header",
+      "file-not-found",
+      "precondition-failed",
+      "replicas-out-of-range",
+      "not-enough-nodes",
+      "not-enough-space",
+    )
+    .headers(
+      z.object({
+        "If-Match": optionalHeader("Replace the destination only if it has this entity tag"),
+        "If-None-Match": optionalHeader("`*`: copy only if the destination does not exist"),
+        "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
+        ...idempotencyHeader.shape,
+      }),
+    )
+    .parameter(fileParameter)
+    .guard(({ exchange }) => refuseMetadataHeaders(exchange))
+    .body(copyRequest, config.limits)
+    .respond(
+      { 200: jsonResponse("The record of the copy", depositResponse, recordHeaders.partial()) },
+      async ({ exchange, grant, name, body: request }) => {
+        const fingerprint = JSON.stringify(request);
+        const context = requestContextOf(exchange, grant, { name, operation: "deposit", fingerprint });
+        await sendJsonWithKeepAlive(exchange, copy(service, exchange, { ...context, name }, request), {
+          serialize: (result) => JSON.stringify(jsonOf(service, result)),
+          send: (result) =>
+            sendJson(exchange, 200, jsonOf(service, result), {
+              ETag: shownFileTag(service.clusterKeys, result.record),
+            }),
+        });
       },
-      responses: { 200: jsonResponse("The record of the copy", depositResponse, recordHeaders.partial()) },
-      problems: [
-        "invalid-name",
-        "invalid-header",
-        "file-not-found",
-        "precondition-failed",
-        "replicas-out-of-range",
-        "not-enough-nodes",
-        "not-enough-space",
-      ],
-    },
-    async handle(exchange, grant) {
-      const name = fileNameOf(exchange, "/v1/copies/");
-      const misplaced = Object.keys(exchange.request.headers).find(isMetadataHeader);
-      if (misplaced !== undefined)
-        throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: set it in the request body`);
-      const request = await readJson(exchange, copyRequest, config.limits);
-      const fingerprint = JSON.stringify(request);
-      const context = requestContextOf(exchange, grant, { name, operation: "deposit", fingerprint });
-      await sendJsonWithKeepAlive(exchange, copy(service, exchange, { ...context, name }, request), {
-        serialize: (result) => JSON.stringify(jsonOf(service, result)),
-        send: (result) =>
-          sendJson(exchange, 200, jsonOf(service, result), { ETag: shownFileTag(service.clusterKeys, result.record) }),
-      });
-    },
-  };
+    );
   return withUnmodifiedSince(options, route, contentTag);
+}
+
+/** @throws {DepositoError} `invalid-header` */
+function refuseMetadataHeaders(exchange: Exchange): void {
+  const misplaced = Object.keys(exchange.request.headers).find(isMetadataHeader);
+  if (misplaced !== undefined)
+    throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: set it in the request body`);
 }
 
 async function copy(

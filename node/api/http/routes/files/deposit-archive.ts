@@ -24,20 +24,18 @@ import { ArchiveReceiver, type EntryResult, receiverMemoryBytes } from "../../ba
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { problemFromError, refusedFile } from "../../batch/item-refusals.ts";
 import { parseArchiveConditions } from "../../batch/parse-archive-entry.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader, optionalHeader } from "../../openapi/common-schemas.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
 export function depositArchiveRoute(options: RouteOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/archive",
-    auth: "client",
-    doc: depositArchiveDoc,
-    readsConditions: true,
-    handle: (exchange, grant) => receive(options, exchange, grant),
-  };
+  return clientRoute("depositArchive", "post", "/v1/archive", ["s3:GetObject", "s3:PutObject"]).transfer(
+    depositArchiveDoc,
+    ({ exchange, grant }) => receive(options, exchange, grant),
+    { readsConditions: true },
+  );
 }
 
 async function receive(options: RouteOptions, exchange: Exchange, grant: Grant): Promise<void> {

@@ -18,6 +18,7 @@ import { declaredDigests, parseReprDigest } from "../../../headers/repr-digest.t
 import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
+import { optimisticRoute } from "../../declare-route.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { refuseContentCoding } from "../../json-body.ts";
 import {
@@ -32,15 +33,11 @@ import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
 
 export function depositRoute(options: RouteOptions): Route {
-  return {
-    method: "put",
-    path: "/v1/files/{name}",
-    auth: "client",
-    doc,
-    // `ahead` is a grant from the local catalog, which may be stale. Its `confirm` passes the read barrier: it
-    // waits until this node has applied every change that was acknowledged before the request arrived.
-    handleOptimistically: (exchange, ahead) => deposit(options, exchange, ahead),
-  };
+  // The grant comes from the local catalog, which may be stale. `confirm` passes the read barrier: it
+  // waits until this node has applied every change that was acknowledged before the request arrived.
+  return optimisticRoute("depositFile", "put", "/v1/files/{name}", ["s3:PutObject"]).transfer(doc, (call) =>
+    deposit(options, call.exchange, call),
+  );
 }
 
 async function deposit(options: RouteOptions, exchange: Exchange, { grant, confirm }: OptimisticGrant): Promise<void> {

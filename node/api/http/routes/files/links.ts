@@ -4,18 +4,17 @@
  */
 
 import { type SharedFile, shareLink } from "../../../../../client/operations/share-link.ts";
-import { type LinkJson, link, linkRequest } from "../../../../../client/session-wire.ts";
+import { link, linkRequest } from "../../../../../client/session-wire.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { unauthenticated } from "../../../../service/access/authentication.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import { fileNameOf } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { sendEmpty, sendJson } from "../../../response.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { fileNameParameter, idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import { clientRoute } from "../../declare-route.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { fileParameter } from "../../path-parameters.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 
@@ -30,20 +29,14 @@ export function linkRoute(options: RouteOptions): Route {
     const { accessKeyId, ...key } = await sessions.issueKey({ id: grant.publicId, fingerprint, expiresAtMs, limits });
     return { clientId: accessKeyId, ...key };
   };
-  return {
-    method: "post",
-    path: "/v1/links/{name}",
-    auth: "client",
-    doc: {
-      summary: "Create a link with which anyone can retrieve a file until the link expires. Needs a node with S3",
-      request: { params: fileNameParameter, body: jsonBody(linkRequest) },
-      responses: { 201: jsonResponse("The link", link) },
-      problems: ["invalid-name", "file-not-found"],
-    },
-    async handle(exchange, grant) {
-      const { request, response } = exchange;
-      const name = fileNameOf(exchange, "/v1/links/");
-      const { expiresInSeconds, throughProxy } = await readJson(exchange, linkRequest, config.limits);
+  return clientRoute("createLink", "post", "/v1/links/{name}", ["s3:GetObject", "s3:PutObject"])
+    .describe("Create a link with which anyone can retrieve a file until the link expires. Needs a node with S3")
+    .problems("invalid-name", "file-not-found")
+    .parameter(fileParameter)
+    .body(linkRequest, config.limits)
+    .json(201, "The link", link, async ({ exchange, grant, name, body }) => {
+      const { request } = exchange;
+      const { expiresInSeconds, throughProxy } = body;
       await service.record(grant, name);
       const offered = linkAddress(options, request);
       const address = offered?.isConfigured || throughProxy ? offered : undefined;
@@ -58,31 +51,21 @@ export function linkRoute(options: RouteOptions): Route {
       const expiresAtMs = nowMs + 1000 * seconds;
       const signer = await signerOf(grant, name, expiresAtMs);
       const url = shareLink({ s3, base: address?.url, ...signer, name, seconds, now: new Date(nowMs) });
-      const json: LinkJson = { url, expiresAt: isoTime(expiresAtMs) };
-      response.setHeader("Cache-Control", "no-store");
-      sendJson(exchange, 201, json);
-    },
-  };
+      return { url, expiresAt: isoTime(expiresAtMs) };
+    });
 }
 
 export function endLinksRoute({ service }: ApiOptions): Route {
-  return {
-    method: "delete",
-    path: "/v1/links",
-    auth: "client",
-    doc: {
-      summary:
-        "End all links that nodes have made for the calling user or key. Links that were signed with the secret itself last until it changes",
-      request: { headers: idempotencyHeader },
-      responses: { 204: { description: "The links have ended" } },
-      problems: ["invalid-header", "forbidden"],
-    },
-    async handle(exchange, grant) {
+  return clientRoute("endLinks", "delete", "/v1/links", ["s3:GetObject", "s3:PutObject"])
+    .describe(
+      "End all links that nodes have made for the calling user or key. Links that were signed with the secret itself last until it changes",
+    )
+    .problems("invalid-header", "forbidden")
+    .headers(idempotencyHeader)
+    .empty("The links have ended", async ({ exchange, grant }) => {
       const context = requestContextOf(exchange, grant, { name: parseFileName("links"), operation: "set" });
       await service.users.endLinks(grant, context);
-      sendEmpty(exchange, 204);
-    },
-  };
+    });
 }
 
 /**

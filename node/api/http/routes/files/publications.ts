@@ -4,13 +4,7 @@
  */
 
 import { z } from "zod";
-import {
-  type PublicFolderJson,
-  type PublicFolders,
-  publicFolder,
-  publicFolders,
-  publishing,
-} from "../../../../../client/publish-wire.ts";
+import { type PublicFolderJson, publicFolder, publicFolders, publishing } from "../../../../../client/publish-wire.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { readableFiles } from "../../../../catalog/folders/public-access.ts";
@@ -19,19 +13,20 @@ import { type Publication, parsePublicName } from "../../../../catalog/tables/pu
 import type { Grant } from "../../../../service/request/grant.ts";
 import { forbidden, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
-import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { sendEmpty, sendJson } from "../../../response.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import { clientRoute } from "../../declare-route.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { restOfPath } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
 import { s3Url } from "../../s3-url.ts";
 
 const path = "/v1/public-folders";
-const params = z.object({
-  name: z.string().meta({ description: "The folder, ending in `/`", example: "photos/" }),
-});
+const folderParameter = restOfPath(
+  z.string().meta({ description: "The folder, ending in `/`", example: "photos/" }),
+  (text) => ({ folder: parseFolder(text) }),
+);
 
 export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
@@ -55,40 +50,27 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
     return { folder, name, url, frontPage, files, list, ...details, indexPage, errorPage };
   };
   return [
-    {
-      method: "get",
-      path,
-      auth: "client",
-      doc: {
-        summary: "List the public folders",
-        responses: {
-          200: jsonResponse(
-            "The public folders that reach any name on which the caller has a right, ordered by name. One that the caller may not change has only the patterns and prefixes that reach those names, and no pages",
-            publicFolders,
-          ),
+    clientRoute("listPublicFolders", "get", path, ["s3:PutBucketPolicy"])
+      .describe("List the public folders")
+      .json(
+        200,
+        "The public folders that reach any name on which the caller has a right, ordered by name. One that the caller may not change has only the patterns and prefixes that reach those names, and no pages",
+        publicFolders,
+        async ({ exchange, grant }) => {
+          const publications = await service.publications.list(grant);
+          return {
+            folders: await Promise.all(publications.map((publication) => jsonOf(exchange, grant, publication))),
+          };
         },
-      },
-      async handle(exchange, grant) {
-        const publications = await service.publications.list(grant);
-        const json: PublicFolders = {
-          folders: await Promise.all(publications.map((publication) => jsonOf(exchange, grant, publication))),
-        };
-        sendJson(exchange, 200, json);
-      },
-    },
-    {
-      method: "put",
-      path: `${path}/{name}`,
-      auth: "client",
-      doc: {
-        summary: "Publish a folder, so that anyone can read its files without credentials",
-        request: { params, headers: idempotencyHeader, body: jsonBody(publishing) },
-        responses: { 200: jsonResponse("The public access that is now in effect", publicFolder) },
-        problems: ["name-taken", "limit-reached", "invalid-header", "precondition-failed"],
-      },
-      async handle(exchange, grant) {
-        const folder = folderOf(exchange);
-        const { name, list, indexPage, errorPage } = await readJson(exchange, publishing, config.limits);
+      ),
+    clientRoute("publishFolder", "put", `${path}/{name}`, ["s3:PutBucketPolicy"])
+      .describe("Publish a folder, so that anyone can read its files without credentials")
+      .problems("name-taken", "limit-reached", "invalid-header", "precondition-failed")
+      .headers(idempotencyHeader)
+      .parameter(folderParameter)
+      .body(publishing, config.limits)
+      .json(200, "The public access that is now in effect", publicFolder, async ({ exchange, grant, folder, body }) => {
+        const { name, list, indexPage, errorPage } = body;
         requireConfigure(grant, folder, "publish folders");
         const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
         const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
@@ -106,25 +88,16 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
         const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint });
         const published = await service.publications.set(grant, folder, change, context);
         if (published === undefined) throw forbidden("not publish the folder: a concurrent request unpublished it");
-        sendJson(exchange, 200, await jsonOf(exchange, grant, published));
-      },
-    },
-    {
-      method: "delete",
-      path: `${path}/{name}`,
-      auth: "client",
-      doc: {
-        summary: "Unpublish a folder and its subfolders, and release their public names",
-        request: { params, headers: idempotencyHeader },
-        responses: { 204: { description: "The folder is private" } },
-      },
-      async handle(exchange, grant) {
-        const folder = folderOf(exchange);
+        return await jsonOf(exchange, grant, published);
+      }),
+    clientRoute("unpublishFolder", "delete", `${path}/{name}`, ["s3:DeleteBucketPolicy"])
+      .describe("Unpublish a folder and its subfolders, and release their public names")
+      .headers(idempotencyHeader)
+      .parameter(folderParameter)
+      .empty("The folder is private", async ({ exchange, grant, folder }) => {
         const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint: "private" });
         await service.publications.set(grant, folder, { name: null }, context);
-        sendEmpty(exchange, 204);
-      },
-    },
+      }),
   ];
 }
 
@@ -157,8 +130,8 @@ function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly str
 }
 
 /** @throws {DepositoError} `invalid-name` */
-function folderOf(exchange: Exchange): FileName {
-  const folder = fileNameOf(exchange, `${path}/`);
+function parseFolder(text: string): FileName {
+  const folder = parseFileName(text);
   if (folder.endsWith("/")) return folder;
   throw new DepositoError("invalid-name", `a folder name must end with /, as in ${folder}/`);
 }

@@ -25,7 +25,7 @@ import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
 import type { EditPlan, PlannedSpace } from "../../../../service/types.ts";
 import { largeResponseBytes, RequestQueue } from "../../../admission/request-queue.ts";
-import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import type { Exchange } from "../../../exchange.ts";
 import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
 import { parsePreconditions, shownFileTag } from "../../../headers/entity-tags.ts";
 import { metadataFromJson } from "../../../headers/file-metadata.ts";
@@ -33,20 +33,14 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { clientRoute, optimisticRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { serializeRecordList } from "../../json/record-list.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import {
-  fileNameParameter,
-  idempotencyHeader,
-  jsonResponse,
-  optionalHeader,
-  recordHeaders,
-} from "../../openapi/common-schemas.ts";
+import { idempotencyHeader, jsonResponse, optionalHeader, recordHeaders } from "../../openapi/common-schemas.ts";
+import { fileParameter } from "../../path-parameters.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
-import { readQuery } from "../../validation.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
 
 /**
@@ -56,47 +50,40 @@ const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
 
 export function recordRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(verifyQueueLimits);
-  return {
-    method: "get",
-    path: "/v1/records/{name}",
-    auth: "client",
-    doc: {
-      summary:
-        "Get a file's record. The response's ETag identifies the version of the record, not the file's bytes; use it in `If-Match`",
-      request: {
-        params: fileNameParameter,
-        query: recordQuery,
-        headers: z.object({ "If-Match": z.string().optional() }),
+  return clientRoute("readRecord", "get", "/v1/records/{name}", ["s3:ListBucket", "s3:GetObject"])
+    .describe(
+      "Get a file's record. The response's ETag identifies the version of the record, not the file's bytes; use it in `If-Match`",
+    )
+    .problems("invalid-name", "invalid-header", "file-not-found", "precondition-failed")
+    .headers(z.object({ "If-Match": z.string().optional() }))
+    .parameter(fileParameter)
+    .query(recordQuery)
+    .respond(
+      { 200: jsonResponse("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
+      async ({ exchange, grant, name, query: { verify } }) => {
+        const record = await service.record(grant, name);
+        const etag = recordTag(record.version);
+        const { headers } = exchange.request;
+        const changedMs = record.updatedAt;
+        // Accept the file's entity tag too, because callers can take it from the record's `etag` field.
+        const tags = [etag, shownFileTag(service.clusterKeys, record)];
+        const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
+        // Never respond with 304: replicas change without a new version, so a matching tag does not prove that a cached
+        // record is current.
+        if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
+          throw new DepositoError("precondition-failed", `the entity tag of the record is now ${etag}`);
+        if (verify) {
+          const verification = queue
+            .acquire(grant.share, exchange.response)
+            .then(() => verifyRecord(service, exchange, record));
+          return await sendJsonWithKeepAlive(exchange, verification, {
+            serialize: ({ json }) => JSON.stringify(json),
+            send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
+          });
+        }
+        sendJson(exchange, 200, recordJson(service, record), { ETag: etag });
       },
-      responses: { 200: jsonResponse("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
-      problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
-    },
-    async handle(exchange, grant) {
-      const name = fileNameOf(exchange, "/v1/records/");
-      const { verify } = readQuery(exchange, recordQuery);
-      const record = await service.record(grant, name);
-      const etag = recordTag(record.version);
-      const { headers } = exchange.request;
-      const changedMs = record.updatedAt;
-      // Accept the file's entity tag too, because callers can take it from the record's `etag` field.
-      const tags = [etag, shownFileTag(service.clusterKeys, record)];
-      const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
-      // Never respond with 304: replicas change without a new version, so a matching tag does not prove that a cached
-      // record is current.
-      if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
-        throw new DepositoError("precondition-failed", `the entity tag of the record is now ${etag}`);
-      if (verify) {
-        const verification = queue
-          .acquire(grant.share, exchange.response)
-          .then(() => verifyRecord(service, exchange, record));
-        return await sendJsonWithKeepAlive(exchange, verification, {
-          serialize: ({ json }) => JSON.stringify(json),
-          send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
-        });
-      }
-      sendJson(exchange, 200, recordJson(service, record), { ETag: etag });
-    },
-  };
+    );
 }
 
 /** Verifies a file's replicas and returns the resulting record. Aborts if the client disconnects. */
@@ -113,74 +100,72 @@ async function verifyRecord(service: ApiOptions["service"], { response }: Exchan
 }
 
 export function editRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "patch",
-    path: "/v1/records/{name}",
-    auth: "client",
-    doc: {
-      summary: "Rename a file or change its metadata, such as the replica count",
-      request: {
-        params: fileNameParameter,
-        query: editQuery,
-        headers: z.object({
-          "If-Match": optionalHeader('The record\'s ETag: "v<version>"'),
-          "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
-          ...idempotencyHeader.shape,
-          Prefer: optionalHeader(preferDescription, "wait=10"),
-        }),
-        body: jsonBody(editRequest),
-      },
-      responses: {
+  return optimisticRoute("editRecord", "patch", "/v1/records/{name}", [
+    "s3:GetObject",
+    "s3:PutObject",
+    "s3:DeleteObject",
+  ])
+    .describe("Rename a file or change its metadata, such as the replica count")
+    .problems(
+      "invalid-name",
+      "invalid-header",
+      "file-not-found",
+      "precondition-failed",
+      "replicas-out-of-range",
+      "not-enough-nodes",
+      "not-enough-space",
+    )
+    .headers(
+      z.object({
+        "If-Match": optionalHeader('The record\'s ETag: "v<version>"'),
+        "If-Unmodified-Since": optionalHeader(unmodifiedSinceDescription),
+        ...idempotencyHeader.shape,
+        Prefer: optionalHeader(preferDescription, "wait=10"),
+      }),
+    )
+    .parameter(fileParameter)
+    .query(editQuery)
+    .read(({ exchange }) => ({ preconditions: parsePreconditions(exchange.request.headers) }))
+    .body(editRequest, config.limits)
+    .respond(
+      {
         200: jsonResponse(
           "The updated record or, with `dryRun`, the effect that the change would have",
           z.union([fileRecord, editPlan]),
           recordHeaders.partial(),
         ),
       },
-      problems: [
-        "invalid-name",
-        "invalid-header",
-        "file-not-found",
-        "precondition-failed",
-        "replicas-out-of-range",
-        "not-enough-nodes",
-        "not-enough-space",
-      ],
-    },
-    async handleOptimistically(exchange, { grant, confirm }) {
-      const name = fileNameOf(exchange, "/v1/records/");
-      const { dryRun } = readQuery(exchange, editQuery);
-      const preconditions = parsePreconditions(exchange.request.headers);
-      const { name: newText, overwrite, ...metadata } = await readJson(exchange, editRequest, config.limits);
-      const newName = newText === undefined ? undefined : parseFileName(newText);
-      const noOverwriteField = overwrite === false ? ({ noOverwrite: true } as const) : {};
-      if (newName !== undefined) exchange.response.locals.files = () => [{ name }, { name: newName }];
-      const fingerprint = newName && JSON.stringify([newName, overwrite]);
-      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
-      const request = {
-        ...context,
-        name,
-        metadata: metadataFromJson(metadata),
-        newName,
-        ...noOverwriteField,
-        preconditions,
-      };
-      if (dryRun) {
-        await confirm();
-        return sendJson(exchange, 200, editPlanJson(await service.planEdit(request)));
-      }
-      let isCopying = false;
-      const onRemoteRead = delayForRemote(exchange.response);
-      const edited = service.edit({ ...request, confirm, onRemoteRead, onCopy: () => (isCopying = true) });
-      const work = edited.then((record) => applyWaitPreference(service, exchange, record));
-      await sendJsonWithKeepAlive(exchange, work, {
-        mayStart: () => isCopying,
-        serialize: ({ record }) => JSON.stringify(recordJson(service, record)),
-        send: ({ record, headers }) =>
-          sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version), ...headers }),
-      });
-    },
-  };
+      async ({ exchange, grant, confirm, name, query: { dryRun }, preconditions, body }) => {
+        const { name: newText, overwrite, ...metadata } = body;
+        const newName = newText === undefined ? undefined : parseFileName(newText);
+        const noOverwriteField = overwrite === false ? ({ noOverwrite: true } as const) : {};
+        if (newName !== undefined) exchange.response.locals.files = () => [{ name }, { name: newName }];
+        const fingerprint = newName && JSON.stringify([newName, overwrite]);
+        const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
+        const request = {
+          ...context,
+          name,
+          metadata: metadataFromJson(metadata),
+          newName,
+          ...noOverwriteField,
+          preconditions,
+        };
+        if (dryRun) {
+          await confirm();
+          return sendJson(exchange, 200, editPlanJson(await service.planEdit(request)));
+        }
+        let isCopying = false;
+        const onRemoteRead = delayForRemote(exchange.response);
+        const edited = service.edit({ ...request, confirm, onRemoteRead, onCopy: () => (isCopying = true) });
+        const work = edited.then((record) => applyWaitPreference(service, exchange, record));
+        await sendJsonWithKeepAlive(exchange, work, {
+          mayStart: () => isCopying,
+          serialize: ({ record }) => JSON.stringify(recordJson(service, record)),
+          send: ({ record, headers }) =>
+            sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version), ...headers }),
+        });
+      },
+    );
 }
 
 function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlan): EditPlanJson {
@@ -198,18 +183,12 @@ function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: Ed
 }
 
 export function listRoute({ service, largeRequests }: RouteOptions): Route {
-  return {
-    method: "get",
-    path: "/v1/records",
-    auth: "client",
-    doc: {
-      summary: "List file records, ordered by name",
-      request: { query: recordsQuery },
-      responses: { 200: jsonResponse("One page of records", recordPage) },
-      problems: ["invalid-query"],
-    },
-    async handle(exchange, grant) {
-      const { prefix, delimiter, after, limit, search, words = [] } = readQuery(exchange, recordsQuery);
+  return clientRoute("listRecords", "get", "/v1/records", ["s3:ListBucket", "s3:GetObject"])
+    .describe("List file records, ordered by name")
+    .problems("invalid-query")
+    .query(recordsQuery)
+    .respond({ 200: jsonResponse("One page of records", recordPage) }, async ({ exchange, grant, query }) => {
+      const { prefix, delimiter, after, limit, search, words = [] } = query;
       const { response } = exchange;
       await largeRequests.acquire(grant.share, response, largeResponseBytes);
       await exchange.throttle.next();
@@ -227,6 +206,5 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
       const source = { healthView: service.healthView(), clusterKeys: service.clusterKeys };
       const body = serializeRecordList(page.records, source, rest, await grant.readableAmong(page.records));
       sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
-    },
-  };
+    });
 }

@@ -11,10 +11,9 @@ import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../../ba
 import { TarWriter } from "../../batch/archive-writer.ts";
 import { parseOrRefuse } from "../../batch/item-refusals.ts";
 import { ZipWriter } from "../../batch/zip-writer.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { setPartialHeader } from "../../json/partial-mark.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
 
@@ -38,18 +37,12 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
     await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send();
   };
   return [
-    {
-      method: "get",
-      path: "/v1/archive",
-      auth: "client",
-      doc: {
-        summary: "Download all files whose names start with a prefix, as one archive",
-        request: { query: retrieveArchiveQuery },
-        responses: archiveResponses,
-        problems: ["file-lost", "customer-key-needed", "encryption-key-missing", "not-enough-nodes"],
-      },
-      async handle(exchange, grant) {
-        const { prefix, format } = readQuery(exchange, retrieveArchiveQuery);
+    clientRoute("retrieveArchive", "get", "/v1/archive", ["s3:ListBucket", "s3:GetObject"])
+      .describe("Download all files whose names start with a prefix, as one archive")
+      .problems("file-lost", "customer-key-needed", "encryption-key-missing", "not-enough-nodes")
+      .query(retrieveArchiveQuery)
+      .respond(archiveResponses, async ({ exchange, grant, query }) => {
+        const { prefix, format } = query;
         requireThroughout(grant, ["list", "get"], prefix);
         setPartialHeader(exchange.response, grant, prefix);
         await reserveMemory(exchange, grant);
@@ -63,33 +56,23 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
           { names, prefixLength, isChecked: false },
           { format, title: folder.slice(prefixLength) },
         );
-      },
-    },
-    {
-      method: "post",
-      path: "/v1/archive/selection",
-      auth: "client",
-      doc: {
-        summary: "Download the named files as one archive",
-        request: { query: selectionQuery, body: jsonBody(selectionRequest) },
-        responses: archiveResponses,
-        problems: [
-          "invalid-name",
-          "file-not-found",
-          "file-lost",
-          "customer-key-needed",
-          "encryption-key-missing",
-          "not-enough-nodes",
-        ],
-      },
-      async handle(exchange, grant) {
-        const { format, checked } = readQuery(exchange, selectionQuery);
-        const { uploadIdleMs } = options.config.limits;
-        await reserveMemory(exchange, grant);
-        const { names: texts, folder } = await readJson(exchange, selectionRequest, {
-          uploadIdleMs,
-          maxBytes: maxSelectionBytes,
-        });
+      }),
+    clientRoute("retrieveSelection", "post", "/v1/archive/selection", ["s3:GetObject", "s3:PutObject"])
+      .describe("Download the named files as one archive")
+      .problems(
+        "invalid-name",
+        "file-not-found",
+        "file-lost",
+        "customer-key-needed",
+        "encryption-key-missing",
+        "not-enough-nodes",
+      )
+      .query(selectionQuery)
+      .guard(({ exchange, grant }) => reserveMemory(exchange, grant))
+      .body(selectionRequest, { ...options.config.limits, maxBytes: maxSelectionBytes })
+      .respond(archiveResponses, async ({ exchange, grant, query, body }) => {
+        const { format, checked } = query;
+        const { names: texts, folder } = body;
         const names = texts.map(parseFileName);
         if (!checked)
           for (const name of names) {
@@ -99,8 +82,7 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
         const prefixLength = names.every((name) => isValidWithoutPrefix(folder, name)) ? folder.length : 0;
         const archive = { names, prefixLength, isChecked: checked };
         await send(exchange, grant, archive, { format, title: folder.split("/").at(-2) ?? "" });
-      },
-    },
+      }),
   ];
 }
 

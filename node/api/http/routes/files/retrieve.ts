@@ -21,6 +21,7 @@ import { shownFileTag } from "../../../headers/entity-tags.ts";
 import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../../headers/file-headers.ts";
 import { type HeaderList, sendEmpty, varyBy } from "../../../response.ts";
 import { needsKey, type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
+import { type ClientCall, clientRoute } from "../../declare-route.ts";
 import { fileHeaders, fileNameParameter, optionalHeader, versionNumber } from "../../openapi/common-schemas.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
@@ -36,14 +37,11 @@ const query = z.strictObject({
 });
 
 export function retrieveRoutes(options: RouteOptions): readonly Route[] {
-  const route = {
-    path: "/v1/files/{name}",
-    auth: "client",
-    handle: (exchange: Exchange, grant: Grant) => retrieve(options, exchange, grant),
-  } as const;
+  const path = "/v1/files/{name}";
+  const handle = ({ exchange, grant }: ClientCall) => retrieve(options, exchange, grant);
   return [
-    { ...route, method: "get", doc: getDoc },
-    { ...route, method: "head", doc: headDoc },
+    clientRoute("retrieveFile", "get", path, ["s3:GetObject"]).transfer(getDoc, handle),
+    clientRoute("describeFile", "head", path, ["s3:GetObject"]).transfer(headDoc, handle),
   ];
 }
 

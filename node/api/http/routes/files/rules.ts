@@ -6,12 +6,10 @@
 import { z } from "zod";
 import { noRemote } from "../../../../../client/base/remote-address.ts";
 import {
-  type AllRules,
   allRules,
   type FolderRulesJson,
   folderRules,
   type RulesEdit,
-  type RulesMovedJson,
   type RulesPlanJson,
   rulesEdit,
   rulesMove,
@@ -43,10 +41,9 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
+import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
@@ -55,131 +52,114 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const rulesJson = (grant: Grant, rules: FolderRules) =>
     folderRulesJson(rules, inForceOf(grant, rules), service.remotes.names());
   return [
-    {
-      method: "get",
-      path,
-      auth: "client",
-      doc: {
-        summary: "List the rules of the client's folders",
-        responses: {
-          200: jsonResponse(
-            "Every folder that has rules. A restricted key gets those that reach its folders",
-            allRules,
-          ),
+    clientRoute("listRules", "get", path, ["s3:GetLifecycleConfiguration"])
+      .describe("List the rules of the client's folders")
+      .json(
+        200,
+        "Every folder that has rules. A restricted key gets those that reach its folders",
+        allRules,
+        async ({ grant }) => {
+          const visible = await service.rules.visibleTo(grant);
+          const buckets = visible
+            .map((rules) => ({
+              ...bucketJson(rules),
+              ...otherPeriodJson(rules, inForceOf(grant, rules)),
+              ...filteredJson(rules),
+            }))
+            .filter(hasFields);
+          const described = new Set(
+            buckets.flatMap(({ folder, trashDays, s3VersionsDays, filtered }) =>
+              (trashDays ?? s3VersionsDays ?? filtered) === undefined ? [] : folder,
+            ),
+          );
+          // Omit folders that have only S3 bucket settings; the S3 API reports those.
+          return {
+            folders: visible
+              .map((rules) => rulesJson(grant, rules))
+              .filter((json) => hasFields(json) || described.has(json.folder)),
+            buckets,
+            defaultReplicas: service.rules.defaultReplicas(),
+            defaultEncryption: encryptionJson(service.rules.defaultEncryption()),
+            canChange: grant.mayAnywhere("configure", { action: "s3:PutLifecycleConfiguration" }),
+          };
         },
-      },
-      async handle(exchange, grant) {
-        const visible = await service.rules.visibleTo(grant);
-        const buckets = visible
-          .map((rules) => ({
-            ...bucketJson(rules),
-            ...otherPeriodJson(rules, inForceOf(grant, rules)),
-            ...filteredJson(rules),
-          }))
-          .filter(hasFields);
-        const described = new Set(
-          buckets.flatMap(({ folder, trashDays, s3VersionsDays, filtered }) =>
-            (trashDays ?? s3VersionsDays ?? filtered) === undefined ? [] : folder,
-          ),
-        );
-        // Omit folders that have only S3 bucket settings; the S3 API reports those.
-        const json: AllRules = {
-          folders: visible
-            .map((rules) => rulesJson(grant, rules))
-            .filter((json) => hasFields(json) || described.has(json.folder)),
-          buckets,
-          defaultReplicas: service.rules.defaultReplicas(),
-          defaultEncryption: encryptionJson(service.rules.defaultEncryption()),
-          canChange: grant.mayAnywhere("configure", { action: "s3:PutLifecycleConfiguration" }),
-        };
-        sendJson(exchange, 200, json);
-      },
-    },
-    {
-      method: "patch",
-      path,
-      auth: "client",
-      doc: {
-        summary: "Change a folder's rules. They apply to both existing and future files",
-        request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(rulesEdit) },
-        responses: {
+      ),
+    clientRoute("changeRules", "patch", path, ["s3:PutLifecycleConfiguration"])
+      .describe("Change a folder's rules. They apply to both existing and future files")
+      .problems(
+        "invalid-name",
+        "invalid-header",
+        "replicas-out-of-range",
+        "precondition-failed",
+        "limit-reached",
+        "remote-unknown",
+        "encryption-not-set-up",
+        "encryption-key-missing",
+      )
+      .headers(idempotencyHeader)
+      .query(editQuery)
+      .body(rulesEdit, config.limits)
+      .respond(
+        {
           200: jsonResponse(
             "The folder's updated rules or, with `dryRun`, the effect that they would have now",
             z.union([folderRules, rulesPlan]),
           ),
         },
-        problems: [
-          "invalid-name",
-          "invalid-header",
-          "replicas-out-of-range",
-          "precondition-failed",
-          "limit-reached",
-          "remote-unknown",
-          "encryption-not-set-up",
-          "encryption-key-missing",
-        ],
-      },
-      async handle(exchange, grant) {
-        const { dryRun } = readQuery(exchange, editQuery);
-        const {
-          folder: named,
-          remote,
-          acceptEarlierExpiry,
-          ...edit
-        } = await readJson(exchange, rulesEdit, config.limits);
-        const folder = prefixOfFolder(named);
-        // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
-        // rule. Such a prefix need not be a valid name.
-        if (folder.endsWith("/")) parseFileName(folder);
-        if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
-          throw new DepositoError("invalid-body", "folder: must end with /");
-        if (edit.lock !== undefined && (folder === "" || bucketOf(folder) !== folder))
-          throw new DepositoError("invalid-body", "lock: applies to a whole bucket, so name a top-level folder");
-        const change = {
-          ...changeOf(edit),
-          remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
-        };
-        const fingerprint = rulesChangeFingerprint(folder, change);
-        const context = requestContextOf(exchange, grant, {
-          name: parseFileName("rules"),
-          operation: "set",
-          fingerprint,
-        });
-        if (!dryRun) {
-          const acceptsEarlierExpiry = acceptEarlierExpiry === true || undefined;
-          const changed = await service.rules.set(grant, folder, change, { ...context, acceptsEarlierExpiry });
-          return sendJson(exchange, 200, { ...rulesJson(grant, changed), ...(edit.lock && bucketJson(changed)) });
-        }
-        // A dry run scans every file in the folder, so it can be slow.
-        await sendJsonWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson));
-      },
-    },
+        async ({ exchange, grant, query: { dryRun }, body }) => {
+          const { folder: named, remote, acceptEarlierExpiry, ...edit } = body;
+          const folder = prefixOfFolder(named);
+          // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
+          // rule. Such a prefix need not be a valid name.
+          if (folder.endsWith("/")) parseFileName(folder);
+          if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
+            throw new DepositoError("invalid-body", "folder: must end with /");
+          if (edit.lock !== undefined && (folder === "" || bucketOf(folder) !== folder))
+            throw new DepositoError("invalid-body", "lock: applies to a whole bucket, so name a top-level folder");
+          const change = {
+            ...changeOf(edit),
+            remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
+          };
+          const fingerprint = rulesChangeFingerprint(folder, change);
+          const context = requestContextOf(exchange, grant, {
+            name: parseFileName("rules"),
+            operation: "set",
+            fingerprint,
+          });
+          if (!dryRun) {
+            const acceptsEarlierExpiry = acceptEarlierExpiry === true || undefined;
+            const changed = await service.rules.set(grant, folder, change, { ...context, acceptsEarlierExpiry });
+            return sendJson(exchange, 200, { ...rulesJson(grant, changed), ...(edit.lock && bucketJson(changed)) });
+          }
+          // A dry run scans every file in the folder, so it can be slow.
+          await sendJsonWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson));
+        },
+      ),
     moveRoute({ service, config }),
   ];
 }
 
 function moveRoute({ service, config }: Pick<ApiOptions, "service" | "config">): Route {
-  return {
-    method: "post",
-    path: "/v1/rule-moves",
-    auth: "client",
-    doc: {
-      summary:
-        "Take the rules of a renamed folder and its subfolders to the new name. Send it before moving the files, and again afterwards",
-      request: { query: editQuery, body: jsonBody(rulesMove) },
-      responses: { 200: jsonResponse("What became of the rules or, with `dryRun`, what would", rulesMoved) },
-      problems: ["invalid-name", "precondition-failed", "limit-reached"],
-    },
-    async handle(exchange, grant) {
-      const { dryRun: isDryRun } = readQuery(exchange, editQuery);
-      const { from, to } = await readJson(exchange, rulesMove, config.limits);
-      for (const folder of [from, to]) parseFileName(folder);
-      if (to.startsWith(from)) throw new DepositoError("invalid-body", "to: must not be `from` or lie in it");
-      const isAborted = () => exchange.response.destroyed;
-      const moved: RulesMovedJson = await service.rules.move(grant, { from, to, isDryRun, isAborted });
-      sendJson(exchange, 200, moved);
-    },
-  };
+  return clientRoute("moveRules", "post", "/v1/rule-moves", ["s3:PutLifecycleConfiguration"])
+    .describe(
+      "Take the rules of a renamed folder and its subfolders to the new name. Send it before moving the files, and again afterwards",
+    )
+    .problems("invalid-name", "precondition-failed", "limit-reached")
+    .query(editQuery)
+    .body(rulesMove, config.limits)
+    .json(
+      200,
+      "What became of the rules or, with `dryRun`, what would",
+      rulesMoved,
+      async ({ exchange, grant, query, body }) => {
+        const { dryRun: isDryRun } = query;
+        const { from, to } = body;
+        for (const folder of [from, to]) parseFileName(folder);
+        if (to.startsWith(from)) throw new DepositoError("invalid-body", "to: must not be `from` or lie in it");
+        const isAborted = () => exchange.response.destroyed;
+        return await service.rules.move(grant, { from, to, isDryRun, isAborted });
+      },
+    );
 }
 
 function changeOf({

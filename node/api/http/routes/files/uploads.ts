@@ -6,9 +6,9 @@
 import { z } from "zod";
 import { tusMetadataKeys } from "../../../../../client/base/file-metadata.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import type { Grant } from "../../../../service/request/grant.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
+import { clientRoute, openRoute } from "../../declare-route.ts";
 import { refuseContentCoding } from "../../json-body.ts";
 import { headerSchema } from "../../openapi/common-schemas.ts";
 import type { ProblemCode } from "../../problems/problems.ts";
@@ -19,25 +19,28 @@ import { refuseMisplacedHeaders } from "../../uploads/upload-metadata.ts";
 
 /** The routes under `/v1/uploads`. */
 export function uploadRoutes(options: RouteOptions): readonly Route[] {
-  const tusHandler = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
-    auth: "client" as const,
-    readsConditions: true as const,
-    handle: (exchange: Exchange, grant: Grant) => handle(options, { exchange, grant, method: methodOf(exchange) }),
-  });
-  const path = `${uploadsPath}/{id}`;
+  const tusRoute = (
+    routeId: string,
+    method: Route["method"],
+    path: string,
+    doc: RouteDoc,
+    methodOf: (exchange: Exchange) => TusRequest["method"],
+  ) =>
+    clientRoute(routeId, method, path, ["s3:PutObject"]).transfer(
+      doc,
+      ({ exchange, grant }) => handle(options, { exchange, grant, method: methodOf(exchange) }),
+      { readsConditions: true },
+    );
+  const onePath = `${uploadsPath}/{id}`;
   return [
-    { method: "post", path: uploadsPath, doc: createDoc, ...tusHandler(() => "POST") },
-    {
-      method: "options",
-      path: uploadsPath,
-      auth: "none",
-      doc: optionsDoc,
-      handle: (exchange) => handleTusOptions(options, exchange),
-    },
-    { method: "patch", path, doc: partDoc, ...tusHandler(() => "PATCH") },
-    { method: "head", path, doc: statusDoc, ...tusHandler(() => "HEAD") },
-    { method: "delete", path, doc: deleteDoc, ...tusHandler(() => "DELETE") },
-    { method: "post", path, doc: overrideDoc, ...tusHandler(overriddenMethod) },
+    tusRoute("beginUpload", "post", uploadsPath, createDoc, () => "POST"),
+    openRoute("describeUploads", "options", uploadsPath).transfer(optionsDoc, ({ exchange }) =>
+      handleTusOptions(options, exchange),
+    ),
+    tusRoute("sendPart", "patch", onePath, partDoc, () => "PATCH"),
+    tusRoute("readUpload", "head", onePath, statusDoc, () => "HEAD"),
+    tusRoute("deleteUpload", "delete", onePath, deleteDoc, () => "DELETE"),
+    tusRoute("sendPartByPost", "post", onePath, overrideDoc, overriddenMethod),
   ];
 }
 

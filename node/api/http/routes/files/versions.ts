@@ -12,7 +12,6 @@ import {
   type HistoryEvent,
   historyQuery,
   type PastFile,
-  type PastPage,
   type Purged,
   pastPage,
   pastQuery,
@@ -43,27 +42,22 @@ import {
   versionRefOf,
 } from "../../../../service/versions/list-versions.ts";
 import type { RevertFolderResult as Reverted } from "../../../../service/versions/revert-folder.ts";
-import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import type { Exchange } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
-import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
-import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { sendJson } from "../../../response.ts";
+import { delayForRemote } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
+import { clientRoute, optimisticRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { lockJson, recordJson } from "../../json/record-json.ts";
-import { jsonBody, readJson } from "../../json-body.ts";
-import {
-  fileNameParameter,
-  idempotencyHeader,
-  jsonResponse,
-  recordHeaders,
-  versionNumber,
-} from "../../openapi/common-schemas.ts";
+import { idempotencyHeader, jsonResponse, recordHeaders, versionNumber } from "../../openapi/common-schemas.ts";
+import { fileParameter } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
-import { readQuery } from "../../validation.ts";
 
 const path = "/v1/versions/{name}";
+const historyActions = ["s3:ListBucketVersions", "s3:GetObjectVersion"] as const;
 const removalQuery = z.strictObject({
   version: versionNumber.optional().meta({ type: "integer", description: "Delete only this version" }),
   upTo: versionNumber.optional().meta({ type: "integer", description: "Keep the versions that are newer than this" }),
@@ -82,18 +76,13 @@ export function versionRoutes(options: ApiOptions): readonly Route[] {
 }
 
 function listRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path: "/v1/versions",
-    auth: "client",
-    doc: {
-      summary:
-        "List noncurrent versions, ordered by file name and then newest first. A short page may still have a `next`",
-      request: { query: versionsQuery },
-      responses: { 200: jsonResponse("One page of versions", versionPage) },
-    },
-    async handle(exchange, grant) {
-      const { prefix, deleted, leftBehind, after, limit } = readQuery(exchange, versionsQuery);
+  return clientRoute("listVersions", "get", "/v1/versions", historyActions)
+    .describe(
+      "List noncurrent versions, ordered by file name and then newest first. A short page may still have a `next`",
+    )
+    .query(versionsQuery)
+    .largeJson("One page of versions", versionPage, async ({ exchange, grant, query }) => {
+      const { prefix, deleted, leftBehind, after, limit } = query;
       const request = {
         grant,
         of: { prefix },
@@ -102,101 +91,74 @@ function listRoute({ service }: ApiOptions): Route {
         after: parseCursor(after),
         limit,
       };
-      sendCompressedJson(exchange, { ...(await pageOf(service, exchange, request)), ...partialMark(grant, prefix) });
-    },
-  };
+      return { ...(await pageOf(service, exchange, request)), ...partialMark(grant, prefix) };
+    });
 }
 
 function historyRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path,
-    auth: "client",
-    doc: {
-      summary: "List a file's current and noncurrent versions, newest first",
-      request: { params: fileNameParameter, query: historyQuery },
-      responses: { 200: jsonResponse("One page of versions", versionPage) },
-      problems: ["invalid-name", "file-not-found"],
-    },
-    async handle(exchange, grant) {
-      const name = fileNameOf(exchange, "/v1/versions/");
-      const { origins, after, limit } = readQuery(exchange, historyQuery);
+  return clientRoute("readHistory", "get", path, historyActions)
+    .describe("List a file's current and noncurrent versions, newest first")
+    .problems("invalid-name", "file-not-found")
+    .parameter(fileParameter)
+    .query(historyQuery)
+    .largeJson("One page of versions", versionPage, async ({ exchange, grant, name, query }) => {
+      const { origins, after, limit } = query;
       const request = { grant, of: { name }, onlyRemoved: false, after: parseCursor(after), limit };
-      sendCompressedJson(exchange, await pageOf(service, exchange, request, origins));
-    },
-  };
+      return await pageOf(service, exchange, request, origins);
+    });
 }
 
 function revertRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "post",
-    path,
-    auth: "client",
-    doc: {
-      summary: "Restore an earlier version of a file. The current content becomes a noncurrent version",
-      request: {
-        params: fileNameParameter,
-        headers: idempotencyHeader,
-        body: jsonBody(revertRequest),
+  return optimisticRoute("revertFile", "post", path, [...historyActions, "s3:PutObject"])
+    .describe("Restore an earlier version of a file. The current content becomes a noncurrent version")
+    .problems(
+      "invalid-name",
+      "invalid-header",
+      "file-not-found",
+      "precondition-failed",
+      "not-enough-nodes",
+      "not-enough-space",
+    )
+    .headers(idempotencyHeader)
+    .parameter(fileParameter)
+    .body(revertRequest, config.limits)
+    .respond(
+      { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
+      async ({ exchange, grant, confirm, name, body }) => {
+        const { version: to, from: oldName } = body;
+        const from = oldName === undefined ? undefined : parseFileName(oldName);
+        const fingerprint = from === undefined ? `revert ${to}` : `revert ${to} of ${from}`;
+        const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
+        const record = await service.versions.revert({ ...context, confirm, name, from, version: version(to) });
+        sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
       },
-      responses: { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
-      problems: [
-        "invalid-name",
-        "invalid-header",
-        "file-not-found",
-        "precondition-failed",
-        "not-enough-nodes",
-        "not-enough-space",
-      ],
-    },
-    async handleOptimistically(exchange, { grant, confirm }) {
-      const name = fileNameOf(exchange, "/v1/versions/");
-      const { version: to, from: oldName } = await readJson(exchange, revertRequest, config.limits);
-      const from = oldName === undefined ? undefined : parseFileName(oldName);
-      const fingerprint = from === undefined ? `revert ${to}` : `revert ${to} of ${from}`;
-      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
-      const record = await service.versions.revert({ ...context, confirm, name, from, version: version(to) });
-      sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
-    },
-  };
+    );
 }
 
 function removeRoute({ service }: ApiOptions): Route {
-  return {
-    method: "delete",
-    path,
-    auth: "client",
-    doc: {
-      summary: "Permanently delete a file's version history, or one version. The current file is not deleted",
-      request: { params: fileNameParameter, query: removalQuery, headers: idempotencyHeader },
-      responses: { 204: { description: "The versions were deleted" } },
-      problems: ["invalid-name", "invalid-header", "file-not-found"],
-    },
-    async handle(exchange, grant) {
-      const name = fileNameOf(exchange, "/v1/versions/");
-      const { version: one, upTo } = readQuery(exchange, removalQuery);
+  return clientRoute("deleteVersions", "delete", path, ["s3:DeleteObjectVersion"])
+    .describe("Permanently delete a file's version history, or one version. The current file is not deleted")
+    .problems("invalid-name", "invalid-header", "file-not-found")
+    .headers(idempotencyHeader)
+    .parameter(fileParameter)
+    .query(removalQuery)
+    .empty("The versions were deleted", async ({ exchange, grant, name, query }) => {
+      const { version: one, upTo } = query;
       if (one !== undefined && upTo !== undefined)
         throw new DepositoError("invalid-query", "give either `version` or `upTo`, not both");
       await service.versions.remove({ ...batchContextOf(exchange, grant, { one, upTo }), name, version: one, upTo });
-      sendEmpty(exchange, 204);
-    },
-  };
+    });
 }
 
 function pastRoute({ service }: ApiOptions): Route {
-  return {
-    method: "get",
-    path: "/v1/past",
-    auth: "client",
-    doc: {
-      summary:
-        "List a folder as it was at a given time, or what has changed in it since. A short page may still have a `next`",
-      request: { query: pastQuery },
-      responses: { 200: jsonResponse("One page of names", pastPage) },
-      problems: ["invalid-name"],
-    },
-    async handle(exchange, grant) {
-      const { at, prefix, delimiter, changed, after, limit } = readQuery(exchange, pastQuery);
+  return clientRoute("listPast", "get", "/v1/past", historyActions)
+    .describe(
+      "List a folder as it was at a given time, or what has changed in it since. A short page may still have a `next`",
+    )
+    .problems("invalid-name")
+    .query(pastQuery)
+    .largeJson("One page of names", pastPage, async ({ grant, query }) => {
+      const { at, prefix, delimiter, changed, after, limit } = query;
       const { files, prefixes, completeSince, next } = await service.versions.listPast({
         grant,
         folder: prefix,
@@ -206,15 +168,14 @@ function pastRoute({ service }: ApiOptions): Route {
         after: after === undefined ? undefined : parseFileName(after),
         limit,
       });
-      sendCompressedJson(exchange, {
+      return {
         files: files.map((file) => pastFileJson(service.clusterKeys, file)),
         prefixes: [...prefixes],
         completeSince: isoTime(completeSince),
         next: next ?? null,
         ...partialMark(grant, prefix),
-      } satisfies PastPage);
-    },
-  };
+      };
+    });
 }
 
 function pastFileJson(keys: ClusterKeys, { name, change, past, current, movedTo }: ListedPast): PastFile {
@@ -237,44 +198,36 @@ function pastFileJson(keys: ClusterKeys, { name, change, past, current, movedTo 
 }
 
 function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/reverts",
-    auth: "client",
-    doc: {
-      summary:
-        "Restore the files in a folder to their state at a given time. Each request handles one batch: repeat it with `after` until `next` is null",
-      request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(folderRevertRequest) },
-      responses: {
-        200: jsonResponse("The result for this batch or, with `dryRun`, the predicted result", folderReverted),
+  return clientRoute("revertFolder", "post", "/v1/reverts", [...historyActions, "s3:PutObject", "s3:DeleteObject"])
+    .describe(
+      "Restore the files in a folder to their state at a given time. Each request handles one batch: repeat it with `after` until `next` is null",
+    )
+    .problems("invalid-name", "invalid-header", "not-enough-nodes", "not-enough-space")
+    .headers(idempotencyHeader)
+    .query(editQuery)
+    .body(folderRevertRequest, config.limits)
+    .slowJson(
+      "The result for this batch or, with `dryRun`, the predicted result",
+      folderReverted,
+      ({ exchange, grant, query, body }) => {
+        const { dryRun: isDryRun } = query;
+        const { prefix: folder, exact: isExact, to, after } = body;
+        const from = after === undefined ? undefined : parseFileName(after);
+        const context = batchContextOf(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
+        const planned = isDryRun ? { plannedAt: isoTime(clock.wallMs()) } : {};
+        const work = service.versions.revertFolder({
+          ...context,
+          folder,
+          isExact,
+          to: Date.parse(to),
+          after: from,
+          isDryRun,
+          onRemoteRead: delayForRemote(exchange.response),
+        });
+        const mark = isExact === true ? {} : partialMark(grant, folder);
+        return work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned, ...mark }));
       },
-      problems: ["invalid-name", "invalid-header", "not-enough-nodes", "not-enough-space"],
-    },
-    async handle(exchange, grant) {
-      const { dryRun: isDryRun } = readQuery(exchange, editQuery);
-      const {
-        prefix: folder,
-        exact: isExact,
-        to,
-        after,
-      } = await readJson(exchange, folderRevertRequest, config.limits);
-      const from = after === undefined ? undefined : parseFileName(after);
-      const context = batchContextOf(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
-      const planned = isDryRun ? { plannedAt: isoTime(clock.wallMs()) } : {};
-      const work = service.versions.revertFolder({
-        ...context,
-        folder,
-        isExact,
-        to: Date.parse(to),
-        after: from,
-        isDryRun,
-        onRemoteRead: delayForRemote(exchange.response),
-      });
-      const mark = isExact === true ? {} : partialMark(grant, folder);
-      const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned, ...mark }));
-      await sendJsonWithKeepAlive(exchange, result);
-    },
-  };
+    );
 }
 
 function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince, next }: Reverted): FolderReverted {
@@ -294,19 +247,15 @@ function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince,
 }
 
 function purgeRoute({ service, config }: ApiOptions): Route {
-  return {
-    method: "post",
-    path: "/v1/purges",
-    auth: "client",
-    doc: {
-      summary:
-        "Permanently delete the version histories in a folder, except for current files and locked versions. Each request handles one batch: repeat it with `after` until `next` is null",
-      request: { headers: idempotencyHeader, body: jsonBody(purgeRequest) },
-      responses: { 200: jsonResponse("What this batch deleted", purged) },
-      problems: ["invalid-name", "invalid-header"],
-    },
-    async handle(exchange, grant) {
-      const { prefix, after, upTo } = await readJson(exchange, purgeRequest, config.limits);
+  return clientRoute("purgeFolder", "post", "/v1/purges", [...historyActions, "s3:DeleteObjectVersion"])
+    .describe(
+      "Permanently delete the version histories in a folder, except for current files and locked versions. Each request handles one batch: repeat it with `after` until `next` is null",
+    )
+    .problems("invalid-name", "invalid-header")
+    .headers(idempotencyHeader)
+    .body(purgeRequest, config.limits)
+    .slowJson("What this batch deleted", purged, ({ exchange, grant, body }) => {
+      const { prefix, after, upTo } = body;
       const context = batchContextOf(exchange, grant, [prefix, after, upTo]);
       const work = service.versions.purgeFolder({
         ...context,
@@ -314,12 +263,10 @@ function purgeRoute({ service, config }: ApiOptions): Route {
         upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
-      const result = work.then(
+      return work.then(
         ({ next, ...counts }): Purged => ({ ...counts, next: next ?? null, ...partialMark(grant, prefix) }),
       );
-      await sendJsonWithKeepAlive(exchange, result);
-    },
-  };
+    });
 }
 
 async function pageOf(

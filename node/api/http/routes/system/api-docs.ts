@@ -6,6 +6,7 @@ import { largeResponseBytes, type RequestQueue } from "../../../admission/reques
 import type { Exchange } from "../../../exchange.ts";
 import { sendPlainPage } from "../../../pages/plain-page.ts";
 import { sendCompressedJson } from "../../../response.ts";
+import { openRoute } from "../../declare-route.ts";
 import type { ApiDocument } from "../../openapi/document-types.ts";
 import type { Route } from "../../route.ts";
 
@@ -18,39 +19,31 @@ export function apiDocsRoutes(routes: readonly Route[], largeRequests: RequestQu
     ));
   let page: string | undefined;
   return [
-    {
-      method: "get",
-      path: "/openapi.json",
-      auth: "none",
-      doc: {
-        summary: "Get the OpenAPI document of this API",
-        responses: {
+    openRoute("readApiDocument", "get", "/openapi.json")
+      .describe("Get the OpenAPI document of this API")
+      .respond(
+        {
           200: {
             description: "The OpenAPI 3.1 document",
             content: { "application/json": { schema: z.looseObject({}) } },
           },
         },
-      },
-      async handle(exchange) {
-        await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
-        const servers = [{ url: serverUrlOf(exchange.request) }];
-        sendCompressedJson(exchange, { ...(await document()), servers }, { "Cache-Control": "no-cache" });
-      },
-    },
-    {
-      method: "get",
-      path: "/docs",
-      auth: "none",
-      doc: {
-        summary: "Get the API reference as an HTML page",
-        responses: { 200: { description: "The page", content: { "text/html": { schema: z.string() } } } },
-      },
-      async handle(exchange) {
-        await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
-        page ??= (await import("../../openapi/docs-page.ts")).docsPage(await document());
-        sendPlainPage(exchange, 200, page, "no-cache");
-      },
-    },
+        async ({ exchange }) => {
+          await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
+          const servers = [{ url: serverUrlOf(exchange.request) }];
+          sendCompressedJson(exchange, { ...(await document()), servers }, { "Cache-Control": "no-cache" });
+        },
+      ),
+    openRoute("readApiPage", "get", "/docs")
+      .describe("Get the API reference as an HTML page")
+      .respond(
+        { 200: { description: "The page", content: { "text/html": { schema: z.string() } } } },
+        async ({ exchange }) => {
+          await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
+          page ??= (await import("../../openapi/docs-page.ts")).docsPage(await document());
+          sendPlainPage(exchange, 200, page, "no-cache");
+        },
+      ),
   ];
 }
 

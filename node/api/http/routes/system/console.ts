@@ -11,79 +11,70 @@ import type { PageFile, PageOptions } from "../../../pages/page-files.ts";
 import { plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { send, sendEmpty, varyBy } from "../../../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts";
+import { openRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 import { linkAddress, requestedConsoleUrl, type S3UrlOptions, s3Url } from "../../s3-url.ts";
+
+const assetParameter = { schema: z.string(), parse: (name: string) => ({ name }) };
 
 /** `GET /console`, its assets and the redirects to it; none if the console is turned off. */
 export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
   if (options.config?.console === false) return [];
   const { consolePage } = options;
   // The node does not know the path under which a proxy serves it, so `root` is relative to the request.
-  const redirect = (path: string, root: string): Route => ({
-    method: "get",
-    path,
-    auth: "none",
-    doc: {
-      summary: "Redirect to the console",
-      responses: { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
-    },
-    handle(exchange) {
-      const Location = `${requestedConsoleUrl(options, exchange.request.host) ?? root}/console`;
-      sendEmpty(exchange, 302, { Location, "Cache-Control": "no-cache" });
-    },
-  });
+  const redirect = (routeId: string, path: string, root: string): Route =>
+    openRoute(routeId, "get", path)
+      .describe("Redirect to the console")
+      .respond(
+        { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
+        ({ exchange }) => {
+          const Location = `${requestedConsoleUrl(options, exchange.request.host) ?? root}/console`;
+          sendEmpty(exchange, 302, { Location, "Cache-Control": "no-cache" });
+        },
+      );
   const page = { "text/html": { schema: z.string() } };
   return [
-    redirect("/", "."),
-    {
-      method: "get",
-      path: "/console",
-      auth: "none",
-      doc: {
-        summary: "Open the console, a web interface for the cluster and a client's files",
-        responses: {
+    redirect("openNode", "/", "."),
+    openRoute("openConsole", "get", "/console")
+      .describe("Open the console, a web interface for the cluster and a client's files")
+      .respond(
+        {
           200: { description: "The page", content: page },
           304: { description: "The browser's copy is current" },
           503: { description: "The console has not been built on this node", content: page },
         },
-      },
-      async handle(exchange) {
-        const file = (await consolePage())?.get("index.html");
-        const { host } = exchange.request.headers;
-        const origins = {
-          nodeOrigins: clusterOrigins(options, host),
-          s3Origin:
-            linkAddress(options, exchange.request) === undefined
-              ? URL.parse(s3Url(options, host) ?? "")?.origin
-              : "'self'",
-        };
-        if (file !== undefined)
-          return sendPageFile(exchange, file, { ...pageHeaders(file, origins), "Cache-Control": "no-cache" });
-        sendPlainPage(exchange, 503, missingPage, "no-store");
-      },
-    },
-    redirect("/console/", ".."),
-    {
-      method: "get",
-      path: "/console/{file}",
-      auth: "none",
-      doc: {
-        summary: "Get a static asset of the console",
-        request: { params: z.object({ file: z.string() }) },
-        responses: {
+        async ({ exchange }) => {
+          const file = (await consolePage())?.get("index.html");
+          const { host } = exchange.request.headers;
+          const origins = {
+            nodeOrigins: clusterOrigins(options, host),
+            s3Origin:
+              linkAddress(options, exchange.request) === undefined
+                ? URL.parse(s3Url(options, host) ?? "")?.origin
+                : "'self'",
+          };
+          if (file !== undefined)
+            return sendPageFile(exchange, file, { ...pageHeaders(file, origins), "Cache-Control": "no-cache" });
+          sendPlainPage(exchange, 503, missingPage, "no-store");
+        },
+      ),
+    redirect("redirectFromConsoleFolder", "/console/", ".."),
+    openRoute("readConsoleFile", "get", "/console/{file}")
+      .describe("Get a static asset of the console")
+      .parameter(assetParameter)
+      .respond(
+        {
           200: { description: "A script, a style sheet or an image" },
           304: { description: "The browser's copy is current" },
         },
-      },
-      async handle(exchange) {
-        const name = exchange.target.path.slice("/console/".length);
-        // Serve `index.html` only at `/console`, where it gets its security policy and is not cached indefinitely.
-        const file = name === "index.html" ? undefined : (await consolePage())?.get(name);
-        if (file === undefined) throw new DepositoError("no-such-route", "the console has no such file");
-        // The file name contains a hash of the content, so the file can be cached indefinitely.
-        sendPageFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
-      },
-    },
+        async ({ exchange, name }) => {
+          // Serve `index.html` only at `/console`, where it gets its security policy and is not cached indefinitely.
+          const file = name === "index.html" ? undefined : (await consolePage())?.get(name);
+          if (file === undefined) throw new DepositoError("no-such-route", "the console has no such file");
+          // The file name contains a hash of the content, so the file can be cached indefinitely.
+          sendPageFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
+        },
+      ),
   ];
 }
 

@@ -12,6 +12,7 @@ import { publicMetrics, scrapeQueue } from "../../../observability/scrapes.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { send } from "../../../response.ts";
 import type { Authenticator } from "../../authenticator.ts";
+import { openRoute, operatorRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 
 /** `GET /metrics`. A node that is still starting has no service. */
@@ -20,27 +21,22 @@ export function metricsRoute(
   authenticator: Pick<Authenticator, "authenticate">,
 ): Route {
   const queue = scrapeQueue();
-  return {
-    method: "get",
-    path: "/metrics",
-    auth: config.metrics === "admin" ? "operator" : "none",
-    doc: {
-      summary: "Get the node's metrics. Byte counts are exact only for operators",
-      responses: {
-        200: { description: "Prometheus text format", content: { "text/plain": { schema: z.string() } } },
+  const route = config.metrics === "admin" ? operatorRoute : openRoute;
+  return route("readMetrics", "get", "/metrics")
+    .describe("Get the node's metrics. Byte counts are exact only for operators")
+    .respond(
+      { 200: { description: "Prometheus text format", content: { "text/plain": { schema: z.string() } } } },
+      async ({ exchange }) => {
+        await queue.acquire(clientAddressOf(exchange.request), exchange.response);
+        const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
+        await service?.refreshLocalFacts().catch(asExpectedError);
+        const exact = await metrics.metrics();
+        const body = (await isOperator(exchange, authenticator))
+          ? `${exact}\n${await formatBucketMetrics((service && (await usageOfBuckets(service))) ?? [])}`
+          : publicMetrics(exact);
+        send(exchange, { status: 200, headers, body });
       },
-    },
-    async handle(exchange: Exchange) {
-      await queue.acquire(clientAddressOf(exchange.request), exchange.response);
-      const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
-      await service?.refreshLocalFacts().catch(asExpectedError);
-      const exact = await metrics.metrics();
-      const body = (await isOperator(exchange, authenticator))
-        ? `${exact}\n${await formatBucketMetrics((service && (await usageOfBuckets(service))) ?? [])}`
-        : publicMetrics(exact);
-      send(exchange, { status: 200, headers, body });
-    },
-  };
+    );
 }
 
 /**

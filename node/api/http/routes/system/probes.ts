@@ -10,67 +10,50 @@ import {
 } from "../../../../../client/wire.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
+import { openRoute } from "../../declare-route.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 
 /** `GET /livez`: succeeds whenever the process can respond. */
 export function livezRoute({ self }: Pick<ApiOptions, "self">): Route {
-  return {
-    method: "get",
-    path: "/livez",
-    auth: "none",
-    doc: {
-      summary: "Check that the process is alive, and get the node's id",
-      responses: { 200: jsonResponse("The process is alive", liveness) },
-    },
-    handle(exchange) {
-      const json: Liveness = { live: true, node: self };
-      sendJson(exchange, 200, json);
-    },
-  };
+  return openRoute("readLiveness", "get", "/livez")
+    .describe("Check that the process is alive, and get the node's id")
+    .json(200, "The process is alive", liveness, (): Liveness => ({ live: true, node: self }));
 }
 
 /** `GET /readyz`: whether this node has caught up with what was committed when it joined. */
 export function readyzRoute(options: Pick<ApiOptions, "readiness">): Route {
-  return {
-    method: "get",
-    path: "/readyz",
-    auth: "none",
-    doc: {
-      summary: "Check whether the node is ready for requests",
-      responses: {
+  return openRoute("readReadiness", "get", "/readyz")
+    .describe("Check whether the node is ready for requests")
+    .respond(
+      {
         200: jsonResponse("The node is ready", readiness),
         503: jsonResponse("The node is not ready; `reasons` explains why", readiness),
       },
-    },
-    handle(exchange) {
-      const { ready, reasons } = options.readiness();
-      const json: Readiness = { ready, reasons: [...reasons] };
-      if (ready) sendJson(exchange, 200, json);
-      else sendJson(exchange, 503, json, { "Retry-After": "1" });
-    },
-  };
+      ({ exchange }) => {
+        const { ready, reasons } = options.readiness();
+        const json: Readiness = { ready, reasons: [...reasons] };
+        if (ready) sendJson(exchange, 200, json);
+        else sendJson(exchange, 503, json, { "Retry-After": "1" });
+      },
+    );
 }
 
 export function stopzRoute({ service }: Pick<ApiOptions, "service">): Route {
-  return {
-    method: "get",
-    path: "/stopz",
-    auth: "none",
-    doc: {
-      summary: "Check whether this server can stop without harm",
-      responses: {
+  return openRoute("readStoppability", "get", "/stopz")
+    .describe("Check whether this server can stop without harm")
+    .respond(
+      {
         200: jsonResponse(
           "The majority and default writes would remain, and no file would become unreadable",
           stoppability,
         ),
         412: jsonResponse("Stopping would do harm; `reasons` explains which", stoppability),
       },
-    },
-    async handle(exchange) {
-      const { reasons, waitingMayHelp } = await service.forecastStop();
-      const json: Stoppability = { stoppable: reasons.length === 0, reasons: [...reasons], waitingMayHelp };
-      sendJson(exchange, json.stoppable ? 200 : 412, json);
-    },
-  };
+      async ({ exchange }) => {
+        const { reasons, waitingMayHelp } = await service.forecastStop();
+        const json: Stoppability = { stoppable: reasons.length === 0, reasons: [...reasons], waitingMayHelp };
+        sendJson(exchange, json.stoppable ? 200 : 412, json);
+      },
+    );
 }

@@ -6,38 +6,27 @@
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
 import { escapeHtml, plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
+import { openRoute } from "../../declare-route.ts";
 import { isProblemCode, type ProblemCode, problemCodes, problems } from "../../problems/problems.ts";
 import type { Route } from "../../route.ts";
 
 const cacheControl = "public, max-age=3600";
 const html = { "text/html": { schema: z.string() } };
+const codeParameter = { schema: z.string().meta({ example: "file-not-found" }), parse: (code: string) => ({ code }) };
 
 export const problemPageRoutes: readonly Route[] = [
-  {
-    method: "get",
-    path: "/problems/{code}",
-    auth: "none",
-    doc: {
-      summary: "Get the explanation of one problem type",
-      request: { params: z.object({ code: z.string().meta({ example: "file-not-found" }) }) },
-      responses: { 200: { description: "An HTML page", content: html } },
-    },
-    handle(exchange) {
-      const code = exchange.target.path.slice("/problems/".length);
+  openRoute("readProblemPage", "get", "/problems/{code}")
+    .describe("Get the explanation of one problem type")
+    .parameter(codeParameter)
+    .respond({ 200: { description: "An HTML page", content: html } }, ({ exchange, code }) => {
       if (!isProblemCode(code)) throw new DepositoError("no-such-route", "there is no such problem type");
       sendPlainPage(exchange, 200, problemPage(code), cacheControl);
-    },
-  },
-  {
-    method: "get",
-    path: "/problems",
-    auth: "none",
-    doc: {
-      summary: "List all problem types",
-      responses: { 200: { description: "An HTML page", content: html } },
-    },
-    handle: (exchange) => sendPlainPage(exchange, 200, problemIndexPage(), cacheControl),
-  },
+    }),
+  openRoute("readProblemsPage", "get", "/problems")
+    .describe("List all problem types")
+    .respond({ 200: { description: "An HTML page", content: html } }, ({ exchange }) =>
+      sendPlainPage(exchange, 200, problemIndexPage(), cacheControl),
+    ),
 ];
 
 function problemPage(code: ProblemCode): string {
