@@ -53,7 +53,10 @@ export const webhookEntry = z
     isSwitchedOff: z
       .literal(true)
       .optional()
-      .meta({ description: "Its variables are off or were refused, which counts as an operator's pause" }),
+      .meta({
+        type: "boolean",
+        description: "Its variables are off or were refused, which counts as an operator's pause",
+      }),
     backlog: count.meta({ description: "Events that wait" }),
     oldestAgeMs: count.nullable().meta({ description: "How long the oldest of them has waited" }),
     dropped: count.meta({ description: "Events that were lost because the backlog was at its limit" }),
