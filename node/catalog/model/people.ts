@@ -51,7 +51,10 @@ export const tokenOriginFields = {
 
 const maxClockLeadMs = 300_000;
 
-/** A token from the far future outranks none, or one wrong time at the provider would freeze the person's rights. */
+/**
+ * Whether `token` was issued before the person's newest token. A newest token whose time lies far in the future does
+ * not count: one wrong time at the provider would otherwise make all later tokens seem older, and freeze the rights.
+ */
 export function isOlderToken(token: TokenOrigin, { issuedAt = 0 }: TokenOrigin, nowMs: number): boolean {
   return (token.issuedAt ?? 0) < issuedAt && issuedAt <= nowMs + maxClockLeadMs;
 }
