@@ -76,3 +76,9 @@ export type BucketDetails = z.infer<typeof bucketDetails>;
 /** The body of `PATCH /v1/buckets/{name}`. An omitted setting stays as it is. */
 export const bucketEdit = bucketSettings.partial().meta({ id: "BucketEdit" });
 export type BucketEdit = z.infer<typeof bucketEdit>;
+
+/** The response to `PATCH /v1/buckets/{name}?dryRun=true`. */
+export const bucketEditPlan = z
+  .object({ uploads: count.meta({ description: "Unfinished S3 multipart uploads that would be aborted now" }) })
+  .meta({ id: "BucketEditPlan" });
+export type BucketEditPlan = z.infer<typeof bucketEditPlan>;

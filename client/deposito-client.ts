@@ -22,7 +22,7 @@ import { BatchPuts, type PutManyOptions, type PutResult } from "./batch/batch-pu
 import { BatchingClient } from "./batch/batching-client.ts";
 import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
-import type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
+import type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import { collect, markOf, type PartialListener, pagesOf, queryOf } from "./connection/paging.ts";
@@ -38,6 +38,7 @@ import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import { registerClient } from "./operations/register-client.ts";
+import { BucketConfig } from "./operations/bucket-config.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink, endLinks } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
@@ -110,12 +111,14 @@ const resumableThresholdBytes = 64 * 1024 * 1024;
 export class DepositoClient extends ClusterView {
   readonly #options: ClientOptions;
   readonly rules: Rules;
+  readonly bucketConfig: BucketConfig;
   readonly versions: Versions;
 
   constructor(options: ClientOptions) {
     super(new Connection(options, basic(options.clientId, options.secret)));
     this.#options = options;
     this.rules = new Rules(this.connection);
+    this.bucketConfig = new BucketConfig(this.connection);
     this.versions = new Versions(this.connection);
   }
 
@@ -267,6 +270,12 @@ export class DepositoClient extends ClusterView {
       abilities.bucketSettings,
       this.connection.requestJson<BucketDetails>(request, checks.bucket),
     );
+  }
+
+  /** A dry run of `editBucket`: counts the uploads that would be aborted now. */
+  planBucketEdit(name: string, { signal, ...json }: BucketEdit & Abortable): Promise<BucketEditPlan> {
+    const request = { method: "PATCH", path: `${bucketPath(name)}?dryRun=true`, json, signal };
+    return this.connection.requestJson(request, { uploads: "number" });
   }
 
   /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */

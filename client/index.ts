@@ -25,7 +25,8 @@ export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
-export type { Bucket, BucketDetails, BucketEdit, NewBucket } from "./bucket-wire.ts";
+export type { BucketLifecycle, BucketSubscriptions, BucketVersioning, LifecycleRuleJson, SubscriptionJson, SubscriptionsEdit } from "./bucket-config-wire.ts";
+export type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, NewBucket } from "./bucket-wire.ts";
 export type { UnsafeFilesOptions } from "./cluster-view.ts";
 export type { Abortable, ConnectionOptions } from "./connection/connection.ts";
 export type { Retry, RetryOptions } from "./connection/retry-policy.ts";
@@ -72,7 +73,7 @@ export type {
   RemoteJson,
   RemoteRemoval,
 } from "./remotes-wire.ts";
-export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
+export type { FolderRulesJson, RulesEdit, RulesPlanJson, RulesSummary } from "./rules-wire.ts";
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";

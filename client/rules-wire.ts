@@ -259,3 +259,30 @@ export const rulesMoved = z
   })
   .meta({ id: "RulesMoved" });
 export type RulesMovedJson = z.infer<typeof rulesMoved>;
+
+/** The query of `GET /v1/rule-summary`. */
+export const rulesSummaryQuery = z.strictObject({ folder });
+
+const periodSummary = z.object({
+  days: days.meta({ description: "The period in force in the folder itself" }),
+  shorterIn: z
+    .array(z.object({ folder, days }))
+    .meta({ description: "The prefixes inside the folder that have a shorter period" }),
+});
+const filteredSummary = periodSummary.extend({
+  filtered: z
+    .array(filteredRule.extend({ folder }))
+    .meta({ description: "The lifecycle rules that can delete something in the folder before its period ends" }),
+});
+
+/** The response to `GET /v1/rule-summary`. */
+export const rulesSummary = z
+  .object({
+    history: filteredSummary.meta({ description: "How long a replaced or deleted file is kept; 0 means not at all" }),
+    expiry: filteredSummary.meta({ description: "The age at which files are deleted; 0 means never" }),
+    uploads: z
+      .object({ age: periodSummary, idle: periodSummary })
+      .meta({ description: "An unfinished upload is aborted at whichever limit it reaches first; 0 means no limit" }),
+  })
+  .meta({ id: "RulesSummary" });
+export type RulesSummary = z.infer<typeof rulesSummary>;

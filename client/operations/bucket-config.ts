@@ -1,0 +1,64 @@
+/** Implements `client.bucketConfig`: a bucket's versioning, lifecycle rules and event subscriptions. */
+
+import { encodeName } from "../base/names.ts";
+import type { BucketLifecycle, BucketSubscriptions, BucketVersioning, SubscriptionsEdit, VersioningEdit } from "../bucket-config-wire.ts";
+import type { Abortable, Connection } from "../connection/connection.ts";
+import { rulesPlan } from "../connection/response-checks.ts";
+import type { RulesPlanJson } from "../rules-wire.ts";
+import { abilities, onNewerNode } from "./newer-routes.ts";
+
+/**
+ * To change a list, send it whole, with the `revision` that was read. If somebody has changed the list since, the call
+ * throws `precondition-failed`.
+ */
+export class BucketConfig {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  versioning(bucket: string, options: Abortable = {}): Promise<BucketVersioning> {
+    return this.#request(read("versioning", bucket, options), { status: "string" });
+  }
+
+  /** Deletes nothing. @throws {DepositoProblem} `precondition-failed` if Object Lock forbids suspending */
+  setVersioning(bucket: string, status: VersioningEdit["status"], options: Abortable = {}): Promise<BucketVersioning> {
+    return this.#request(write("versioning", bucket, { status }, options), { status: "string" });
+  }
+
+  lifecycle(bucket: string, options: Abortable = {}): Promise<BucketLifecycle> {
+    return this.#request(read("lifecycle", bucket, options), { rules: "list" });
+  }
+
+  /** Replaces the lifecycle rules. They also apply to existing files and versions. */
+  setLifecycle(bucket: string, edit: BucketLifecycle, options: Abortable = {}): Promise<BucketLifecycle> {
+    return this.#request(write("lifecycle", bucket, edit, options), { rules: "list" });
+  }
+
+  /** A dry run of `setLifecycle`: reports the effect that the rules would have now. */
+  planLifecycle(bucket: string, edit: BucketLifecycle, options: Abortable = {}): Promise<RulesPlanJson> {
+    const request = write("lifecycle", bucket, edit, options);
+    return this.#request({ ...request, path: `${request.path}?dryRun=true`, isChange: false }, rulesPlan);
+  }
+
+  subscriptions(bucket: string, options: Abortable = {}): Promise<BucketSubscriptions> {
+    return this.#request(read("subscriptions", bucket, options), { subscriptions: "list" });
+  }
+
+  setSubscriptions(bucket: string, { subscriptions, revision }: SubscriptionsEdit, options: Abortable = {}): Promise<BucketSubscriptions> {
+    return this.#request(write("subscriptions", bucket, { subscriptions, revision }, options), { subscriptions: "list" });
+  }
+
+  readonly #request: Connection["requestJson"] = (request, check) =>
+    onNewerNode(abilities.bucketSettings, this.#connection.requestJson(request, check));
+}
+
+function read(part: string, bucket: string, { signal }: Abortable) {
+  return { method: "GET", path: `/v1/bucket-${part}/${encodeName(bucket)}`, signal };
+}
+
+function write(part: string, bucket: string, json: object, options: Abortable) {
+  return { ...read(part, bucket, options), method: "PUT", json, isChange: true };
+}
