@@ -37,6 +37,7 @@ import { changePassword, endSessions } from "./operations/credentials.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
+import { Policies } from "./operations/policies.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { BucketConfig } from "./operations/bucket-config.ts";
 import { Rules } from "./operations/rules.ts";
@@ -111,12 +112,14 @@ const resumableThresholdBytes = 64 * 1024 * 1024;
 export class DepositoClient extends ClusterView {
   readonly #options: ClientOptions;
   readonly rules: Rules;
+  readonly policies: Policies;
   readonly bucketConfig: BucketConfig;
   readonly versions: Versions;
 
   constructor(options: ClientOptions) {
     super(new Connection(options, basic(options.clientId, options.secret)));
     this.#options = options;
+    this.policies = new Policies(this.connection);
     this.rules = new Rules(this.connection);
     this.bucketConfig = new BucketConfig(this.connection);
     this.versions = new Versions(this.connection);

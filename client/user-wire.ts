@@ -1,7 +1,7 @@
 /** The requests and responses of `/v1/users` and `PUT /v1/password`. */
 
 import { z } from "zod";
-import { right, rights } from "./right-wire.ts";
+import { right, rightExceptions, rights } from "./right-wire.ts";
 import { lastUsedAt, time } from "./wire.ts";
 
 const maxRights = 100;
@@ -38,6 +38,7 @@ export const user = z
       description:
         "The user's own rights and those of its policies and groups. Empty while one of its groups is disabled",
     }),
+    exceptions: rightExceptions,
     disabled: z.boolean().meta({ description: "If true, the user's credentials are refused as if they were unknown" }),
     hasPublishedPassword: z.boolean().meta({
       description: "True if the password is a well-known default. The user has no rights until it is replaced",
@@ -81,6 +82,8 @@ export const userEdit = z
       description: "If true, ends the user's sessions, temporary keys and share links. Service accounts stay",
     }),
     policies: givenPolicies,
+    attach: givenPolicies,
+    detach: givenPolicies.meta({ description: "The names of the policies to detach" }),
     ifRights: givenRights.meta({
       description: "The `rights` that were read. If the user has others, the answer is `precondition-failed`",
     }),

@@ -7,7 +7,7 @@
 import { z } from "zod";
 import { failureCost, healthProblem, writes } from "./health-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
-import { rights } from "./right-wire.ts";
+import { rightExceptions, rights } from "./right-wire.ts";
 import { storeSettings } from "./store-settings-wire.ts";
 import { webhookEntry } from "./webhook-wire.ts";
 
@@ -98,6 +98,7 @@ export const clientAccount = z
     user: z.string().optional().meta({ description: "The caller's name, if the caller is a user" }),
     displayName: z.string().optional().meta({ description: "For a person from the OpenID provider: their name there" }),
     rights: rights.optional().meta({ description: "What the caller may do. Omitted by older nodes" }),
+    exceptions: rightExceptions,
     fullAccess: z.boolean().optional().meta({
       description: "Whether the caller may also manage keys and users. Omitted by older nodes",
     }),
@@ -312,7 +313,7 @@ export const lastUsedAt = time.nullable().meta({
 
 /** A client as operators see it. */
 export const clientEntry = clientAccount
-  .omit({ keyId: true, user: true, rights: true, fullAccess: true })
+  .omit({ keyId: true, user: true, rights: true, exceptions: true, fullAccess: true })
   .extend({
     disabled: z.boolean().meta({
       description: "If true, the client's credentials are refused as if they were unknown. Its files are kept",
@@ -430,6 +431,7 @@ export const clientKey = z
       description:
         "For a service account: what it may do. `can` and `folder` are then only a summary. Omitted once a listing has about 2 MiB of rights: `folder` then only counts the prefixes",
     }),
+    exceptions: rightExceptions,
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,

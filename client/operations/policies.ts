@@ -1,6 +1,6 @@
 /** Implements `client.policies`: the policies of users, groups and buckets. */
 
-import type { Abortable, Connection } from "../connection/connection.ts";
+import type { Abortable, Connection, RequestOptions } from "../connection/connection.ts";
 import type { BucketPolicy, BucketPolicyList, Policy, PolicyContent, PolicyDraft, PolicyList, PolicyPreview } from "../policy-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
 
