@@ -1,6 +1,6 @@
 /**
- * The console's Access page. A client sees its users, groups, keys and public folders, a user sees their own rights and
- * keys, and an operator sees all clients.
+ * The console's Access page. A client sees its users, groups, policies, keys and public folders, a user sees their own
+ * rights and keys, and an operator sees all clients.
  */
 
 import { useEffect, useState } from "preact/hooks";
@@ -20,6 +20,7 @@ import { text } from "../text/text.ts";
 import { Clients } from "./clients.tsx";
 import { Groups } from "./groups.tsx";
 import { Keys } from "./keys.tsx";
+import { Policies } from "./policies.tsx";
 import { RightsList } from "./rights-list.tsx";
 import { Users } from "./users.tsx";
 
@@ -46,9 +47,10 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
     <>
       {hasFullAccess.value && <Users {...lists} />}
       {hasFullAccess.value && <Groups {...lists} />}
+{hasFullAccess.value && <Policies {...lists} />}
       {isUser && <OwnRights />}
       <Keys {...lists} />
-      {mayAnywhere("configure") && <PublicFolders />}
+      {mayAnywhere("configure") && <PublicFolders changes={changes} />}
     </>
   );
 }
@@ -59,15 +61,15 @@ function OwnRights() {
     <section>
       <h1 class="section-head">{strings.yours}</h1>
       <p class="dim">{strings.yoursHelp}</p>
-      <RightsList rights={ownRights.value ?? []} />
+      <RightsList rights={ownRights.value ?? []} exceptions={account.value?.exceptions} />
     </section>
   );
 }
 
 /** The table of a client's public folders on the Access page, with each folder's URL and anonymous permissions. */
-function PublicFolders() {
+function PublicFolders({ changes }: { readonly changes: number }) {
   const [editing, setEditing] = useState<string>();
-  const { error } = useQuery(owner.value ?? "", readPublicFolders);
+  const { error } = useQuery(`${owner.value} ${changes}`, readPublicFolders);
   const { publish: strings, share } = text.value;
   const folders = publicFolders.value?.filter(({ folder }) => may("configure", folder));
   return (

@@ -1,6 +1,6 @@
 /** The Access page's dialog that asks the server whether a user may do something. */
 
-import { useId, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { actions } from "../../client/base/rights.ts";
 import { describeReason } from "../../client/display/access-answer.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
@@ -9,7 +9,7 @@ import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { Field, fieldValue } from "../components/form-fields.tsx";
+import { Field, fieldValue, Select } from "../components/form-fields.tsx";
 import { text } from "../text/text.ts";
 
 interface CheckAccessProps {
@@ -24,22 +24,18 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
   const { check: strings, actions: actionNames } = text.value.access.users;
   const [result, setResult] = useState<AccessAnswer>();
   const { isBusy, error, submit } = useAction();
-  const listId = useId();
+  const [action, setAction] = useState("get");
   const check = async (form: HTMLFormElement) => {
     setResult(undefined);
-    setResult(await client.userCan(name, { action: fieldValue(form, "action"), path: fieldValue(form, "path") }));
+    setResult(await client.userCan(name, { action: action || fieldValue(form, "s3Action"), path: fieldValue(form, "path") }));
   };
   return (
     <Dialog title={strings.title(escapeUnprintable(name))} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(check)}>
         <p>{strings.help}</p>
-        <Field label={strings.action} name="action" list={listId} {...plainField} />
-        <datalist id={listId}>
-          {actions.map((action) => (
-            <option key={action} value={action} label={actionNames[action]} />
-          ))}
-        </datalist>
-        <Field label={strings.path} name="path" {...plainField} />
+        <Select label={strings.action} value={action} options={[...actions.map((each) => [each, actionNames[each]] as const), ["", strings.other]]} onChange={({ currentTarget }) => setAction(currentTarget.value)} />
+{action === "" && <Field label={strings.s3Action} name="s3Action" placeholder="s3:GetObjectTagging" {...plainField} />}
+<Field label={strings.path} name="path" {...plainField} />
         <div role="status">
           {result !== undefined && (
             <p>

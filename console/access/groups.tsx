@@ -3,16 +3,23 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, Group } from "../../client/index.ts";
+import type { Policy } from "../../client/policy-wire.ts";
 import { ActionTable } from "../components/action-table.tsx";
-import { useQuery } from "../components/async-hooks.ts";
+import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
+import { foldersOf, policyLevels, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
+import { folderPolicyOf, saveGroup, without } from "../state/access/save-policy.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { chosenNames, isLocal, NameChoices, PolicyChoices } from "./name-choices.tsx";
+import { policyMessageOf } from "./policy-fields.tsx";
+import { RightsFields } from "./rights-fields.tsx";
+import { RightsList } from "./rights-list.tsx";
 
-type Task = { readonly type: "edit"; readonly group?: Group } | { readonly type: "remove"; readonly group: Group };
+type Task = { readonly type: "edit"; readonly group: Group | undefined; readonly policies: readonly Policy[] } | { readonly type: "remove"; readonly group: Group };
 
 interface GroupsProps {
   readonly client: DepositoClient;
@@ -25,25 +32,34 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
   const { access } = text.value;
   const { groups: strings } = access;
   const [task, setTask] = useState<Task>();
-  const { data: groups, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.groups({ signal }));
+  const { error: actionError, run } = useAction();
+  const read = (options: { signal?: AbortSignal }) => Promise.all([client.groups(options), client.policies.list(options)]);
+  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) => read({ signal }));
+  const [groups, policies = []] = data ?? [];
+  // The lists may be hours old, and the dialog must show the members whom a change of folders affects.
+  const edit = (group?: Group) =>
+    void run(async () => {
+      const [groupsNow, policiesNow] = await read({});
+      setTask({ type: "edit", group: groupsNow.find(({ name }) => name === group?.name) ?? group, policies: policiesNow });
+    });
   const close = () => setTask(undefined);
   return (
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        <Button onClick={() => setTask({ type: "edit" })}>{strings.add}</Button>
+        <Button onClick={() => edit()}>{strings.add}</Button>
       </div>
       <p class="dim">{strings.help}</p>
-      <ErrorMessage error={error} />
+      <ErrorMessage error={error ?? actionError} />
       {groups?.length === 0 && <p>{strings.none}</p>}
       {groups !== undefined && groups.length > 0 && (
-        <ActionTable label={strings.title} titles={[access.label, strings.members, strings.policies, access.state]}>
+        <ActionTable label={strings.title} titles={[access.label, access.users.rights, strings.members, access.state]}>
           {groups.map((group) => (
-            <GroupRow key={group.name} group={group} onTask={setTask} />
+            <GroupRow key={group.name} group={group} policies={policies} onEdit={() => edit(group)} onRemove={() => setTask({ type: "remove", group })} />
           ))}
         </ActionTable>
       )}
-      {task?.type === "edit" && <GroupDialog client={client} group={task.group} onClose={close} onSaved={onChange} />}
+      {task?.type === "edit" && <GroupDialog client={client} group={task.group} policies={task.policies} onClose={close} onSaved={onChange} />}
       {task?.type === "remove" && (
         <Confirm
           title={strings.remove(escapeUnprintable(task.group.name))}
@@ -61,21 +77,33 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
   );
 }
 
-function GroupRow({ group, onTask }: { readonly group: Group; readonly onTask: (task: Task) => void }) {
+interface GroupRowProps {
+  readonly group: Group;
+  readonly policies: readonly Policy[];
+  readonly onEdit: () => void;
+  readonly onRemove: () => void;
+}
+
+function GroupRow({ group, policies, onEdit, onRemove }: GroupRowProps) {
   const { access } = text.value;
   const { groups: strings } = access;
+  // Several policies can override each other. The row of each member shows the result.
+  const only = group.policies.length === 1 ? policies.find((policy) => policy.name === group.policies[0]) : undefined;
   const name = escapeUnprintable(group.name);
   return (
     <tr>
       <th scope="row">{name}</th>
-      <td data-title={strings.members}>{group.members.join(", ")}</td>
-      <td data-title={strings.policies}>{group.policies.join(", ")}</td>
-      <td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
+      <td class="wide">
+{only !== undefined && <RightsList {...only} />}
+{group.policies.length === 0 ? <RightsList rights={[]} /> : <small>{access.users.withPolicies(escapeUnprintable(group.policies.join(", ")))}</small>}
+</td>
+<td data-title={strings.members}>{group.members.join(", ")}</td>
+<td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
-        <Button class="quiet" aria-label={strings.editGroup(name)} onClick={() => onTask({ type: "edit", group })}>
+        <Button class="quiet" aria-label={strings.editGroup(name)} onClick={onEdit}>
           {strings.edit}
         </Button>
-        <Button class="quiet" aria-label={strings.remove(name)} onClick={() => onTask({ type: "remove", group })}>
+        <Button class="quiet" aria-label={strings.remove(name)} onClick={onRemove}>
           {access.remove}
         </Button>
       </td>
@@ -87,81 +115,49 @@ interface GroupDialogProps {
   readonly client: DepositoClient;
   /** Undefined for a new group. */
   readonly group: Group | undefined;
+  readonly policies: readonly Policy[];
   readonly onClose: () => void;
   readonly onSaved: () => void;
 }
 
-function GroupDialog({ client, group, onClose, onSaved }: GroupDialogProps) {
+function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogProps) {
   const { access } = text.value;
   const { groups: strings } = access;
   const { data: users, error } = useQuery(owner.value ?? "", (signal) => client.users({ signal }));
-  // The members are there before the users have loaded, so that saving early does not remove them.
-  const candidates = [
-    ...new Set([
-      ...(group?.members ?? []),
-      ...(users ?? []).flatMap(({ name, person }) => (person === undefined ? name : [])),
-    ]),
-  ];
+  const folderPolicy = group && folderPolicyOf(group.name, policies);
+  const shownAsFolders = folderPolicy === undefined ? [] : [folderPolicy.name];
+  const [initialRows] = useState(group === undefined ? withNewRow([]) : rowsOfFolders(folderPolicy?.folders));
+  const [rows, setRows] = useState(initialRows);
+  const save = (form: HTMLFormElement) =>
+    saveGroup(client, { group, policies }, {
+      name: group?.name ?? fieldValue(form, "name"),
+      members: chosenNames(form, "member"),
+      policies: [...shownAsFolders, ...chosenNames(form, "policy")],
+      disabled: new FormData(form).has("disabled"),
+      folders: rows === initialRows ? undefined : foldersOf(rows),
+    });
   return (
     <Confirm
       title={group === undefined ? strings.add : strings.editGroup(escapeUnprintable(group.name))}
       detail={access.users.editDetail}
       action={group === undefined ? strings.add : access.users.save}
       onClose={onClose}
-      onConfirm={async (form) => {
-        await saveGroup(client, group, form);
-        onSaved();
-      }}
+      messageOf={policyMessageOf}
+onConfirm={(form) => save(form).finally(onSaved)}
     >
       {group === undefined && (
         <Field label={access.label} name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />
       )}
-      <Field
-        label={strings.policies}
-        name="policies"
-        defaultValue={group?.policies.join(", ") ?? ""}
-        spellcheck={false}
-        autocapitalize="none"
-        aria-describedby="policies-help"
-      />
-      <p id="policies-help" class="dim">
-        {strings.policiesHelp}
-      </p>
-      <fieldset class="fields field-group">
+      <RightsFields rows={rows} levels={policyLevels} onChange={setRows} />
+<PolicyChoices all={policies.filter((policy) => policy !== folderPolicy)} chosen={without(group?.policies ?? [], shownAsFolders)} />
+<fieldset class="fields field-group">
         <legend>{strings.members}</legend>
         <ErrorMessage error={error} />
         {users?.length === 0 && <p class="dim">{access.users.none}</p>}
-        {candidates.map((name) => (
-          <Choice
-            key={name}
-            label={name}
-            name="member"
-            value={name}
-            defaultChecked={group?.members.includes(name) === true}
-          />
-        ))}
-      </fieldset>
+        <NameChoices field="member" all={users?.filter(isLocal)} chosen={group?.members ?? []} />
+</fieldset>
       {group !== undefined && <p class="dim">{access.users.narrowedByGroup}</p>}
       {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>
   );
-}
-
-/** Sends only what was changed in the form, because the list that it was filled from may be hours old. */
-function saveGroup(client: DepositoClient, before: Group | undefined, form: HTMLFormElement): Promise<Group> {
-  const data = new FormData(form);
-  const members = data.getAll("member").filter((value) => typeof value === "string");
-  const policies = fieldValue(form, "policies")
-    .split(/[\s,]+/)
-    .filter(Boolean);
-  if (before === undefined) return client.addGroup({ name: fieldValue(form, "name"), members, policies });
-  const without = (all: readonly string[], some: readonly string[]) => all.filter((each) => !some.includes(each));
-  const disabled = data.has("disabled");
-  return client.setGroup(before.name, {
-    addMembers: without(members, before.members),
-    removeMembers: without(before.members, members),
-    attach: without(policies, before.policies),
-    detach: without(before.policies, policies),
-    ...(disabled !== before.disabled && { disabled }),
-  });
 }

@@ -1,11 +1,10 @@
-/** The fields for a user's rights: a row with a folder and its permissions for each right. */
+/** The fields for the rights of a user, group or policy: a row with a folder and its permissions for each right. */
 
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
-import { presetActions } from "../../client/base/rights.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
-import { allFiles, presetOf, presets, type RightRow, rightsOf, withNewRow } from "../state/access/rights-draft.ts";
+import { allFiles, type Level, levelActions, levelOf, presets, type RightRow, rightsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";
 import { text } from "../text/text.ts";
 import { LeftBehindNote } from "./left-behind-note.tsx";
@@ -15,10 +14,11 @@ const maxSuggestions = 200;
 
 interface RightsFieldsProps {
   readonly rows: readonly RightRow[];
+  readonly levels?: readonly Level[];
   readonly onChange: (rows: readonly RightRow[]) => void;
 }
 
-export function RightsFields({ rows, onChange }: RightsFieldsProps) {
+export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsProps) {
   const { users: strings } = text.value.access;
   const helpId = useId();
   const element = useRef<HTMLFieldSetElement>(null);
@@ -39,7 +39,7 @@ export function RightsFields({ rows, onChange }: RightsFieldsProps) {
       {rows.map((row, index) => (
         <Row
           key={row.id}
-          row={row}
+          row={row} levels={levels}
           position={index + 1}
           helpId={helpId}
           onChange={(changed) => onChange(rows.with(index, changed))}
@@ -62,23 +62,24 @@ export function RightsFields({ rows, onChange }: RightsFieldsProps) {
 
 interface RowProps {
   readonly row: RightRow;
+  readonly levels: readonly Level[];
   readonly position: number;
   readonly helpId: string;
   readonly onChange: (row: RightRow) => void;
   readonly onRemove: () => void;
 }
 
-function Row({ row, position, helpId, onChange, onRemove }: RowProps) {
+function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
   const { access } = text.value;
   const { users: strings } = access;
   const listId = useId();
   const parent = row.folder.slice(0, row.folder.lastIndexOf("/") + 1).replace(/^\/+/, "");
   // Suggestions are optional: a right may be for a folder that does not exist yet.
   const { data: folders = [] } = useQuery(parent, (signal) => readSubfolders(parent, signal));
-  const custom = row.saved !== undefined && presetOf(row.saved.actions) === undefined ? row.saved.actions : undefined;
+  const custom = row.saved !== undefined && levelOf(row.saved.actions, levels) === undefined ? row.saved.actions : undefined;
   const choose = (value: string) => {
-    const preset = presets.find((each) => each === value);
-    onChange({ ...row, actions: preset === undefined ? (custom ?? []) : presetActions[preset] });
+    const level = levels.find((each) => each === value);
+    onChange({ ...row, actions: level === undefined ? (custom ?? []) : levelActions[level] });
   };
   return (
     <div class="right-row">
@@ -101,15 +102,12 @@ function Row({ row, position, helpId, onChange, onRemove }: RowProps) {
         {parent === "" && <option value={allFiles} label={access.allFiles} />}
       </datalist>
       <select
-        value={presetOf(row.actions) ?? "custom"}
+        value={levelOf(row.actions, levels) ?? "custom"}
         aria-label={`${access.can} ${position}`}
         onChange={({ currentTarget }) => choose(currentTarget.value)}
       >
         {custom !== undefined && <option value="custom">{actionsText(custom)}</option>}
-        {presets.map((preset) => (
-          <option key={preset} value={preset}>
-            {actionsText(presetActions[preset])}
-          </option>
+        {levels.map((level) => (<option key={level} value={level}>{actionsText(levelActions[level])}</option>
         ))}
       </select>
       <Button class="quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>

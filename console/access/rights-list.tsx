@@ -1,20 +1,32 @@
-/** Puts the rights of a user or key into words. */
+/** Puts the rights of a user, key or policy into words. */
 
 import type { Action, Right } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { User } from "../../client/index.ts";
-import { folderText, presetOf } from "../state/access/rights-draft.ts";
+import type { RightExceptions } from "../../client/right-wire.ts";
+import { folderText, levelOf } from "../state/access/rights-draft.ts";
 import { text } from "../text/text.ts";
 
-export function RightsList({ rights }: { readonly rights: readonly Right[] }) {
-  if (rights.length === 0) return <span class="dim">{text.value.access.users.noRights}</span>;
+interface RightsListProps {
+  readonly rights: readonly Right[];
+  readonly exceptions?: RightExceptions | undefined;
+}
+
+export function RightsList({ rights, exceptions }: RightsListProps) {
+  const { users, policies } = text.value.access;
+  if (rights.length === 0 && exceptions === undefined) return <span class="dim">{users.noRights}</span>;
+  const items = (list: readonly Right[] | undefined, describe: typeof actionsText, lead = "") =>
+    list?.map(({ prefix, actions }, index) => (
+      <li key={index}>
+        {lead}<bdi>{scopeText(prefix)}</bdi>: {describe(actions)}
+      </li>
+    ));
+  const except = rights.length === 0 ? "" : `${policies.except} `;
   return (
     <ul class="rights">
-      {rights.map(({ prefix, actions }, index) => (
-        <li key={index}>
-          <bdi>{scopeText(prefix)}</bdi>: {actionsText(actions)}
-        </li>
-      ))}
+      {items(rights, actionsText)}
+      {items(exceptions?.denied, (actions) => levelOf(actions) === "full" ? policies.levels.none : policies.denied(actionNames(actions)), except)}
+      {items(exceptions?.limited, (actions) => policies.limited(actionNames(actions)))}
     </ul>
   );
 }
@@ -25,7 +37,7 @@ export function UserRights({ user }: { readonly user: User }) {
   const rights = user.hasPublishedPassword ? user.rights : user.effectiveRights;
   return (
     <>
-      {(rights.length > 0 || policies.length === 0) && <RightsList rights={rights} />}
+      {(rights.length > 0 || policies.length === 0) && <RightsList rights={rights} exceptions={user.exceptions} />}
       {policies.length > 0 && (
         <small>{text.value.access.users.withPolicies(escapeUnprintable(policies.join(", ")))}</small>
       )}
@@ -38,10 +50,13 @@ export function scopeText(prefix: string): string {
   return prefix === "" ? text.value.access.allFiles : escapeUnprintable(folderText(prefix));
 }
 
-/** Actions that are no preset, as from a policy, are named one by one. */
+/** Actions that are no level, as from a policy, are named one by one. */
 export function actionsText(actions: readonly Action[]): string {
-  const { rights, users } = text.value.access;
-  const preset = presetOf(actions);
-  if (preset === undefined) return actions.map((action) => users.actions[action]).join(", ");
-  return preset === "full" ? users.full : rights[preset];
+  const { rights, users, policies } = text.value.access;
+  const level = levelOf(actions);
+  return level === undefined ? actionNames(actions) : { ...rights, ...policies.levels, full: users.full }[level];
+}
+
+function actionNames(actions: readonly Action[]): string {
+  return actions.map((action) => text.value.access.users.actions[action]).join(", ");
 }

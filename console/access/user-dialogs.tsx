@@ -4,13 +4,16 @@ import { useId, useState } from "preact/hooks";
 import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
+import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
-import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { Field, fieldValue } from "../components/form-fields.tsx";
 import { generatePassword } from "../state/access/generate-password.ts";
 import { rightsOf, rowsOf, withNewRow } from "../state/access/rights-draft.ts";
 import { baseUrl } from "../state/base-url.ts";
 import { text } from "../text/text.ts";
+import { chosenNames, PolicyChoices } from "./name-choices.tsx";
 import { RightsFields } from "./rights-fields.tsx";
 import { UserRights } from "./rights-list.tsx";
 import { ShownOnce } from "./shown-once.tsx";
@@ -29,9 +32,10 @@ interface DialogProps<Saved> {
 export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCredentials>) {
   const { users: strings, label } = text.value.access;
   const [rows, setRows] = useState(withNewRow([]));
+  const { data: all, error } = useQuery("", (signal) => client.policies.list({ signal }));
   const add = async (form: HTMLFormElement) => {
     const credentials = { name: fieldValue(form, "name"), password: fieldValue(form, "password") };
-    await client.addUser({ ...credentials, rights: rightsOf(rows) });
+    await client.addUser({ ...credentials, rights: rightsOf(rows), policies: chosenNames(form, "policy") });
     onSaved(credentials);
   };
   return (
@@ -39,6 +43,8 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
       <Field label={label} name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
       <PasswordField />
       <RightsFields rows={rows} onChange={setRows} />
+<PolicyChoices all={all} chosen={[]} />
+<ErrorMessage error={error} />
     </Confirm>
   );
 }
@@ -46,13 +52,14 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
 export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps<void> & { readonly user: User }) {
   const { users: strings } = text.value.access;
   const [rows, setRows] = useState(rowsOf(user.rights));
+  const { data: all, error } = useQuery("", (signal) => client.policies.list({ signal }));
   const save = async (form: HTMLFormElement) => {
-    const policies = new FormData(form).getAll("policy").map(String);
+    const policies = chosenNames(form, "policy");
     // Unchanged policies are not sent, so that one that was attached meanwhile stays.
     await client.setUser(user.name, {
       rights: rightsOf(rows),
       ifRights: user.rights,
-      ...(policies.length < user.policies.length && { policies, ifPolicies: user.policies }),
+      ...(policies.join() !== user.policies.join() && { policies, ifPolicies: user.policies }),
     });
     onSaved();
   };
@@ -66,15 +73,8 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
     >
       <RightsFields rows={rows} onChange={setRows} />
       {narrowedFolders(user.rights, rightsOf(rows)).length > 0 && <p class="caution">{strings.narrowed}</p>}
-      {user.policies.length > 0 && (
-        <fieldset class="fields field-group">
-          <legend>{strings.policies}</legend>
-          <p class="dim">{strings.policiesHelp}</p>
-          {user.policies.map((policy) => (
-            <Choice key={policy} label={escapeUnprintable(policy)} name="policy" value={policy} defaultChecked />
-          ))}
-        </fieldset>
-      )}
+      <PolicyChoices all={all} chosen={user.policies} />
+<ErrorMessage error={error} />
     </Confirm>
   );
 }

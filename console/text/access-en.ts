@@ -2,6 +2,7 @@
 
 import { bytes, count, percent } from "../format.ts";
 import { groupsEn } from "./groups-en.ts";
+import { policiesEn } from "./policies-en.ts";
 import { publishingEn } from "./publish-en.ts";
 import { usersEn } from "./users-en.ts";
 
@@ -9,6 +10,7 @@ export const accessEn = {
   publishing: publishingEn,
   users: usersEn,
   groups: groupsEn,
+  policies: policiesEn,
   consoleAddress: "Console",
   whatIf: {
     title: "What if nodes go offline?",

@@ -3,6 +3,7 @@
 import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
 import { groupsPt } from "./groups-pt.ts";
+import { policiesPt } from "./policies-pt.ts";
 import { publishingPt } from "./publish-pt.ts";
 import { usersPt } from "./users-pt.ts";
 
@@ -10,6 +11,7 @@ export const accessPt: AccessText = {
   publishing: publishingPt,
   users: usersPt,
   groups: groupsPt,
+  policies: policiesPt,
   consoleAddress: "Console",
   whatIf: {
     title: "E se alguns nós ficarem fora do ar?",

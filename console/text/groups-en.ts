@@ -2,13 +2,10 @@
 
 export const groupsEn = {
   title: "Groups",
-  help: "The members of a group get its policies, in addition to their own rights.",
+  help: "The members of a group get its folders and policies, in addition to their own rights.",
   none: "No groups yet.",
   add: "Add group",
   members: "Members",
-  policies: "Policies",
-  policiesHelp:
-    "Separate the names with commas. Use readonly, writeonly, readwrite, or your own from mc admin policy create.",
   edit: "Edit",
   editGroup: (name: string) => `Edit group ${name}`,
   disabled: "Disabled: the members have no rights at all, not even their own",

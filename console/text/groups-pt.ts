@@ -4,13 +4,10 @@ import type { groupsEn } from "./groups-en.ts";
 
 export const groupsPt: typeof groupsEn = {
   title: "Grupos",
-  help: "Os membros de um grupo recebem as políticas dele, além dos próprios direitos.",
+  help: "Os membros de um grupo recebem as pastas e as políticas dele, além dos próprios direitos.",
   none: "Ainda não há grupos.",
   add: "Adicionar grupo",
   members: "Membros",
-  policies: "Políticas",
-  policiesHelp:
-    "Separe os nomes com vírgulas. Use readonly, writeonly, readwrite ou as suas, de mc admin policy create.",
   edit: "Editar",
   editGroup: (name) => `Editar o grupo ${name}`,
   disabled: "Desativado: os membros ficam sem nenhum direito, nem mesmo os próprios",

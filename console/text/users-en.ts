@@ -41,13 +41,15 @@ export const usersEn = {
     configure: "set rules and publish",
   },
   policies: "Attached policies",
-  policiesHelp: "Their rights add to those above. Untick a policy to detach it.",
+  policiesHelp: "What they allow adds to the rights above. What they deny overrides those rights.",
   withPolicies: (names: string) => `Attached policies: ${names}`,
 
   check: {
     open: "Check access",
     title: (name: string) => `What can ${name} do?`,
-    help: "Name a right such as get, or an S3 action such as s3:GetObject. A folder ends in /.",
+    help: "The answer names the right or statement that decides. A folder ends in /.",
+    other: "another S3 action",
+    s3Action: "Name in S3",
     action: "Action",
     path: "File or folder",
     submit: "Check",

@@ -42,13 +42,15 @@ export const usersPt: typeof usersEn = {
     configure: "definir regras e publicar",
   },
   policies: "Políticas anexadas",
-  policiesHelp: "Os direitos delas se somam aos de cima. Desmarque uma política para desanexá-la.",
+  policiesHelp: "O que elas permitem se soma aos direitos acima. O que elas negam prevalece sobre eles.",
   withPolicies: (names) => `Políticas anexadas: ${names}`,
 
   check: {
     open: "Verificar acesso",
     title: (name) => `O que ${name} pode fazer?`,
-    help: "Indique um direito, como get, ou uma ação do S3, como s3:GetObject. Uma pasta termina em /.",
+    help: "A resposta indica o direito ou a declaração que decide. Uma pasta termina em /.",
+    other: "outra ação do S3",
+    s3Action: "Nome no S3",
     action: "Ação",
     path: "Arquivo ou pasta",
     submit: "Verificar",

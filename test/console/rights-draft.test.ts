@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { presetActions, type Right } from "../../client/base/rights.ts";
 import { generatePassword } from "../../console/state/access/generate-password.ts";
-import { presetOf, rightsOf, rowsOf, withNewRow } from "../../console/state/access/rights-draft.ts";
+import { levelOf, rightsOf, rowsOf, withNewRow } from "../../console/state/access/rights-draft.ts";
 
 test("Rights form: unedited rows keep their prefixes and actions exactly", () => {
   const rights: readonly Right[] = ["", "/", "/a/", "photos/", "logs", " spaced /", "star*"].map((prefix) => ({
@@ -22,10 +22,10 @@ test("Rights form: a typed name is a folder, unless it ends in *, and only / sta
 });
 
 test("Rights form: actions count as a preset only if they are exactly its actions", () => {
-  assert.equal(presetOf(["get", "list"]), "read");
-  assert.equal(presetOf(presetActions.full), "full");
+  assert.equal(levelOf(["get", "list"]), "read");
+  assert.equal(levelOf(presetActions.full), "full");
   for (const actions of [["get"], ["list", "get", "delete"], ["list", "list"]] as const)
-    assert.equal(presetOf(actions), undefined);
+    assert.equal(levelOf(actions), undefined);
 });
 
 test("User form: generated passwords differ, and have no characters that look alike", () => {

@@ -43,7 +43,7 @@ test("Console: the owner manages users, who see only what they may use", async (
   await t.test("the owner asks what a user can do, and reads why", async () => {
     await row("ana").getByRole("button", { name: "Actions for ana" }).click();
     await page.getByRole("menuitem", { name: "Check access" }).click();
-    await dialog.getByLabel("Action").fill("get");
+    await dialog.getByLabel("Action").selectOption("download");
     await dialog.getByLabel("File or folder").fill("photos/2026/one.txt");
     await dialog.getByRole("button", { name: "Check" }).click();
     await dialog
@@ -117,7 +117,9 @@ test("Console: the owner manages users, who see only what they may use", async (
   await t.test("a group is added, edited and removed", async () => {
     await page.getByRole("button", { name: "Add group" }).click();
     await dialog.getByLabel("Name").fill("staff");
-    await dialog.getByLabel("Policies").fill("writeonly");
+    await dialog.getByRole("button", { name: "Remove row 1" }).click();
+await dialog.getByText("Attached policies").click();
+await dialog.getByLabel("writeonly").check();
     await dialog.getByLabel("ana").check();
     await owner.assertAccessible();
     await owner.screenshot("add-group");

@@ -1,8 +1,17 @@
-/** Converts a user's rights to and from the rows of their form. */
+/** Converts the rights of a user or a policy to and from the rows of their form. */
 
 import { type Action, type Preset, presetActions, type Right } from "../../../client/base/rights.ts";
+import type { PolicyFolders } from "../../../client/policy-wire.ts";
+
+export type Level = Preset | "replace" | "none";
+
+/** A row with `none` denies its folder. */
+export const levelActions: Readonly<Record<Level, readonly Action[]>> = { ...presetActions, replace: [...presetActions.add, "put"], none: [] };
 
 export const presets: readonly Preset[] = ["read", "add", "write", "full"];
+
+/** A policy has one action for adding and replacing, and only a policy can deny. */
+export const policyLevels: readonly Level[] = ["read", "replace", "write", "full", "none"];
 
 /** Stands for all files. An empty field does not, so that a forgotten one grants nothing. */
 export const allFiles = "/";
@@ -32,6 +41,18 @@ export function rightsOf(rows: readonly RightRow[]): Right[] {
   });
 }
 
+export function rowsOfFolders({ rights, denied }: PolicyFolders = { rights: [], denied: [] }): readonly RightRow[] {
+  return rowsOf([...rights, ...denied.map((prefix) => ({ prefix, actions: levelActions.none }))]);
+}
+
+export function foldersOf(rows: readonly RightRow[]): PolicyFolders {
+  const all = rightsOf(rows);
+  return {
+    rights: all.filter(({ actions }) => actions.length > 0),
+    denied: all.filter(({ actions }) => actions.length === 0).map(({ prefix }) => prefix),
+  };
+}
+
 /** A prefix that is no folder ends in `*`, as in a policy: `logs*` also covers `logs-2026/`. */
 export function folderText(prefix: string): string {
   if (prefix === "") return allFiles;
@@ -46,10 +67,8 @@ function prefixOf(folder: string): string | undefined {
   return path === "" || path.endsWith("/") ? path : `${path}/`;
 }
 
-/** The preset that has exactly these actions. */
-export function presetOf(actions: readonly Action[]): Preset | undefined {
+/** The one of `levels` that has exactly these actions. */
+export function levelOf(actions: readonly Action[], levels: readonly Level[] = [...presets, ...policyLevels]): Level | undefined {
   const given = new Set(actions);
-  return presets.find(
-    (preset) => presetActions[preset].length === given.size && presetActions[preset].every((each) => given.has(each)),
-  );
+  return levels.find((level) => levelActions[level].length === given.size && levelActions[level].every((each) => given.has(each)));
 }

@@ -1,0 +1,124 @@
+/** The table of a client's policies on the Access page, with the actions that manage them. */
+
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { DepositoClient } from "../../client/index.ts";
+import type { Policy } from "../../client/policy-wire.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
+import { Confirm } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { MenuButton } from "../components/menu.tsx";
+import { owner } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { AttachDialog } from "./attach-dialog.tsx";
+import { BucketPolicyDialog, PolicyDialog } from "./policy-dialog.tsx";
+import { holdersText } from "./policy-fields.tsx";
+import { RightsList } from "./rights-list.tsx";
+
+type Verb = "edit" | "attach" | "remove";
+type Task = { readonly type: "add" } | { readonly type: Verb; readonly policy: Policy } | { readonly type: "bucket"; readonly bucket: string };
+
+interface PoliciesProps {
+  readonly client: DepositoClient;
+  /** Counts the changes to users, groups, policies and keys. */
+  readonly changes: number;
+  readonly onChange: () => void;
+}
+
+export function Policies({ client, changes, onChange }: PoliciesProps) {
+  const { access } = text.value;
+  const { policies: strings } = access;
+  const [task, setTask] = useState<Task>();
+  const { error: actionError, run } = useAction();
+  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) =>
+    Promise.all([client.policies.list({ signal }), client.policies.listForBuckets({ signal })]),
+  );
+  const [policies = [], ofBuckets = []] = data ?? [];
+  const { shown = [], folded = [] } = Object.groupBy(policies, (policy) => policy.builtIn && holdersText(policy) === "" ? "folded" : "shown");
+  // The list may be hours old, and a dialog must start from the present policy.
+  const start = (type: Verb, name: string) => void run(async () => setTask({ type, policy: await client.policies.get(name) }));
+  const rowOf = (policy: Policy) => <PolicyRow key={policy.name} policy={policy} onTask={(type) => start(type, policy.name)} />;
+  const titles = [access.label, access.users.rights, strings.holders];
+  const dialog = { client, onClose: () => setTask(undefined) };
+  const offerToAttach = (name: string) => {
+    onChange();
+    start("attach", name);
+  };
+  return (
+    <section>
+      <div class="section-head">
+        <h1>{strings.title}</h1>
+        <Button onClick={() => setTask({ type: "add" })}>{strings.add}</Button>
+      </div>
+      <p class="dim">{strings.help}</p>
+      <ErrorMessage error={error ?? actionError} />
+      {shown.length + ofBuckets.length > 0 && (
+        <ActionTable label={strings.title} titles={titles}>
+          {shown.map(rowOf)}
+          {ofBuckets.map(({ bucket }) => (
+            <BucketRow key={bucket} bucket={bucket} onEdit={() => setTask({ type: "bucket", bucket })} />
+          ))}
+        </ActionTable>
+      )}
+      {folded.length > 0 && (
+        <details>
+          <summary>{strings.showBuiltIn}</summary>
+          <ActionTable label={strings.showBuiltIn} titles={titles}>{folded.map(rowOf)}</ActionTable>
+        </details>
+      )}
+      {task?.type === "add" && <PolicyDialog {...dialog} policy={undefined} onSaved={offerToAttach} />}
+      {task?.type === "edit" && <PolicyDialog {...dialog} policy={task.policy} onSaved={onChange} />}
+      {task?.type === "attach" && <AttachDialog {...dialog} policy={task.policy} onChange={onChange} />}
+      {task?.type === "bucket" && <BucketPolicyDialog {...dialog} bucket={task.bucket} onSaved={onChange} />}
+      {task?.type === "remove" && (
+        <Confirm
+          title={strings.remove(escapeUnprintable(task.policy.name))}
+          detail={strings.removeDetail}
+          action={access.remove}
+          isDestructive
+          onClose={dialog.onClose}
+          onConfirm={() => client.policies.remove(task.policy.name).then(onChange)}
+        />
+      )}
+    </section>
+  );
+}
+
+function PolicyRow({ policy, onTask }: { readonly policy: Policy; readonly onTask: (verb: Verb) => void }) {
+  const { access } = text.value;
+  const { policies: strings } = access;
+  const name = escapeUnprintable(policy.name);
+  const items = [
+    { label: strings.attach, run: () => onTask("attach") },
+    ...(policy.builtIn ? [] : [{ label: access.remove, isDestructive: true, run: () => onTask("remove") }]),
+  ];
+  return (
+    <tr>
+      <th scope="row">
+        {name}
+        {policy.builtIn && <small>{strings.builtIn}</small>}
+      </th>
+      <td class="wide"><RightsList {...policy} /></td>
+      <td data-title={strings.holders}>{holdersText(policy) || strings.nobody}</td>
+      <td class="act">
+        <Button class="quiet" aria-label={strings.editPolicy(name)} onClick={() => onTask("edit")}>{access.groups.edit}</Button>
+        <MenuButton label={strings.actionsFor(name)} icon="more" isIconOnly class="quiet" groups={[items]} />
+      </td>
+    </tr>
+  );
+}
+
+function BucketRow({ bucket, onEdit }: { readonly bucket: string; readonly onEdit: () => void }) {
+  const { policies: strings, groups } = text.value.access;
+  const title = strings.ofBucket(escapeUnprintable(bucket));
+  return (
+    <tr>
+      <th scope="row" colSpan={3}>{title}</th>
+      <td class="act">
+        <Button class="quiet" aria-label={`${groups.edit}: ${title}`} onClick={onEdit}>{groups.edit}</Button>
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,83 @@
+/** Saves what the forms of policies and groups hold, without overwriting what somebody else has changed meanwhile. */
+
+import type { DepositoClient, Group } from "../../../client/index.ts";
+import type { Policy, PolicyDraft, PolicyFolders } from "../../../client/policy-wire.ts";
+
+export class PolicyChanged extends Error {}
+
+/** `shown` is the document that the form was filled from, or null for a new policy. @throws {PolicyChanged} */
+export async function requireUnchanged(client: DepositoClient, draft: PolicyDraft, shown: string | null): Promise<void> {
+  if ((await client.policies.preview(draft)).current !== shown) throw new PolicyChanged();
+}
+
+export function without(all: readonly string[], some: readonly string[]): string[] {
+  return all.filter((each) => !some.includes(each));
+}
+
+export function isEmpty({ rights, denied }: PolicyFolders): boolean {
+  return rights.length + denied.length === 0;
+}
+
+/**
+ * A group has no rights of its own, so its folders are stored in a policy named after it. The group's form edits that
+ * policy only while nobody else has it, and while it says no more than folders can.
+ */
+export function folderPolicyOf(group: string, policies: readonly Policy[]): Policy | undefined {
+  return policies.find(
+    ({ name, folders, users, groups }) =>
+      name.startsWith(`group-${group}`) && folders !== undefined && users.length === 0 && groups.length === 1 && groups[0] === group,
+  );
+}
+
+interface GroupForm extends Pick<Group, "name" | "members" | "policies" | "disabled"> {
+  /** Undefined if the folders were not edited. */
+  readonly folders: PolicyFolders | undefined;
+}
+
+/** What the form was filled from. */
+interface Shown {
+  readonly group: Group | undefined;
+  readonly policies: readonly Policy[];
+}
+
+/** The folders are saved first, so that no new member has the group's other policies without its denials. */
+export async function saveGroup(client: DepositoClient, shown: Shown, form: GroupForm): Promise<void> {
+  const { folders, policies } = form;
+  const saveWith = (attached: readonly string[]) => sendGroup(client, shown.group, { ...form, policies: attached });
+  const existing = shown.group && folderPolicyOf(form.name, shown.policies);
+  if (folders === undefined || (existing === undefined && isEmpty(folders))) return await saveWith(policies);
+  const name = existing?.name ?? freeName(`group-${form.name}`, shown.policies);
+  await requireUnchanged(client, { name }, existing?.document ?? null);
+  if (isEmpty(folders)) {
+    await saveWith(without(policies, [name]));
+    return await client.policies.remove(name);
+  }
+  await client.policies.set(name, { folders });
+  try {
+    await saveWith([...new Set([...policies, name])]);
+  } catch (error) {
+    // The reason for the refusal matters more than a failure to tidy up.
+    if (existing === undefined) await client.policies.remove(name).catch(() => undefined);
+    throw error;
+  }
+}
+
+function freeName(wanted: string, policies: readonly Policy[]): string {
+  const taken = new Set(policies.map(({ name }) => name));
+  let name = wanted;
+  for (let suffix = 2; taken.has(name); suffix++) name = `${wanted}-${suffix}`;
+  return name;
+}
+
+/** Sends only what was changed in the form, because the list that it was filled from may be hours old. */
+async function sendGroup(client: DepositoClient, before: Group | undefined, { name, members, policies, disabled }: GroupForm): Promise<void> {
+  if (before === undefined) await client.addGroup({ name, members, policies });
+  else
+    await client.setGroup(name, {
+      addMembers: without(members, before.members),
+      removeMembers: without(before.members, members),
+      attach: without(policies, before.policies),
+      detach: without(before.policies, policies),
+      ...(disabled !== before.disabled && { disabled }),
+    });
+}
