@@ -1,0 +1,162 @@
+/** Browser tests of policies: the owner sets them up by clicks, and S3 requests show that they hold. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { presetActions } from "../../client/base/rights.ts";
+import { InProcessServer, root } from "../server/in-process-server.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+
+const password = "a long password";
+const documentOf = (statement: object) => JSON.stringify({ Version: "2012-10-17", Statement: [statement] }, null, 2);
+
+test("Console: the owner manages the policies of users, groups and buckets", async (t) => {
+  const browser = await openBrowser(t);
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const api = server.client();
+  for (const name of ["family/list.txt", "family/gifts/bike.txt", "backups/old"]) await api.put(name, "text");
+  for (const name of ["mother", "child"]) await api.addUser({ name, password });
+  const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
+  await owner.signInAsClient({ clientId: root.id, secret: root.secret });
+  const { page } = owner;
+  const dialog = page.getByRole("dialog");
+  const row = (table: string, name: string) => page.getByRole("table", { name: table, exact: true }).getByRole("row", { name });
+  const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const submit = async (name = "Save") => {
+    await dialog.getByRole("button", { name, exact: true }).click();
+    await dialog.waitFor({ state: "detached" });
+  };
+  const fillFolder = async (folder: string, level: string) => {
+    await dialog.getByLabel("Folder 1").fill(folder);
+    await dialog.getByLabel("Permissions 1").selectOption(level);
+  };
+  const s3 = (id: string, method: string, url: string) =>
+    server.s3(method, url, { key: { id, secret: password }, ...(method === "PUT" && { body: "new" }) });
+  const statusOf = async (id: string, method: string, url: string) => (await s3(id, method, url)).status;
+  const inspect = async (name: string) => {
+    for (const [width, colorScheme] of [[360, "dark"], [1280, "light"]] as const) {
+      await page.setViewportSize({ width, height: 1000 });
+      await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+      await owner.screenshot(`${name}-${colorScheme}`);
+      await owner.assertFitsWidth();
+      await owner.assertAccessible();
+    }
+  };
+
+  await t.test("a group gets a shared folder without JSON", async () => {
+    await click("Add group");
+    await dialog.getByLabel("Name").fill("home");
+    await fillFolder("family", "read, write and delete");
+    for (const name of ["mother", "child"]) await dialog.getByLabel(name).check();
+    await inspect("group-folders");
+    await submit("Add group");
+    await row("Groups", "home").getByText("family/: read, write and delete").waitFor();
+    assert.equal(await statusOf("child", "PUT", "/family/drawing"), 200);
+    assert.equal(await statusOf("child", "GET", "/backups/old"), 403);
+  });
+
+  await t.test("a policy keeps the child out of a subfolder, and the child's row says so", async () => {
+    await click("Add policy");
+    await dialog.getByLabel("Name").fill("group-home");
+    await fillFolder("family/gifts", "no access");
+    await dialog.getByText("A policy has this name already.").waitFor();
+    await dialog.getByLabel("Name").fill("surprise");
+    await dialog.getByText("Nothing becomes public.").waitFor();
+    await inspect("policy-folders");
+    await click("Save");
+    await dialog.getByLabel("child").check();
+    await inspect("policy-attach");
+    await submit();
+    assert.equal(await statusOf("mother", "GET", "/family/gifts/bike.txt"), 200);
+    assert.equal(await statusOf("child", "GET", "/family/gifts/bike.txt"), 403);
+    assert.match(await (await s3("child", "GET", "/family?list-type=2&delimiter=%2F")).text(), /list\.txt/);
+    assert.doesNotMatch(await (await s3("child", "GET", "/family?list-type=2")).text(), /bike/);
+    await inspect("policies");
+    await row("Users", "child").getByText("Except family/gifts/: no access").waitFor();
+  });
+
+  await t.test("the check names the statement that refuses", async () => {
+    await owner.choose("Actions for child", "Check access");
+    await dialog.getByLabel("Action").selectOption("another S3 action");
+    await dialog.getByLabel("Name in S3").fill("s3:GetObject");
+    await dialog.getByLabel("File or folder").fill("family/gifts/bike.txt");
+    await click("Check");
+    await dialog.getByText(/Refused.*statement \d.* of the policy surprise/).waitFor();
+    await inspect("policy-check");
+    await submit("Close");
+  });
+
+  await t.test("a backup program can add, but neither replace nor delete", async () => {
+    await click("Add user");
+    await dialog.getByLabel("Name").fill("backup");
+    await dialog.getByLabel("Password", { exact: true }).fill(password);
+    await fillFolder("backups", "read and add new files");
+    await dialog.getByRole("button", { name: "Add user" }).click();
+    await submit("I have saved it");
+    assert.equal(await statusOf("backup", "PUT", "/backups/new"), 200);
+    assert.equal(await statusOf("backup", "PUT", "/backups/old"), 403);
+    assert.equal(await statusOf("backup", "DELETE", "/backups/old"), 403);
+  });
+
+  await t.test("a group's folders are edited in the group's dialog", async () => {
+    await click("Edit group home");
+    await dialog.getByLabel("Permissions 1").selectOption("read, add and replace, not delete");
+    await submit();
+    assert.equal(await statusOf("child", "PUT", "/family/drawing"), 200);
+    assert.equal(await statusOf("child", "DELETE", "/family/drawing"), 403);
+  });
+
+  await t.test("the editor names who is affected, marks an error, and keeps another person's change", async () => {
+    await click("Edit policy group-home");
+    await dialog.getByText("Affects child, mother, group home").waitFor();
+    await click("Edit as JSON");
+    const editor = dialog.getByLabel("Policy in JSON");
+    const valid = await editor.inputValue();
+    await editor.fill('{\n  "Statement": ?\n}');
+    await dialog.getByText("Line 2, column 16").waitFor();
+    await click("Go to the error");
+    assert.equal(await editor.evaluate((area: HTMLTextAreaElement) => area.value[area.selectionStart]), "?");
+    assert.ok(await dialog.getByRole("button", { name: "Save" }).isDisabled());
+    await inspect("policy-error");
+    await editor.fill(valid);
+    await click("Edit as folders");
+    await api.policies.set("group-home", { folders: { rights: [{ prefix: "family/", actions: presetActions.read }], denied: [] } });
+    await click("Save");
+    await dialog.getByText("changed meanwhile").waitFor();
+    await submit("Cancel");
+    assert.equal(await statusOf("child", "PUT", "/family/drawing"), 403);
+  });
+
+  await t.test("a policy is detached and removed, and a group's policy goes with its last folder", async () => {
+    await owner.choose("Actions for policy surprise", "Attach or detach");
+    await dialog.getByLabel("child").uncheck();
+    await submit();
+    await owner.choose("Actions for policy surprise", "Remove");
+    await submit("Remove");
+    await click("Edit group home");
+    await click("Remove row 1");
+    await submit();
+    assert.deepEqual((await api.policies.list()).filter(({ builtIn }) => !builtIn), []);
+  });
+
+  await t.test("a bucket's policy says what becomes public before it is saved", async () => {
+    const reads = { Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::family/list.txt" };
+    await api.policies.setForBucket("family", documentOf({ Effect: "Deny", ...reads }));
+    await page.reload();
+    await click("Edit: Policy of the bucket family");
+    await dialog.getByLabel("Policy in JSON").fill(documentOf({ Effect: "Allow", ...reads }));
+    await dialog.getByText("Anyone can read family/list.txt").waitFor();
+    await inspect("policy-public");
+    assert.equal(await server.statusOf("/family/list.txt"), 403);
+    await submit("Save and publish");
+    assert.equal(await server.statusOf("/family/list.txt"), 200);
+    await click("Edit: Policy of the bucket family");
+    await dialog.getByLabel("Policy in JSON").clear();
+    await click("Start from an example");
+    await dialog.getByText("Affects every user and key.").waitFor();
+    await dialog.getByLabel("Policy in JSON").clear();
+    await submit("Remove policy");
+    assert.equal(await server.statusOf("/family/list.txt"), 403);
+    owner.assertNoErrors();
+  });
+});
