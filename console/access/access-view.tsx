@@ -47,7 +47,7 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
     <>
       {hasFullAccess.value && <Users {...lists} />}
       {hasFullAccess.value && <Groups {...lists} />}
-{hasFullAccess.value && <Policies {...lists} />}
+      {hasFullAccess.value && <Policies {...lists} />}
       {isUser && <OwnRights />}
       <Keys {...lists} />
       {mayAnywhere("configure") && <PublicFolders changes={changes} />}

@@ -27,15 +27,24 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
   const [action, setAction] = useState("get");
   const check = async (form: HTMLFormElement) => {
     setResult(undefined);
-    setResult(await client.userCan(name, { action: action || fieldValue(form, "s3Action"), path: fieldValue(form, "path") }));
+    setResult(
+      await client.userCan(name, { action: action || fieldValue(form, "s3Action"), path: fieldValue(form, "path") }),
+    );
   };
   return (
     <Dialog title={strings.title(escapeUnprintable(name))} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(check)}>
         <p>{strings.help}</p>
-        <Select label={strings.action} value={action} options={[...actions.map((each) => [each, actionNames[each]] as const), ["", strings.other]]} onChange={({ currentTarget }) => setAction(currentTarget.value)} />
-{action === "" && <Field label={strings.s3Action} name="s3Action" placeholder="s3:GetObjectTagging" {...plainField} />}
-<Field label={strings.path} name="path" {...plainField} />
+        <Select
+          label={strings.action}
+          value={action}
+          options={[...actions.map((each) => [each, actionNames[each]] as const), ["", strings.other]]}
+          onChange={({ currentTarget }) => setAction(currentTarget.value)}
+        />
+        {action === "" && (
+          <Field label={strings.s3Action} name="s3Action" placeholder="s3:GetObjectTagging" {...plainField} />
+        )}
+        <Field label={strings.path} name="path" {...plainField} />
         <div role="status">
           {result !== undefined && (
             <p>

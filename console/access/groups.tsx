@@ -19,7 +19,9 @@ import { policyMessageOf } from "./policy-fields.tsx";
 import { RightsFields } from "./rights-fields.tsx";
 import { RightsList } from "./rights-list.tsx";
 
-type Task = { readonly type: "edit"; readonly group: Group | undefined; readonly policies: readonly Policy[] } | { readonly type: "remove"; readonly group: Group };
+type Task =
+  | { readonly type: "edit"; readonly group: Group | undefined; readonly policies: readonly Policy[] }
+  | { readonly type: "remove"; readonly group: Group };
 
 interface GroupsProps {
   readonly client: DepositoClient;
@@ -33,14 +35,19 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
   const { groups: strings } = access;
   const [task, setTask] = useState<Task>();
   const { error: actionError, run } = useAction();
-  const read = (options: { signal?: AbortSignal }) => Promise.all([client.groups(options), client.policies.list(options)]);
+  const read = (options: { signal?: AbortSignal }) =>
+    Promise.all([client.groups(options), client.policies.list(options)]);
   const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) => read({ signal }));
   const [groups, policies = []] = data ?? [];
   // The lists may be hours old, and the dialog must show the members whom a change of folders affects.
   const edit = (group?: Group) =>
     void run(async () => {
       const [groupsNow, policiesNow] = await read({});
-      setTask({ type: "edit", group: groupsNow.find(({ name }) => name === group?.name) ?? group, policies: policiesNow });
+      setTask({
+        type: "edit",
+        group: groupsNow.find(({ name }) => name === group?.name) ?? group,
+        policies: policiesNow,
+      });
     });
   const close = () => setTask(undefined);
   return (
@@ -55,11 +62,19 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
       {groups !== undefined && groups.length > 0 && (
         <ActionTable label={strings.title} titles={[access.label, access.users.rights, strings.members, access.state]}>
           {groups.map((group) => (
-            <GroupRow key={group.name} group={group} policies={policies} onEdit={() => edit(group)} onRemove={() => setTask({ type: "remove", group })} />
+            <GroupRow
+              key={group.name}
+              group={group}
+              policies={policies}
+              onEdit={() => edit(group)}
+              onRemove={() => setTask({ type: "remove", group })}
+            />
           ))}
         </ActionTable>
       )}
-      {task?.type === "edit" && <GroupDialog client={client} group={task.group} policies={task.policies} onClose={close} onSaved={onChange} />}
+      {task?.type === "edit" && (
+        <GroupDialog client={client} group={task.group} policies={task.policies} onClose={close} onSaved={onChange} />
+      )}
       {task?.type === "remove" && (
         <Confirm
           title={strings.remove(escapeUnprintable(task.group.name))}
@@ -94,11 +109,15 @@ function GroupRow({ group, policies, onEdit, onRemove }: GroupRowProps) {
     <tr>
       <th scope="row">{name}</th>
       <td class="wide">
-{only !== undefined && <RightsList {...only} />}
-{group.policies.length === 0 ? <RightsList rights={[]} /> : <small>{access.users.withPolicies(escapeUnprintable(group.policies.join(", ")))}</small>}
-</td>
-<td data-title={strings.members}>{group.members.join(", ")}</td>
-<td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
+        {only !== undefined && <RightsList {...only} />}
+        {group.policies.length === 0 ? (
+          <RightsList rights={[]} />
+        ) : (
+          <small>{access.users.withPolicies(escapeUnprintable(group.policies.join(", ")))}</small>
+        )}
+      </td>
+      <td data-title={strings.members}>{group.members.join(", ")}</td>
+      <td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
         <Button class="quiet" aria-label={strings.editGroup(name)} onClick={onEdit}>
           {strings.edit}
@@ -129,13 +148,17 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
   const [initialRows] = useState(group === undefined ? withNewRow([]) : rowsOfFolders(folderPolicy?.folders));
   const [rows, setRows] = useState(initialRows);
   const save = (form: HTMLFormElement) =>
-    saveGroup(client, { group, policies }, {
-      name: group?.name ?? fieldValue(form, "name"),
-      members: chosenNames(form, "member"),
-      policies: [...shownAsFolders, ...chosenNames(form, "policy")],
-      disabled: new FormData(form).has("disabled"),
-      folders: rows === initialRows ? undefined : foldersOf(rows),
-    });
+    saveGroup(
+      client,
+      { group, policies },
+      {
+        name: group?.name ?? fieldValue(form, "name"),
+        members: chosenNames(form, "member"),
+        policies: [...shownAsFolders, ...chosenNames(form, "policy")],
+        disabled: new FormData(form).has("disabled"),
+        folders: rows === initialRows ? undefined : foldersOf(rows),
+      },
+    );
   return (
     <Confirm
       title={group === undefined ? strings.add : strings.editGroup(escapeUnprintable(group.name))}
@@ -143,19 +166,22 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
       action={group === undefined ? strings.add : access.users.save}
       onClose={onClose}
       messageOf={policyMessageOf}
-onConfirm={(form) => save(form).finally(onSaved)}
+      onConfirm={(form) => save(form).finally(onSaved)}
     >
       {group === undefined && (
         <Field label={access.label} name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />
       )}
       <RightsFields rows={rows} levels={policyLevels} onChange={setRows} />
-<PolicyChoices all={policies.filter((policy) => policy !== folderPolicy)} chosen={without(group?.policies ?? [], shownAsFolders)} />
-<fieldset class="fields field-group">
+      <PolicyChoices
+        all={policies.filter((policy) => policy !== folderPolicy)}
+        chosen={without(group?.policies ?? [], shownAsFolders)}
+      />
+      <fieldset class="fields field-group">
         <legend>{strings.members}</legend>
         <ErrorMessage error={error} />
         {users?.length === 0 && <p class="dim">{access.users.none}</p>}
         <NameChoices field="member" all={users?.filter(isLocal)} chosen={group?.members ?? []} />
-</fieldset>
+      </fieldset>
       {group !== undefined && <p class="dim">{access.users.narrowedByGroup}</p>}
       {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>

@@ -115,13 +115,17 @@ function KeyRow({
           <td data-title={strings.can}>
             {strings.rights[can]}
             {admin === true && <small>{strings.admin}</small>}
-{key.exceptions !== undefined && <RightsList rights={[]} exceptions={key.exceptions} />}
+            {key.exceptions !== undefined && <RightsList rights={[]} exceptions={key.exceptions} />}
           </td>
           <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
         </>
       ) : (
         <td class="wide" colSpan={2}>
-          {key.disabled ? <em>{strings.states.disabled}</em> : <RightsList rights={rights} exceptions={key.exceptions} />}
+          {key.disabled ? (
+            <em>{strings.states.disabled}</em>
+          ) : (
+            <RightsList rights={rights} exceptions={key.exceptions} />
+          )}
         </td>
       )}
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>

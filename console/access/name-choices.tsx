@@ -15,7 +15,13 @@ export function NameChoices({ field, all = [], chosen }: NameChoicesProps & { re
   return (
     <>
       {[...new Set([...chosen, ...all.map(({ name }) => name)])].map((name) => (
-        <Choice key={name} label={escapeUnprintable(name)} name={field} value={name} defaultChecked={chosen.includes(name)} />
+        <Choice
+          key={name}
+          label={escapeUnprintable(name)}
+          name={field}
+          value={name}
+          defaultChecked={chosen.includes(name)}
+        />
       ))}
     </>
   );

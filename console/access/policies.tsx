@@ -18,7 +18,10 @@ import { holdersText } from "./policy-fields.tsx";
 import { RightsList } from "./rights-list.tsx";
 
 type Verb = "edit" | "attach" | "remove";
-type Task = { readonly type: "add" } | { readonly type: Verb; readonly policy: Policy } | { readonly type: "bucket"; readonly bucket: string };
+type Task =
+  | { readonly type: "add" }
+  | { readonly type: Verb; readonly policy: Policy }
+  | { readonly type: "bucket"; readonly bucket: string };
 
 interface PoliciesProps {
   readonly client: DepositoClient;
@@ -36,10 +39,15 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
     Promise.all([client.policies.list({ signal }), client.policies.listForBuckets({ signal })]),
   );
   const [policies = [], ofBuckets = []] = data ?? [];
-  const { shown = [], folded = [] } = Object.groupBy(policies, (policy) => policy.builtIn && holdersText(policy) === "" ? "folded" : "shown");
+  const { shown = [], folded = [] } = Object.groupBy(policies, (policy) =>
+    policy.builtIn && holdersText(policy) === "" ? "folded" : "shown",
+  );
   // The list may be hours old, and a dialog must start from the present policy.
-  const start = (type: Verb, name: string) => void run(async () => setTask({ type, policy: await client.policies.get(name) }));
-  const rowOf = (policy: Policy) => <PolicyRow key={policy.name} policy={policy} onTask={(type) => start(type, policy.name)} />;
+  const start = (type: Verb, name: string) =>
+    void run(async () => setTask({ type, policy: await client.policies.get(name) }));
+  const rowOf = (policy: Policy) => (
+    <PolicyRow key={policy.name} policy={policy} onTask={(type) => start(type, policy.name)} />
+  );
   const titles = [access.label, access.users.rights, strings.holders];
   const dialog = { client, onClose: () => setTask(undefined) };
   const offerToAttach = (name: string) => {
@@ -65,7 +73,9 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
       {folded.length > 0 && (
         <details>
           <summary>{strings.showBuiltIn}</summary>
-          <ActionTable label={strings.showBuiltIn} titles={titles}>{folded.map(rowOf)}</ActionTable>
+          <ActionTable label={strings.showBuiltIn} titles={titles}>
+            {folded.map(rowOf)}
+          </ActionTable>
         </details>
       )}
       {task?.type === "add" && <PolicyDialog {...dialog} policy={undefined} onSaved={offerToAttach} />}
@@ -100,10 +110,14 @@ function PolicyRow({ policy, onTask }: { readonly policy: Policy; readonly onTas
         {name}
         {policy.builtIn && <small>{strings.builtIn}</small>}
       </th>
-      <td class="wide"><RightsList {...policy} /></td>
+      <td class="wide">
+        <RightsList {...policy} />
+      </td>
       <td data-title={strings.holders}>{holdersText(policy) || strings.nobody}</td>
       <td class="act">
-        <Button class="quiet" aria-label={strings.editPolicy(name)} onClick={() => onTask("edit")}>{access.groups.edit}</Button>
+        <Button class="quiet" aria-label={strings.editPolicy(name)} onClick={() => onTask("edit")}>
+          {access.groups.edit}
+        </Button>
         <MenuButton label={strings.actionsFor(name)} icon="more" isIconOnly class="quiet" groups={[items]} />
       </td>
     </tr>
@@ -115,9 +129,13 @@ function BucketRow({ bucket, onEdit }: { readonly bucket: string; readonly onEdi
   const title = strings.ofBucket(escapeUnprintable(bucket));
   return (
     <tr>
-      <th scope="row" colSpan={3}>{title}</th>
+      <th scope="row" colSpan={3}>
+        {title}
+      </th>
       <td class="act">
-        <Button class="quiet" aria-label={`${groups.edit}: ${title}`} onClick={onEdit}>{groups.edit}</Button>
+        <Button class="quiet" aria-label={`${groups.edit}: ${title}`} onClick={onEdit}>
+          {groups.edit}
+        </Button>
       </td>
     </tr>
   );

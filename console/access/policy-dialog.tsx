@@ -27,7 +27,12 @@ interface DialogProps {
 type Content = string | readonly RightRow[];
 
 /** `policy` is undefined for a new one. */
-export function PolicyDialog({ client, policy, onClose, onSaved }: DialogProps & { readonly policy: Policy | undefined }) {
+export function PolicyDialog({
+  client,
+  policy,
+  onClose,
+  onSaved,
+}: DialogProps & { readonly policy: Policy | undefined }) {
   const { policies: strings, users, label } = text.value.access;
   const [name, setName] = useState(policy?.name ?? "");
   const [initial] = useState(() => contentOf(policy));
@@ -36,7 +41,8 @@ export function PolicyDialog({ client, policy, onClose, onSaved }: DialogProps &
   const isBlank = draft.folders === undefined ? draft.document.trim() === "" : isEmpty(draft.folders);
   const { preview, error, isValid } = usePreview(client, name === "" || isBlank ? undefined : { name, ...draft });
   const isTaken = policy === undefined && typeof preview?.current === "string";
-  const isNarrowed = preview?.folders !== undefined && narrowedFolders(policy?.rights ?? [], preview.folders.rights).length > 0;
+  const isNarrowed =
+    preview?.folders !== undefined && narrowedFolders(policy?.rights ?? [], preview.folders.rights).length > 0;
   const save = async () => {
     await requireUnchanged(client, { name, ...draft }, policy?.document ?? null);
     await client.policies.set(name, draft);
@@ -53,26 +59,45 @@ export function PolicyDialog({ client, policy, onClose, onSaved }: DialogProps &
       onConfirm={save}
     >
       {policy === undefined && (
-        <Field label={label} required autocomplete="off" spellcheck={false} autocapitalize="none" onInput={({ currentTarget }) => setName(currentTarget.value.trim())} />
+        <Field
+          label={label}
+          required
+          autocomplete="off"
+          spellcheck={false}
+          autocapitalize="none"
+          onInput={({ currentTarget }) => setName(currentTarget.value.trim())}
+        />
       )}
       {policy?.translated && <p class="dim">{strings.translated}</p>}
       {typeof content === "string" ? (
         <>
           <JsonField value={content} error={preview?.error} onChange={setContent} />
-          <Button disabled={!isBlank && !(isValid && preview?.folders)} onClick={() => setContent(isBlank ? withNewRow([]) : rowsOfFolders(preview?.folders))}>
+          <Button
+            disabled={!isBlank && !(isValid && preview?.folders)}
+            onClick={() => setContent(isBlank ? withNewRow([]) : rowsOfFolders(preview?.folders))}
+          >
             {strings.asFolders}
           </Button>
         </>
       ) : (
         <>
           <RightsFields rows={content} levels={policyLevels} onChange={setContent} />
-          <Button disabled={!isBlank && !isValid} onClick={() => setContent(isBlank ? "" : indented(preview?.document))}>
+          <Button
+            disabled={!isBlank && !isValid}
+            onClick={() => setContent(isBlank ? "" : indented(preview?.document))}
+          >
             {strings.asJson}
           </Button>
           <ErrorMessage error={preview?.error} message={preview?.error?.message} />
         </>
       )}
-      {isTaken ? <p class="problem" role="alert">{strings.taken}</p> : <Effects preview={preview} nobody={strings.affectsNobody} />}
+      {isTaken ? (
+        <p class="problem" role="alert">
+          {strings.taken}
+        </p>
+      ) : (
+        <Effects preview={preview} nobody={strings.affectsNobody} />
+      )}
       {isNarrowed && <p class="caution">{users.narrowedByGroup}</p>}
       <ErrorMessage error={error} />
     </Confirm>
@@ -81,7 +106,9 @@ export function PolicyDialog({ client, policy, onClose, onSaved }: DialogProps &
 
 export function BucketPolicyDialog({ client, bucket, onClose, onSaved }: DialogProps & { readonly bucket: string }) {
   const { policies: strings, users } = text.value.access;
-  const { data: saved, error: readError } = useQuery(bucket, (signal) => client.policies.getForBucket(bucket, { signal }));
+  const { data: saved, error: readError } = useQuery(bucket, (signal) =>
+    client.policies.getForBucket(bucket, { signal }),
+  );
   const [edited, setEdited] = useState<string>();
   const shown = saved?.document ?? null;
   const document = edited ?? indented(shown ?? undefined);
@@ -106,7 +133,9 @@ export function BucketPolicyDialog({ client, bucket, onClose, onSaved }: DialogP
       onConfirm={save}
     >
       {saved !== undefined && <JsonField value={document} error={preview?.error} onChange={setEdited} />}
-      {saved !== undefined && isBlank && <Button onClick={() => setEdited(exampleFor(bucket))}>{strings.example}</Button>}
+      {saved !== undefined && isBlank && (
+        <Button onClick={() => setEdited(exampleFor(bucket))}>{strings.example}</Button>
+      )}
       <Effects preview={preview} nobody={strings.namesNobody} />
       <ErrorMessage error={readError ?? error} />
     </Confirm>
@@ -125,6 +154,11 @@ function indented(document = ""): string {
 
 /** The example publishes nothing, in case it is saved as it is. */
 function exampleFor(bucket: string): string {
-  const statement = { Effect: "Deny", Principal: "*", Action: "s3:DeleteObject", Resource: `arn:aws:s3:::${bucket}/archive/*` };
+  const statement = {
+    Effect: "Deny",
+    Principal: "*",
+    Action: "s3:DeleteObject",
+    Resource: `arn:aws:s3:::${bucket}/archive/*`,
+  };
   return JSON.stringify({ Version: "2012-10-17", Statement: [statement] }, null, 2);
 }

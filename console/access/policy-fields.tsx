@@ -15,7 +15,10 @@ const excerptLength = 40;
 /** The last preview stays while the next one loads, so that the dialog does not jump. `isValid` is about this draft. */
 export function usePreview(client: DepositoClient, draft: PolicyDraft | undefined) {
   const wanted = JSON.stringify(draft ?? null);
-  const { key, data, error } = useQuery(wanted, async (signal) => draft && (await client.policies.preview(draft, { signal })));
+  const { key, data, error } = useQuery(
+    wanted,
+    async (signal) => draft && (await client.policies.preview(draft, { signal })),
+  );
   const preview = error === undefined ? data : undefined;
   return { preview, error, isValid: key === wanted && preview !== undefined && preview.error === undefined };
 }
@@ -52,8 +55,17 @@ export function JsonField({ value, error, onChange }: JsonFieldProps) {
     <>
       <label>
         <span>{strings.document}</span>
-        <textarea ref={editor} class="mono policy-json" rows={14} value={value} spellcheck={false} autocapitalize="none"
-          aria-invalid={error !== undefined} aria-describedby={errorId} onInput={({ currentTarget }) => onChange(currentTarget.value)} />
+        <textarea
+          ref={editor}
+          class="mono policy-json"
+          rows={14}
+          value={value}
+          spellcheck={false}
+          autocapitalize="none"
+          aria-invalid={error !== undefined}
+          aria-describedby={errorId}
+          onInput={({ currentTarget }) => onChange(currentTarget.value)}
+        />
       </label>
       {error !== undefined && (
         <div id={errorId} class="problem fields" role="status">
@@ -64,7 +76,10 @@ export function JsonField({ value, error, onChange }: JsonFieldProps) {
           {error.line !== undefined && (
             <>
               <pre class="policy-excerpt">
-                {faulty.slice(0, column - 1).slice(-excerptLength).trimStart()}
+                {faulty
+                  .slice(0, column - 1)
+                  .slice(-excerptLength)
+                  .trimStart()}
                 <mark>{faulty[column - 1] ?? " "}</mark>
                 {faulty.slice(column, column + excerptLength)}
               </pre>

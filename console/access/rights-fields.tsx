@@ -4,7 +4,16 @@ import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
-import { allFiles, type Level, levelActions, levelOf, presets, type RightRow, rightsOf, withNewRow } from "../state/access/rights-draft.ts";
+import {
+  allFiles,
+  type Level,
+  levelActions,
+  levelOf,
+  presets,
+  type RightRow,
+  rightsOf,
+  withNewRow,
+} from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";
 import { text } from "../text/text.ts";
 import { LeftBehindNote } from "./left-behind-note.tsx";
@@ -39,7 +48,8 @@ export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsP
       {rows.map((row, index) => (
         <Row
           key={row.id}
-          row={row} levels={levels}
+          row={row}
+          levels={levels}
           position={index + 1}
           helpId={helpId}
           onChange={(changed) => onChange(rows.with(index, changed))}
@@ -76,7 +86,8 @@ function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
   const parent = row.folder.slice(0, row.folder.lastIndexOf("/") + 1).replace(/^\/+/, "");
   // Suggestions are optional: a right may be for a folder that does not exist yet.
   const { data: folders = [] } = useQuery(parent, (signal) => readSubfolders(parent, signal));
-  const custom = row.saved !== undefined && levelOf(row.saved.actions, levels) === undefined ? row.saved.actions : undefined;
+  const custom =
+    row.saved !== undefined && levelOf(row.saved.actions, levels) === undefined ? row.saved.actions : undefined;
   const choose = (value: string) => {
     const level = levels.find((each) => each === value);
     onChange({ ...row, actions: level === undefined ? (custom ?? []) : levelActions[level] });
@@ -107,7 +118,10 @@ function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
         onChange={({ currentTarget }) => choose(currentTarget.value)}
       >
         {custom !== undefined && <option value="custom">{actionsText(custom)}</option>}
-        {levels.map((level) => (<option key={level} value={level}>{actionsText(levelActions[level])}</option>
+        {levels.map((level) => (
+          <option key={level} value={level}>
+            {actionsText(levelActions[level])}
+          </option>
         ))}
       </select>
       <Button class="quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>

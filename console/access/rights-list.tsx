@@ -18,14 +18,19 @@ export function RightsList({ rights, exceptions }: RightsListProps) {
   const items = (list: readonly Right[] | undefined, describe: typeof actionsText, lead = "") =>
     list?.map(({ prefix, actions }, index) => (
       <li key={index}>
-        {lead}<bdi>{scopeText(prefix)}</bdi>: {describe(actions)}
+        {lead}
+        <bdi>{scopeText(prefix)}</bdi>: {describe(actions)}
       </li>
     ));
   const except = rights.length === 0 ? "" : `${policies.except} `;
   return (
     <ul class="rights">
       {items(rights, actionsText)}
-      {items(exceptions?.denied, (actions) => levelOf(actions) === "full" ? policies.levels.none : policies.denied(actionNames(actions)), except)}
+      {items(
+        exceptions?.denied,
+        (actions) => (levelOf(actions) === "full" ? policies.levels.none : policies.denied(actionNames(actions))),
+        except,
+      )}
       {items(exceptions?.limited, (actions) => policies.limited(actionNames(actions)))}
     </ul>
   );

@@ -16,7 +16,12 @@ export function RightsNote() {
   const named = rights
     .slice(0, maxNamed)
     .map(({ prefix, actions }) => `${scopeText(prefix)} (${actionsText(actions)})`);
-  return <p class="key-note dim">{strings.limitedTo(named.join("; "), rights.length - named.length)}{hasExceptions && ` ${policies.hasExceptions}`}</p>;
+  return (
+    <p class="key-note dim">
+      {strings.limitedTo(named.join("; "), rights.length - named.length)}
+      {hasExceptions && ` ${policies.hasExceptions}`}
+    </p>
+  );
 }
 
 /** Takes the place of the pages that show files. */

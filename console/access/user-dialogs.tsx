@@ -43,8 +43,8 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
       <Field label={label} name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
       <PasswordField />
       <RightsFields rows={rows} onChange={setRows} />
-<PolicyChoices all={all} chosen={[]} />
-<ErrorMessage error={error} />
+      <PolicyChoices all={all} chosen={[]} />
+      <ErrorMessage error={error} />
     </Confirm>
   );
 }
@@ -74,7 +74,7 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
       <RightsFields rows={rows} onChange={setRows} />
       {narrowedFolders(user.rights, rightsOf(rows)).length > 0 && <p class="caution">{strings.narrowed}</p>}
       <PolicyChoices all={all} chosen={user.policies} />
-<ErrorMessage error={error} />
+      <ErrorMessage error={error} />
     </Confirm>
   );
 }

@@ -18,7 +18,8 @@ export const policiesPt: typeof policiesEn = {
   remove: (name) => `Remover a política ${name}?`,
   removeDetail: "Só é possível remover uma política que não está anexada a ninguém.",
   detail: "“Sem acesso” prevalece sobre qualquer outro direito do usuário.",
-  translated: "Os direitos da tabela decidem o acesso no lugar deste texto. Depois de alterado, ele vale como está escrito.",
+  translated:
+    "Os direitos da tabela decidem o acesso no lugar deste texto. Depois de alterado, ele vale como está escrito.",
   taken: "Já existe uma política com este nome. Escolha outro nome.",
   changed: "A política foi alterada nesse meio-tempo. Feche esta janela e abra-a de novo.",
 
@@ -41,7 +42,11 @@ export const policiesPt: typeof policiesEn = {
   staysPrivate: "Nada se torna público.",
   becomesPublic: "Esta alteração dá acesso a qualquer pessoa, sem login.",
   saveAndPublish: "Salvar e publicar",
-  anyoneCan: { reads: "Qualquer pessoa pode ler", lists: "Qualquer pessoa pode listar", writes: "Qualquer pessoa pode gravar" },
+  anyoneCan: {
+    reads: "Qualquer pessoa pode ler",
+    lists: "Qualquer pessoa pode listar",
+    writes: "Qualquer pessoa pode gravar",
+  },
 
   levels: { replace: "ler, adicionar e substituir, sem excluir", none: "sem acesso" },
   denied: (actions) => `negado: ${actions}`,

@@ -14,13 +14,14 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
   const server = await InProcessServer.create(t);
   await server.start();
   const api = server.client();
-  for (const name of ["family/list.txt", "family/gifts/bike.txt", "backups/old"]) await api.put(name, "text");
+  for (const name of ["family/list.txt", "gifts/bike.txt", "backups/old"]) await api.put(name, "text");
   for (const name of ["mother", "child"]) await api.addUser({ name, password });
   const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
   await owner.signInAsClient({ clientId: root.id, secret: root.secret });
   const { page } = owner;
   const dialog = page.getByRole("dialog");
-  const row = (table: string, name: string) => page.getByRole("table", { name: table, exact: true }).getByRole("row", { name });
+  const row = (table: string, name: string) =>
+    page.getByRole("table", { name: table, exact: true }).getByRole("row", { name });
   const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
   const submit = async (name = "Save") => {
     await dialog.getByRole("button", { name, exact: true }).click();
@@ -34,7 +35,10 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     server.s3(method, url, { key: { id, secret: password }, ...(method === "PUT" && { body: "new" }) });
   const statusOf = async (id: string, method: string, url: string) => (await s3(id, method, url)).status;
   const inspect = async (name: string) => {
-    for (const [width, colorScheme] of [[360, "dark"], [1280, "light"]] as const) {
+    for (const [width, colorScheme] of [
+      [360, "dark"],
+      [1280, "light"],
+    ] as const) {
       await page.setViewportSize({ width, height: 1000 });
       await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
       await owner.screenshot(`${name}-${colorScheme}`);
@@ -67,19 +71,19 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await dialog.getByLabel("child").check();
     await inspect("policy-attach");
     await submit();
-    assert.equal(await statusOf("mother", "GET", "/family/gifts/bike.txt"), 200);
-    assert.equal(await statusOf("child", "GET", "/family/gifts/bike.txt"), 403);
+    assert.equal(await statusOf("mother", "GET", "/gifts/bike.txt"), 200);
+    assert.equal(await statusOf("child", "GET", "/gifts/bike.txt"), 403);
     assert.match(await (await s3("child", "GET", "/family?list-type=2&delimiter=%2F")).text(), /list\.txt/);
     assert.doesNotMatch(await (await s3("child", "GET", "/family?list-type=2")).text(), /bike/);
     await inspect("policies");
-    await row("Users", "child").getByText("Except family/gifts/: no access").waitFor();
+    await row("Users", "child").getByText("Except gifts/: no access").waitFor();
   });
 
   await t.test("the check names the statement that refuses", async () => {
     await owner.choose("Actions for child", "Check access");
     await dialog.getByLabel("Action").selectOption("another S3 action");
     await dialog.getByLabel("Name in S3").fill("s3:GetObject");
-    await dialog.getByLabel("File or folder").fill("family/gifts/bike.txt");
+    await dialog.getByLabel("File or folder").fill("gifts/bike.txt");
     await click("Check");
     await dialog.getByText(/Refused.*statement \d.* of the policy surprise/).waitFor();
     await inspect("policy-check");
@@ -120,7 +124,9 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await inspect("policy-error");
     await editor.fill(valid);
     await click("Edit as folders");
-    await api.policies.set("group-home", { folders: { rights: [{ prefix: "family/", actions: presetActions.read }], denied: [] } });
+    await api.policies.set("group-home", {
+      folders: { rights: [{ prefix: "family/", actions: presetActions.read }], denied: [] },
+    });
     await click("Save");
     await dialog.getByText("changed meanwhile").waitFor();
     await submit("Cancel");
@@ -136,7 +142,10 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await click("Edit group home");
     await click("Remove row 1");
     await submit();
-    assert.deepEqual((await api.policies.list()).filter(({ builtIn }) => !builtIn), []);
+    assert.deepEqual(
+      (await api.policies.list()).filter(({ builtIn }) => !builtIn),
+      [],
+    );
   });
 
   await t.test("a bucket's policy says what becomes public before it is saved", async () => {

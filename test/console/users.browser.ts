@@ -118,8 +118,8 @@ test("Console: the owner manages users, who see only what they may use", async (
     await page.getByRole("button", { name: "Add group" }).click();
     await dialog.getByLabel("Name").fill("staff");
     await dialog.getByRole("button", { name: "Remove row 1" }).click();
-await dialog.getByText("Attached policies").click();
-await dialog.getByLabel("writeonly").check();
+    await dialog.getByText("Attached policies").click();
+    await dialog.getByLabel("writeonly").check();
     await dialog.getByLabel("ana").check();
     await owner.assertAccessible();
     await owner.screenshot("add-group");

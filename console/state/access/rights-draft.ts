@@ -6,7 +6,11 @@ import type { PolicyFolders } from "../../../client/policy-wire.ts";
 export type Level = Preset | "replace" | "none";
 
 /** A row with `none` denies its folder. */
-export const levelActions: Readonly<Record<Level, readonly Action[]>> = { ...presetActions, replace: [...presetActions.add, "put"], none: [] };
+export const levelActions: Readonly<Record<Level, readonly Action[]>> = {
+  ...presetActions,
+  replace: [...presetActions.add, "put"],
+  none: [],
+};
 
 export const presets: readonly Preset[] = ["read", "add", "write", "full"];
 
@@ -68,7 +72,12 @@ function prefixOf(folder: string): string | undefined {
 }
 
 /** The one of `levels` that has exactly these actions. */
-export function levelOf(actions: readonly Action[], levels: readonly Level[] = [...presets, ...policyLevels]): Level | undefined {
+export function levelOf(
+  actions: readonly Action[],
+  levels: readonly Level[] = [...presets, ...policyLevels],
+): Level | undefined {
   const given = new Set(actions);
-  return levels.find((level) => levelActions[level].length === given.size && levelActions[level].every((each) => given.has(each)));
+  return levels.find(
+    (level) => levelActions[level].length === given.size && levelActions[level].every((each) => given.has(each)),
+  );
 }

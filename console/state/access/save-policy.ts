@@ -6,7 +6,11 @@ import type { Policy, PolicyDraft, PolicyFolders } from "../../../client/policy-
 export class PolicyChanged extends Error {}
 
 /** `shown` is the document that the form was filled from, or null for a new policy. @throws {PolicyChanged} */
-export async function requireUnchanged(client: DepositoClient, draft: PolicyDraft, shown: string | null): Promise<void> {
+export async function requireUnchanged(
+  client: DepositoClient,
+  draft: PolicyDraft,
+  shown: string | null,
+): Promise<void> {
   if ((await client.policies.preview(draft)).current !== shown) throw new PolicyChanged();
 }
 
@@ -25,7 +29,11 @@ export function isEmpty({ rights, denied }: PolicyFolders): boolean {
 export function folderPolicyOf(group: string, policies: readonly Policy[]): Policy | undefined {
   return policies.find(
     ({ name, folders, users, groups }) =>
-      name.startsWith(`group-${group}`) && folders !== undefined && users.length === 0 && groups.length === 1 && groups[0] === group,
+      name.startsWith(`group-${group}`) &&
+      folders !== undefined &&
+      users.length === 0 &&
+      groups.length === 1 &&
+      groups[0] === group,
   );
 }
 
@@ -70,7 +78,11 @@ function freeName(wanted: string, policies: readonly Policy[]): string {
 }
 
 /** Sends only what was changed in the form, because the list that it was filled from may be hours old. */
-async function sendGroup(client: DepositoClient, before: Group | undefined, { name, members, policies, disabled }: GroupForm): Promise<void> {
+async function sendGroup(
+  client: DepositoClient,
+  before: Group | undefined,
+  { name, members, policies, disabled }: GroupForm,
+): Promise<void> {
   if (before === undefined) await client.addGroup({ name, members, policies });
   else
     await client.setGroup(name, {
