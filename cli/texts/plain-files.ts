@@ -1,33 +1,15 @@
 /** The texts about files that are still plain although encryption is on. */
 
-const counted = (count: number, one: string, many: string) => `${count} ${count === 1 ? one : many}`;
+import { plainFilesTexts } from "../../client/display/plain-files.ts";
 
 export const englishPlainFiles = {
-  none: "no file or version is plain where encryption is on",
-  some: (files: number, versions: number, size: string) =>
-    `still plain: ${counted(files, "file", "files")} and ${counted(versions, "older version", "older versions")}, ${size}`,
+  ...plainFilesTexts.en,
   howTo: "to encrypt them: deposito encryption existing --start",
   running: "they are being encrypted in the background; to see how far: deposito encryption existing",
-  outdatesBackups:
-    "earlier metadata backups cannot bring back the files that this job encrypts, so a downgrade that needs such a backup loses them too. " +
-    "When the job has ended or is stopped, make a new backup on a server: deposito backup DIR --out FILE",
-  confirmStart: "Encrypt the existing files?",
-  backUpAfterStop:
-    "the files that the job has encrypted so far need a new metadata backup: deposito backup DIR --out FILE",
-  failed: (count: number) => `${count} could not be encrypted:`,
 };
 
 export const portuguesePlainFiles: typeof englishPlainFiles = {
-  none: "nenhum arquivo ou versão está sem criptografia onde ela está ativada",
-  some: (files, versions, size) =>
-    `ainda sem criptografia: ${counted(files, "arquivo", "arquivos")} e ${counted(versions, "versão anterior", "versões anteriores")}, ${size}`,
+  ...plainFilesTexts.pt,
   howTo: "para criptografá-los: deposito encryption existing --start",
   running: "a criptografia está em andamento em segundo plano; para acompanhar: deposito encryption existing",
-  outdatesBackups:
-    "os backups anteriores dos metadados não recuperam os arquivos que esta tarefa criptografar, então voltar a uma versão que exija um deles também os perde. " +
-    "Quando a tarefa terminar ou for parada, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",
-  confirmStart: "Criptografar os arquivos existentes?",
-  backUpAfterStop:
-    "os arquivos que a tarefa já criptografou precisam de um novo backup dos metadados: deposito backup DIR --out ARQUIVO",
-  failed: (count) => `não foi possível criptografar ${count}:`,
 };

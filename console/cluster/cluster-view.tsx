@@ -9,7 +9,9 @@ import type { ClusterStatusJson } from "../../client/index.ts";
 import { count } from "../format.ts";
 import { cluster, connection } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
+import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { Encryption } from "./encryption.tsx";
 import { Events } from "./events.tsx";
 import { healthOf, isSingleServer } from "./health.ts";
 import { Nodes } from "./nodes.tsx";
@@ -48,6 +50,7 @@ export function ClusterView() {
       <Webhooks status={status} />
       <UnsafeFiles status={status} />
       <DrainBlockers status={status} />
+      {operator.value !== undefined && <Encryption operator={operator.value} />}
       {!isSingleServer(status) && <WhatIf status={status} />}
       <div class="side-by-side">
         <Traffic />

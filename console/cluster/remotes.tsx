@@ -4,22 +4,29 @@ import { remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
+import { TableHead } from "../components/action-table.tsx";
 import { ago, count } from "../format.ts";
 import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
 import { Cell } from "./node-row.tsx";
-import { StatusTable } from "./status-table.tsx";
 
 export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
   const { remotes = [] } = status;
   if (remotes.length === 0) return null;
+  const { title, columns } = text.value.remoteStatus;
   return (
     <section aria-labelledby="remotes-title">
-      <StatusTable id="remotes-title" labels={text.value.remoteStatus}>
-        {remotes.map((remote) => (
-          <RemoteRow key={remote.name} remote={remote} status={status} />
-        ))}
-      </StatusTable>
+      <div class="section-head">
+        <h2 id="remotes-title">{title}</h2>
+      </div>
+      <table class="nodes" aria-labelledby="remotes-title">
+        <TableHead titles={Object.values(columns)} />
+        <tbody>
+          {remotes.map((remote) => (
+            <RemoteRow key={remote.name} remote={remote} status={status} />
+          ))}
+        </tbody>
+      </table>
     </section>
   );
 }

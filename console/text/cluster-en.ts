@@ -1,8 +1,12 @@
 /** The English UI strings of the Cluster page. */
 
 import { count } from "../format.ts";
+import { encryptionEn } from "./encryption-en.ts";
+import { webhooksEn } from "./webhooks-en.ts";
 
 export const clusterEn = {
+  webhooks: webhooksEn,
+  encryption: encryptionEn,
   health: {
     problems: "Problems",
     needAttention: (problems: number) =>

@@ -2,8 +2,12 @@
 
 import { count } from "../format.ts";
 import type { clusterEn } from "./cluster-en.ts";
+import { encryptionPt } from "./encryption-pt.ts";
+import { webhooksPt } from "./webhooks-pt.ts";
 
 export const clusterPt: typeof clusterEn = {
+  webhooks: webhooksPt,
+  encryption: encryptionPt,
   health: {
     problems: "Problemas",
     needAttention: (problems) =>

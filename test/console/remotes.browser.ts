@@ -6,7 +6,8 @@ import type { Page } from "playwright-core";
 import type { ClusterStatusJson, RecordPage, RemoteStatusJson } from "../../client/index.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
 import { idleWebhook } from "../support/webhook-json.ts";
-import { ConsoleUser } from "./support/console-user.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+import { root, startServer } from "./support/root-server.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
 const at = new Date(Date.now() - 600_000).toISOString();
@@ -162,13 +163,14 @@ test("Console: with a remote, one server offers 2 replicas, and asks before it l
 });
 
 test("Console: the Cluster page names a failing webhook, and shows its backlog and last error", async (t) => {
-  const { browser, api, credentials } = await startSingleNode(t);
+  const browser = await openBrowser(t);
+  const { api } = await startServer(t);
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   const lastError = { at, message: "the target responded with <b>503</b>" };
   const failing = { ...idleWebhook, name: "index", backlog: 1200, oldestAgeMs: 90_000, dropped: 7, lastError };
   await rewriteStatus(page, (status) => ({ ...status, webhooks: [failing, idleWebhook] }));
-  await user.signInAsClient(credentials);
+  await user.signInAsClient({ clientId: root.id, secret: root.secret });
 
   await page.getByRole("link", { name: "Cluster", exact: true }).click();
   await page.getByRole("heading", { name: "The webhook index is failing." }).waitFor();

@@ -1,12 +1,18 @@
 /** The commands of `deposito encryption` that show and change the keys of a running cluster. */
 
 import type { Command } from "commander";
+import {
+  erasureLines,
+  hasErasure,
+  keyText,
+  type NodeKeys,
+  neededKeyLines,
+  nodeKeyState,
+} from "../../../client/display/encryption-keys.ts";
 import type { EncryptionKeysJson } from "../../../client/index.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { tableLines } from "../../output/table.ts";
 import type { Session } from "../../session.ts";
-
-type NodeKeys = EncryptionKeysJson["nodes"][number];
 
 const hints: Hints = ({ encryptionKeys }) => ({ "precondition-failed": encryptionKeys.statusHint });
 
@@ -80,35 +86,18 @@ async function startOver(session: Session, { gone = [] }: { readonly gone?: read
 
 async function show({ output }: Session, state: EncryptionKeysJson, closing: readonly string[]): Promise<void> {
   const texts = output.texts.encryptionKeys;
-  const [current, ...earlier] = state.keys.map(({ openedBy }) => openedBy).toReversed();
-  const either = (keys: readonly NodeKeys["key"][]) => keys.map(keyText).join(texts.or);
-  const lost = earlier.filter(
-    (keys) => !keys.some((key) => current?.some((one) => one.fingerprint === key.fingerprint)),
-  );
-  const stateOf = ({ isUp, key, opens }: NodeKeys) => {
-    if (!isUp || key === null) return isUp ? "none" : "down";
-    if (current === undefined) return "waiting";
-    return opens ? "ok" : "wrong";
-  };
-  const hasErasure = state.nodes.some(({ erasure = "none" }) => erasure !== "none");
+  const showsErasure = hasErasure(state);
   const rows = state.nodes.map((node) => [
     node.id,
     keyText(node.key),
     keyText(node.otherKey),
-    texts.states[stateOf(node)],
-    ...(hasErasure ? [texts.erasure[node.erasure ?? "none"]] : []),
+    texts.states[nodeKeyState(node, state)],
+    ...(showsErasure ? [texts.erasure[node.erasure ?? "none"]] : []),
   ]);
   output.result(state, [
-    current === undefined ? texts.notSetUp : texts.current(either(current)),
-    ...lost.map((keys) => texts.lost(either(keys))),
-    ...(current !== undefined && current.length > 1 ? [texts.rotating] : []),
-    ...(await tableLines(hasErasure ? [...texts.head, texts.erasureHead] : texts.head, rows)),
-    ...(state.nodes.some(({ erasure }) => erasure === "pending") ? [texts.erasing] : []),
-    ...(state.nodes.some(({ erasure }) => erasure === "done") ? [texts.notCovered] : []),
+    ...neededKeyLines(state, texts),
+    ...(await tableLines(showsErasure ? [...texts.head, texts.erasureHead] : texts.head, rows)),
+    ...erasureLines(state, texts),
     ...closing,
   ]);
-}
-
-function keyText(key: NodeKeys["key"]): string {
-  return key === null ? "-" : `${key.name} (${key.fingerprint})`;
 }

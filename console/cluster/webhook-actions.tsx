@@ -1,0 +1,130 @@
+/** The operator's action menu for a webhook, and its dialogs: test, pause, resume and remove. */
+
+import { useState } from "preact/hooks";
+import { webhookState } from "../../client/display/webhook-status.ts";
+import type { OperatorClient, WebhookJson } from "../../client/index.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
+import { Confirm, Dialog } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { Choice } from "../components/form-fields.tsx";
+import { MenuButton } from "../components/menu.tsx";
+import { refreshCluster } from "../state/cluster.ts";
+import { text } from "../text/text.ts";
+
+export interface WebhookProps {
+  readonly operator: OperatorClient;
+  readonly webhook: WebhookJson;
+}
+
+type DialogProps = WebhookProps & { readonly onClose: () => void };
+
+const dialogs = { test: TestDialog, pause: PauseDialog, resume: ResumeDialog, remove: RemoveDialog };
+type Action = keyof typeof dialogs;
+
+export function WebhookActions({ operator, webhook }: WebhookProps) {
+  const [selected, setSelected] = useState<Action>();
+  const { webhooks: strings, nodes } = text.value;
+  const item = (action: Action) => ({
+    label: strings.actions[action],
+    isDestructive: action === "remove",
+    run: () => setSelected(action),
+  });
+  const close = () => {
+    setSelected(undefined);
+    void refreshCluster();
+  };
+  const Selected = selected && dialogs[selected];
+  return (
+    <>
+      <MenuButton
+        class="quiet"
+        icon="more"
+        isIconOnly
+        label={nodes.actionsLabel(webhook.name)}
+        groups={[[item("test"), item(webhook.pausedFor === null ? "pause" : "resume")], [item("remove")]]}
+      />
+      {Selected && <Selected operator={operator} webhook={webhook} onClose={close} />}
+    </>
+  );
+}
+
+function TestDialog({ operator, webhook: { name }, onClose }: DialogProps) {
+  const { webhooks: strings, close } = text.value;
+  const { data: result, error } = useQuery(name, (signal) => operator.webhooks.test(name, { signal }));
+  const isRefused = result !== undefined && (result.status < 200 || result.status > 299);
+  return (
+    <Dialog title={strings.test(name)} onClose={onClose}>
+      <div class="fields">
+        {error === undefined && (
+          <p role="status" class={isRefused ? "problem" : undefined}>
+            {result === undefined && strings.testing}
+            {result && (isRefused ? strings.refused(result.status) : strings.accepted(result.status, result.tookMs))}
+          </p>
+        )}
+        <ErrorMessage error={error} />
+        <div class="dialog-actions">
+          <Button onClick={onClose}>{close}</Button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+function PauseDialog({ operator, webhook: { name, limit }, onClose }: DialogProps) {
+  const { webhooks: strings } = text.value;
+  return (
+    <Confirm
+      title={strings.pause(name)}
+      detail={strings.pauseDetail(limit)}
+      action={strings.actions.pause}
+      onClose={onClose}
+      onConfirm={() => operator.webhooks.pause(name)}
+    />
+  );
+}
+
+function ResumeDialog({ operator, webhook, onClose }: DialogProps) {
+  const { webhooks: strings } = text.value;
+  const { name } = webhook;
+  return (
+    <Confirm
+      title={strings.resume(name)}
+      detail={strings.resumeDetail}
+      action={strings.actions.resume}
+      onClose={onClose}
+      onConfirm={() => operator.webhooks.resume(name)}
+    >
+      {webhookState(webhook) === "stopped" && (
+        <p class="problem">
+          {strings.stopped({ webhook: name })} {strings.stoppedAdvice}
+        </p>
+      )}
+      {webhook.isSwitchedOff && <p>{strings.byVariables}</p>}
+    </Confirm>
+  );
+}
+
+/** Unless the box is ticked, the node refuses while events wait. That covers a backlog that the page does not know yet. */
+function RemoveDialog({ operator, webhook: { name, backlog, isByConfig }, onClose }: DialogProps) {
+  const { webhooks: strings } = text.value;
+  const [isTicked, setTicked] = useState(false);
+  return (
+    <Confirm
+      title={strings.remove(name)}
+      detail={strings.removeDetail}
+      action={strings.actions.remove}
+      isDestructive
+      isReady={backlog === 0 || isTicked}
+      onClose={onClose}
+      onConfirm={() => operator.webhooks.remove(name, { discardBacklog: backlog > 0 && isTicked })}
+    >
+      {isByConfig && <p>{strings.byVariables}</p>}
+      {backlog === 0 ? (
+        <p>{strings.noneWaiting}</p>
+      ) : (
+        <Choice label={strings.discard(backlog)} checked={isTicked} onChange={() => setTicked(!isTicked)} />
+      )}
+    </Confirm>
+  );
+}
