@@ -18,7 +18,7 @@ export const versioningEdit = z
   .meta({ id: "VersioningEdit" });
 export type VersioningEdit = z.infer<typeof versioningEdit>;
 
-/** S3 must be able to return the text in XML. */
+/** JSON can carry a lone surrogate, which the catalog cannot store. */
 const text = (maxLength: number) =>
   z
     .string()
@@ -68,7 +68,10 @@ const subscription = z
   .strictObject({
     id: text(255).optional(),
     webhook: text(255).meta({ description: "The webhook's name" }),
-    events: z.array(text(100).meta({ example: "s3:ObjectCreated:*" })).min(1).max(50),
+    events: z
+      .array(text(100).meta({ example: "s3:ObjectCreated:*" }))
+      .min(1)
+      .max(50),
     prefix: text(1024).optional(),
     suffix: text(1024).optional(),
   })

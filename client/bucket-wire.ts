@@ -77,7 +77,7 @@ export type BucketDetails = z.infer<typeof bucketDetails>;
 export const bucketEdit = bucketSettings.partial().meta({ id: "BucketEdit" });
 export type BucketEdit = z.infer<typeof bucketEdit>;
 
-/** The response to `PATCH /v1/buckets/{name}?dryRun=true`. */
+/** The response to `POST /v1/bucket-plans/{name}`. */
 export const bucketEditPlan = z
   .object({ uploads: count.meta({ description: "Unfinished S3 multipart uploads that would be aborted now" }) })
   .meta({ id: "BucketEditPlan" });

@@ -31,6 +31,7 @@ import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
 import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
+import { BucketConfig } from "./operations/bucket-config.ts";
 import { followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
@@ -39,7 +40,6 @@ import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import { Policies } from "./operations/policies.ts";
 import { registerClient } from "./operations/register-client.ts";
-import { BucketConfig } from "./operations/bucket-config.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink, endLinks } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
@@ -277,8 +277,11 @@ export class DepositoClient extends ClusterView {
 
   /** A dry run of `editBucket`: counts the uploads that would be aborted now. */
   planBucketEdit(name: string, { signal, ...json }: BucketEdit & Abortable): Promise<BucketEditPlan> {
-    const request = { method: "PATCH", path: `${bucketPath(name)}?dryRun=true`, json, signal };
-    return this.connection.requestJson(request, { uploads: "number" });
+    const request = { method: "POST", path: `/v1/bucket-plans/${encodeName(name)}`, json, signal };
+    return onNewerNode(
+      abilities.bucketSettings,
+      this.connection.requestJson<BucketEditPlan>(request, { uploads: "number" }),
+    );
   }
 
   /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */

@@ -87,7 +87,7 @@ export const folderRules = z
     }),
     filtered: z.array(filteredRule).optional().meta({
       description:
-        "The S3 lifecycle rules that delete by tag, size, date or number of versions. They apply beside the folder's periods, except in a subfolder that has its own period of that kind. Only S3 changes them. Only in `buckets` of `GET /v1/rules`",
+        "The S3 lifecycle rules that delete by tag, size, date or number of versions. They apply beside the folder's periods, except in a subfolder that has its own period of that kind. S3 and `/v1/bucket-lifecycle` change them. Only in `buckets` of `GET /v1/rules`",
     }),
     lock: z
       .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
@@ -267,7 +267,10 @@ const periodSummary = z.object({
   days: days.meta({ description: "The period in force in the folder itself" }),
   shorterIn: z
     .array(z.object({ folder, days }))
-    .meta({ description: "The prefixes inside the folder that have a shorter period" }),
+    .meta({
+      description:
+        "The prefixes inside the folder that have a shorter period. The folder itself is listed if its versioning is suspended and its S3 versions expire earlier",
+    }),
 });
 const filteredSummary = periodSummary.extend({
   filtered: z
@@ -283,6 +286,10 @@ export const rulesSummary = z
     uploads: z
       .object({ age: periodSummary, idle: periodSummary })
       .meta({ description: "An unfinished upload is aborted at whichever limit it reaches first; 0 means no limit" }),
+    isPartial: z
+      .boolean()
+      .optional()
+      .meta({ description: "True if the key covers only a part of the folder, and sees only the rules of that part" }),
   })
   .meta({ id: "RulesSummary" });
 export type RulesSummary = z.infer<typeof rulesSummary>;

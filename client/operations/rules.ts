@@ -8,7 +8,14 @@ import type { Abortable, Connection } from "../connection/connection.ts";
 import { allRules, folderRules, rulesMoved, rulesPlan } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type { RemoteNames } from "../remotes-wire.ts";
-import type { AllRules, FolderRulesJson, RulesEdit, RulesMovedJson, RulesPlanJson, RulesSummary } from "../rules-wire.ts";
+import type {
+  AllRules,
+  FolderRulesJson,
+  RulesEdit,
+  RulesMovedJson,
+  RulesPlanJson,
+  RulesSummary,
+} from "../rules-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
 
 /** Why a renamed folder's old name still has rules. `old-node`: the node cannot move rules. */
@@ -49,7 +56,7 @@ export class Rules {
   /** The periods in force in a folder, each with whatever deletes earlier there. */
   summary(folder: string, { signal }: Abortable = {}): Promise<RulesSummary> {
     const request = { method: "GET", path: `/v1/rule-summary?folder=${encodeURIComponent(folder || "/")}`, signal };
-    return onNewerNode("summarize rules", this.#connection.requestJson<RulesSummary>(request, { history: "object" }));
+    return onNewerNode("summarize rules", this.#connection.requestJson<RulesSummary>(request, {}));
   }
 
   /** Lists the names that a rule's `remote` can have. */

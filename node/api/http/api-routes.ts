@@ -42,6 +42,7 @@ import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.
 import { webhookRoutes } from "./routes/cluster/webhooks.ts";
 import { whatIfRoute } from "./routes/cluster/what-if.ts";
 import { batchChangesRoute } from "./routes/files/batch-changes.ts";
+import { bucketConfigRoutes } from "./routes/files/bucket-config.ts";
 import { bucketRoutes } from "./routes/files/buckets.ts";
 import { copyRoute } from "./routes/files/copy.ts";
 import { depositRoute } from "./routes/files/deposit.ts";
@@ -103,6 +104,7 @@ export function apiRoutes(
     ...publicationRoutes(options),
     resetSecretRoute(options),
     ...bucketRoutes(options),
+    ...bucketConfigRoutes(options),
     ...rulesRoutes(options),
     ...versionRoutes(options),
     clusterStatusRoute(options),

@@ -5,6 +5,7 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import type { CommandOf, FolderCommand } from "../commands/command-types.ts";
+import { subscriptionsChanged, subscriptionsDigest } from "../events/subscriptions.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
@@ -107,6 +108,9 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
       return publish(draft, index, { ...before, policy: policy ?? undefined }, { ...change, byPolicy });
     }
     case "set-bucket": {
+      const { seenSubscriptions } = command;
+      if (seenSubscriptions !== undefined && seenSubscriptions !== subscriptionsDigest(before.settings?.subscriptions))
+        return refuse("precondition-failed", subscriptionsChanged);
       if (typeof command.change.quotaBytes === "number" && !areBucketsCounted(draft))
         return refuse(
           "precondition-failed",

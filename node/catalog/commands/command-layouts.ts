@@ -431,7 +431,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "set-bucket": {
     level: featureLevels.folderAndVersionRows,
     fields: { ...bucket, change: bucketChangeField, at },
-    extras: requestExtras,
+    extras: { ...requestExtras, seenSubscriptions: { number: 3, level: featureLevels.seenSubscriptions, ...sha256 } },
   },
   "set-bucket-rules": {
     level: featureLevels.folderAndVersionRows,

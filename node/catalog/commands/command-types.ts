@@ -341,7 +341,13 @@ export type Command =
       /** The public name under which anyone may list the bucket, as S3's `public-read` ACL allows. */
       readonly listedAs?: PublicName | undefined;
     } & FolderRequest)
-  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & FolderRequest)
+  | ({
+      readonly type: "set-bucket";
+      readonly change: BucketChange;
+      readonly at: WallMs;
+      /** The change is refused unless this is the `subscriptionsDigest` of the bucket. */
+      readonly seenSubscriptions?: Sha256 | undefined;
+    } & FolderRequest)
   /** Replaces the rules of all folders in a bucket, if they still match the digest `seen` that the proposer read. */
   | ({
       readonly type: "set-bucket-rules";

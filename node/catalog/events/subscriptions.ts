@@ -1,6 +1,8 @@
 /** A bucket's subscriptions, and the filter that they share with listeners. */
 
-import { textOf } from "../codec/fields.ts";
+import { hash } from "node:crypto";
+import type { Sha256 } from "../../base/ids.ts";
+import { encodeFields, listOf, textOf } from "../codec/fields.ts";
 import { type Field, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { FileEvent } from "./event.ts";
@@ -40,3 +42,10 @@ export const subscriptionsField: Field<readonly Subscription[]> = repeated(
     suffix: optional(text),
   }),
 );
+
+/** A hash of the subscriptions, used to detect concurrent changes. */
+export function subscriptionsDigest(subscriptions: readonly Subscription[] = []): Sha256 {
+  return hash("sha256", encodeFields(listOf(subscriptionsField.write(subscriptions))), "hex") as Sha256;
+}
+
+export const subscriptionsChanged = "the subscriptions were changed meanwhile: read them again";

@@ -30,12 +30,23 @@ export function isUploadTooOld(upload: FileRecord, endUploadsMs: number | undefi
   return endUploadsMs !== undefined && endUploadsMs > 0 && nowMs - uploadStartOf(upload) >= endUploadsMs;
 }
 
-/** `lastPartAt` matters for parts that arrived below level 6, which did not renew the upload's file. */
-export function isUploadExpired(view: CatalogView, upload: FileRecord, nowMs: WallMs, lastPartAt: WallMs = 0): boolean {
+interface IdleFacts {
+  /** Matters for parts that arrived below level 6, which did not renew the upload's file. */
+  readonly lastPartAt?: WallMs;
+  /** For a dry run: replaces the period in force. */
+  readonly idleUploadsMs?: number | undefined;
+}
+
+export function isUploadExpired(
+  view: CatalogView,
+  upload: FileRecord,
+  nowMs: WallMs,
+  { lastPartAt = 0, idleUploadsMs }: IdleFacts = {},
+): boolean {
   const { clientId } = upload;
   const name = uploadTargetName(upload) as FileName;
   if (isUploadTooOld(upload, rulesOf(view, { clientId, name }).endUploadsMs, nowMs)) return true;
   // An upload that does not name its target may belong to a bucket that keeps its uploads.
-  const idleMs = name === "" ? 0 : idleUploadsMsOf(view, clientId, name);
+  const idleMs = name === "" ? 0 : (idleUploadsMs ?? idleUploadsMsOf(view, clientId, name));
   return idleMs > 0 && nowMs - Math.max(ageStartOf(upload) + activityLagMs, lastPartAt) >= idleMs;
 }

@@ -194,6 +194,8 @@ export const featureLevels = {
   backlogReserve: 7,
   /** A part or an encrypted blob may have a CRC as its digest, which earlier releases would take for damage. */
   crcDigests: 7,
+  /** An edit of a bucket's subscriptions may demand that they are still those that its author read. */
+  seenSubscriptions: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

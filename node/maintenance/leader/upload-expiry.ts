@@ -30,6 +30,21 @@ export interface UploadExpiryOptions {
 const pauses = { minMs: 10_000, maxMs: 3_600_000, perRowMs: 10 };
 const partsPerRead = 64;
 
+/** Whether the job aborts the upload now. A dry run passes the `idleUploadsMs` that it would set. */
+export async function isDueForAbort(
+  cluster: Pick<Replication, "catalog">,
+  upload: FileRecord,
+  nowMs: WallMs,
+  idleUploadsMs?: number,
+): Promise<boolean> {
+  if (!isUploadExpired(cluster.catalog, upload, nowMs, { idleUploadsMs })) return false;
+  const { clientId, name } = upload;
+  let lastPartAt = 0;
+  for await (const rows of rangePages(cluster, fileRange(clientId, partsFolderOf(name), undefined)))
+    lastPartAt = Math.max(lastPartAt, ...rows.map((row) => ageStartOf(listedFile(clientId, row))));
+  return isUploadExpired(cluster.catalog, upload, nowMs, { lastPartAt, idleUploadsMs });
+}
+
 export class UploadExpiry {
   readonly #options: UploadExpiryOptions;
   readonly step: ScanStep;
@@ -65,20 +80,11 @@ export class UploadExpiry {
       this.#rows += rows.length;
       const nowMs = clock.wallMs();
       const expired: FileRecord[] = [];
-      for (const upload of rows.map((row) => listedFile(clientId, row))) {
-        if (!isUploadExpired(cluster.catalog, upload, nowMs)) continue;
-        if (isUploadExpired(cluster.catalog, upload, nowMs, await this.#lastPartAt(upload))) expired.push(upload);
-      }
+      for (const upload of rows.map((row) => listedFile(clientId, row)))
+        if (await isDueForAbort(cluster, upload, nowMs)) expired.push(upload);
       yield* this.#remove(expired);
       yield;
     }
-  }
-
-  async #lastPartAt({ clientId, name }: FileRecord): Promise<WallMs> {
-    let lastAt = 0;
-    for await (const rows of rangePages(this.#options.cluster, fileRange(clientId, partsFolderOf(name), undefined)))
-      lastAt = Math.max(lastAt, ...rows.map((row) => ageStartOf(listedFile(clientId, row))));
-    return lastAt;
   }
 
   /** Skips the rest of an upload that exists, so a pass does not read all parts. */

@@ -27,7 +27,7 @@ const periodKinds = { files: "removeAfterMs", versions: "s3VersionsMs" } as cons
 const maxDays = foreverMs / dayMs;
 
 /** What a transition's storage class can name. */
-interface StorageClasses extends S3Settings {
+interface StorageClasses extends Pick<S3Settings, "storageClasses"> {
   readonly remotes?: readonly RemoteName[];
 }
 

@@ -65,7 +65,10 @@ const defaultClasses = ["", "STANDARD", "REDUCED_REDUNDANCY"];
  * Returns the replica count of a storage class, or undefined for the default count.
  * @throws {S3Error} `InvalidStorageClass`
  */
-export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
+export function replicasOfClass(
+  name: string,
+  { storageClasses }: Pick<S3Settings, "storageClasses">,
+): number | undefined {
   if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
   return defaultClasses.includes(name) ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
 }

@@ -4,8 +4,9 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { type ClientId, parseClientId } from "../../base/ids.ts";
+import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { lockNeedsVersioning } from "../../catalog/apply/prechecks.ts";
+import { type Subscription, subscriptionsChanged, subscriptionsDigest } from "../../catalog/events/subscriptions.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
@@ -16,11 +17,15 @@ import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { S3Versions } from "../../catalog/tables/rules.ts";
+import { isDueForAbort } from "../../maintenance/leader/upload-expiry.ts";
 import { encryptionFor } from "../deposit/choose-encryption.ts";
+import { uploadsTo } from "../multipart/find-uploads.ts";
 import { isConfined } from "../policy/bucket-policy.ts";
 import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
+import { missingRight } from "../request/missing-right.ts";
 import { refusalOf, requireConfigure, requireDeposit, requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
@@ -38,11 +43,18 @@ import type {
 import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
 
+interface SubscriptionsEdit {
+  readonly seen: string;
+  readonly wanted: readonly Subscription[];
+}
+
 /** Bucket names include the trailing `/`. Reads use the local catalog. */
 export type BucketOperations = ReturnType<typeof bucketOperations>;
 
 export function bucketOperations(options: FolderOptions, barrier: SharedBarrier) {
   const { catalog } = options.replication;
+  const webhooks = ({ clientId }: Grant) =>
+    readWebhooks(catalog).flatMap((each) => (each.clientId === clientId ? each.name : []));
   return {
     /** Returns the bucket's folder row. The caller decides how much of it the key may see. */
     row: ({ clientId }: Grant, bucket: string) => readFolder(catalog, clientId, bucket),
@@ -62,8 +74,36 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
     /** The period in force: the bucket's, or else the store's. 0 means never. */
     idleUploadsMs: ({ clientId }: Grant, bucket: string) => idleUploadsMsOf(catalog, clientId, bucket),
     /** The names of the webhooks to which the client's buckets may subscribe. */
-    webhooks: ({ clientId }: Grant) =>
-      readWebhooks(catalog).flatMap((each) => (each.clientId === clientId ? each.name : [])),
+    webhooks,
+    /** Also those that the bucket names already: a subscription outlives its webhook, and must not block later edits. */
+    subscribable: (grant: Grant, bucket: string): readonly string[] => [
+      ...webhooks(grant),
+      ...subscriptionsOf(options, grant, bucket).map(({ webhook }) => webhook),
+    ],
+    /**
+     * Replaces the subscriptions, if they still have the digest `seen`.
+     * @throws {DepositoError} `forbidden`, `precondition-failed`
+     */
+    async replaceSubscriptions(
+      grant: Grant,
+      bucket: string,
+      { seen, wanted }: SubscriptionsEdit,
+      context: SettingContext,
+    ): Promise<void> {
+      const present = subscriptionsOf(options, grant, bucket);
+      const digest = subscriptionsDigest(present);
+      if (seen !== digest) throw new DepositoError("precondition-failed", subscriptionsChanged);
+      if (wanted.length + present.length === 0) return;
+      // Below level 7 the log cannot repeat the check, so an edit that is still in flight goes unnoticed.
+      const condition = hasFeature(readLevel(catalog), "seenSubscriptions") && { seenSubscriptions: digest };
+      await setBucket(
+        options,
+        grant,
+        bucket,
+        { subscriptions: wanted.length > 0 ? wanted : null },
+        { ...context, ...condition },
+      );
+    },
     /** Whether the cluster's level allows encrypted objects. */
     allowsEncryption: (): boolean => hasFeature(readLevel(catalog), "encryption"),
     /** The encryption of a new object whose request asks for none. @throws as `ClusterKeys.current` does */
@@ -79,8 +119,8 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
     /** Whether the key covers the bucket, and the bucket exists even without files. */
     isConfigured: (grant: Grant, bucket: string): boolean =>
       grant.covers(bucket) && isConfigured(catalog, grant.clientId, bucket),
-    /** Whether an earlier attempt of the request has created a bucket. */
-    wasCreated: ({ idempotency }: SettingContext): boolean =>
+    /** Whether an earlier attempt of the request has succeeded. */
+    wasApplied: ({ idempotency }: SettingContext): boolean =>
       (idempotency?.storedResponse(catalog)?.type ?? "refused") !== "refused",
     /**
      * Does nothing if the bucket already has settings.
@@ -97,6 +137,21 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
      */
     setVersioning: (grant: Grant, bucket: string, change: VersioningChange, context: SettingContext = {}) =>
       setVersioning(options, grant, bucket, change, context),
+    /** The status that S3 reports; undefined if versioning was never set. */
+    versioningStatus({ clientId }: Grant, bucket: string): S3Versions | undefined {
+      const row = readFolder(catalog, clientId, bucket);
+      return row?.rules?.s3Versions ?? (row?.settings?.isSuspended && "suspended");
+    },
+    /** A dry run of `set`: counts the uploads that would be aborted now. @throws {DepositoError} `forbidden` */
+    async plan(grant: Grant, bucket: string, change: BucketChange): Promise<{ readonly uploads: number }> {
+      requireBucketOptions(grant, bucket, change);
+      if (!grant.may("list", bucket)) throw missingRight("list", bucket);
+      const nowMs = options.clock.wallMs();
+      let uploads = 0;
+      for await (const upload of uploadsTo(catalog, grant.clientId, bucket))
+        if (await isDueForAbort({ catalog }, upload, nowMs, change.idleUploadsMs ?? undefined)) uploads += 1;
+      return { uploads };
+    },
     /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */
     async remove(grant: Grant, bucket: string, context: DeleteBucketContext = {}): Promise<boolean> {
       if (!grant.may("bucket", bucket))
@@ -104,6 +159,29 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
       return await deleteBucket(options, grant, bucket, context);
     },
   };
+}
+
+/** Like `BucketOperations.setVersioning`, but suspending what was never enabled changes only the reported status. */
+export async function setVersioningStatus(
+  buckets: BucketOperations,
+  grant: Grant,
+  bucket: string,
+  s3Versions: S3Versions,
+  contextFor: (change: BucketChange | VersioningChange) => SettingContext,
+): Promise<boolean> {
+  if (s3Versions === "enabled" || buckets.row(grant, bucket)?.rules?.s3Versions !== undefined)
+    return await buckets.setVersioning(grant, bucket, { s3Versions }, contextFor({ s3Versions }));
+  await buckets.set(grant, bucket, { isSuspended: true }, contextFor({ isSuspended: true }));
+  return true;
+}
+
+function subscriptionsOf({ replication }: FolderOptions, { clientId }: Grant, bucket: string): readonly Subscription[] {
+  return readFolder(replication.catalog, clientId, bucket)?.settings?.subscriptions ?? [];
+}
+
+/** Filters name folders. But clients add a subscription by writing back what they read, so a writer must see all. */
+export function seesSubscriptions(grant: Grant, bucket: string): boolean {
+  return grant.covers(bucket) || grant.may("bucket", bucket);
 }
 
 /** @throws {DepositoError} `forbidden` */
@@ -168,7 +246,7 @@ async function setBucket(
   grant: Grant,
   bucket: string,
   change: BucketChange,
-  context: SettingContext,
+  { seenSubscriptions, ...context }: SettingContext & { readonly seenSubscriptions?: Sha256 },
 ): Promise<void> {
   const { replication, clock } = options;
   const { hasMinioKeys, idleUploadsMs, quotaBytes, ...s3Settings } = change;
@@ -183,7 +261,7 @@ async function setBucket(
     );
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
   const command = { type: "set-bucket", clientId: grant.clientId, folder: bucket, change, at: clock.wallMs() } as const;
-  const propose = () => proposeSetting(replication, command, context, grant);
+  const propose = () => proposeSetting(replication, { ...command, seenSubscriptions }, context, grant);
   await (hasMinioKeys === true ? guardMinioKeys(options, grant, bucket, propose) : propose());
 }
 

@@ -10,7 +10,7 @@ import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
-import { originalName } from "../../catalog/model/names.ts";
+import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
@@ -19,9 +19,11 @@ import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
+import { staysInHistory } from "../../catalog/versions/write-history.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { countPlain, type PlainCount } from "../encryption/plain-files.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
@@ -125,24 +127,38 @@ async function planVersions(
   const pagesOf = (range: KeyRange) => throttledScan(options, { range, isAborted, read: (row) => row });
   const newer = new NewerEntries(options.replication.catalog, clientId, after.rules);
   for await (const entry of noncurrentEntries(pagesOf, clientId, folder)) {
+    const { addedCount, displacesNull } = effectOfFileExpiry(options, request, entry.name, nowMs);
     if (entry.type === "marker") {
-      newer.keep(entry);
+      if (!(displacesNull && entry.s3Version === "null")) newer.keep(entry);
       continue;
     }
-    const version = entry.record;
-    const expiryMs = expiryOf(version, after, newer.of(entry).count);
+    const isDisplaced = displacesNull && entry.record.s3Version === "null";
+    const version: FileRecord = isDisplaced ? { ...entry.record, s3Version: "displaced" } : entry.record;
+    const expiryMs = expiryOf(version, after, newer.of(entry).count + addedCount);
     if (expiryMs <= nowMs) {
       versions.deleted += 1;
       versions.bytes += sizeOf(version);
       continue;
     }
-    newer.keep(entry);
+    if (!isDisplaced) newer.keep(entry);
     // Newer versions may arrive at any time.
-    const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(version, before, count);
+    const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(entry.record, before, count);
     if (isShortened(0) || isShortened(maxKeptNewest)) versions.shortened += 1;
     noteKept(version, rulesFor(request.after.rules, versionRefOf(version).name), undefined);
   }
   return versions;
+}
+
+/**
+ * What it does to a name's history if the rules delete its current file now. The file may become one more noncurrent
+ * version. While versioning is suspended, the delete marker also moves the `null` entry to the trash.
+ */
+function effectOfFileExpiry({ replication }: Options, { clientId, after }: PlanRequest, name: FileName, nowMs: WallMs) {
+  const rules = rulesFor(after.rules, name);
+  const current = rules.s3Versions && readFile(replication.catalog, clientId, name);
+  if (current === undefined || dueRuleAction(rules, current, { nowMs })?.type !== "remove")
+    return { addedCount: 0, displacesNull: false };
+  return { addedCount: staysInHistory(current, rules, { at: nowMs }) ? 1 : 0, displacesNull: rules.s3Versions === "suspended" };
 }
 
 function expiryOf(version: FileRecord, periods: Periods, newerCount: number): WallMs {

@@ -56,6 +56,7 @@ import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
+import { seesRulesOf, summarizeRules } from "./rules-summary.ts";
 import { restorableMsOf, withSeparateTrash, withTrash } from "./trash.ts";
 
 export interface RulesContext extends SettingContext {
@@ -84,7 +85,7 @@ export function ruleOperations(options: FolderOptions) {
   };
   const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
     rulesIn(await allFolders(options.replication.catalog, grant.clientId)).filter(({ folder }) =>
-      grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own)),
+      seesRulesOf(grant, folder),
     );
   return {
     /**
@@ -98,6 +99,8 @@ export function ruleOperations(options: FolderOptions) {
     },
     /** Lists, in folder order, the rules that apply to some name that the key covers. */
     visibleTo,
+    /** @throws {DepositoError} `forbidden` */
+    summary: (grant: Grant, folder: string) => summarizeRules(options.replication.catalog, grant, folder),
     /** The replica count of a new file to which neither a request nor a rule gives one. */
     defaultReplicas: () => defaultCount(options),
     /** How the store encrypts a new file to which no rule applies. */
@@ -138,6 +141,9 @@ export function ruleOperations(options: FolderOptions) {
      */
     replace: (grant: Grant, bucket: string, change: BucketRulesChange, context: ReplacementContext = {}) =>
       replaceRules(options, grant, bucket, change, context),
+    /** A dry run of `replace`. @throws the same errors; `upload-aborted` if the client disconnects */
+    planReplacement: (grant: Grant, bucket: string, change: BucketRulesChange, context: ReplacementContext) =>
+      planReplacement(options, grant, bucket, change, context),
     /**
      * Makes the bucket keep replaced and deleted files for at least `atLeastMs`. It never shortens a period.
      * @throws the same errors as `set`
@@ -373,8 +379,7 @@ async function requireRoom(
     );
   if (isDeepStrictEqual(placementIn(inBucket), placementIn(changed))) return;
   const before = await allRules(options, grant);
-  const after = [...before.filter((row) => bucketOf(row.folder) !== bucket), ...changed];
-  after.sort((one, other) => compareNames(one.folder, other.folder));
+  const after = withRulesOfBucket(before, bucket, changed);
   const riseOf = ({ later, replicas }: Rules) =>
     Math.max(0, (later?.replicas ?? 0) - (replicas ?? defaultCount(options)));
   const affected = [...before, ...changed].map((row) => row.folder).filter((each) => each.startsWith(folder));
@@ -404,6 +409,29 @@ function riseRefusal(): DepositoError {
     "forbidden",
     "this key may not make replica counts rise with age, because that could evict the undo history later: ask the owner, who can set this rule with a key that has full access",
   );
+}
+
+function withRulesOfBucket(all: readonly FolderRules[], bucket: string, inBucket: readonly FolderRules[]) {
+  const others = all.filter((row) => bucketOf(row.folder) !== bucket);
+  return [...others, ...inBucket].sort((one, other) => compareNames(one.folder, other.folder));
+}
+
+async function planReplacement(
+  options: FolderOptions,
+  grant: Grant,
+  bucket: string,
+  change: BucketRulesChange,
+  context: ReplacementContext,
+): Promise<ChangePlan> {
+  const { clientId } = grant;
+  requireConfigure(grant, bucket, rulesAction);
+  if (!grant.may("list", bucket)) throw missingRight("list", bucket);
+  const { kept } = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
+  const rules = await allRules(options, grant);
+  const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
+  const after = { rules: withRulesOfBucket(rules, bucket, change(bucketRules(options, grant, bucket))), kept };
+  const plan = await planRules(options, { clientId, folder: bucket, before, after, isAborted: context.isAborted });
+  return { ...plan, expiresEarlier: false };
 }
 
 async function replaceRules(

@@ -428,7 +428,7 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       ),
       at: anyInteger,
     },
-    requestFields,
+    { ...requestFields, seenSubscriptions: anySha256 },
   ),
   withOptional(
     {

@@ -262,6 +262,36 @@ const webhooks = [
   ),
 ];
 
+async function bucketToConfigure(account: Account, part: string) {
+  const params = { name: `set-${account.bucket}` };
+  await account.setUpJson("PUT /v1/buckets/{name}", {}, params);
+  const { body } = await account.setUp({ route: `GET /v1/bucket-${part}/{name}`, params });
+  return { params, revision: (JSON.parse(body) as { revision?: string }).revision ?? "" };
+}
+
+const lifecycleRules = [
+  {
+    id: "filtered",
+    enabled: true,
+    prefix: "logs/",
+    tags: [{ key: "kind", value: "tmp" }],
+    largerThanBytes: 1,
+    smallerThanBytes: 1000,
+    deleteOnDate: "2099-01-01",
+    deleteVersionsAfterDays: 7,
+    keepsNewest: 3,
+  },
+  {
+    id: "plain",
+    enabled: true,
+    deleteAfterDays: 90,
+    deleteLoneMarkers: false,
+    endUploadsAfterDays: 7,
+    transition: { afterDays: 30, storageClass: "REPLICAS_1" },
+    readOnly: false,
+  },
+];
+
 const settings = [
   route("GET /v1/buckets", () => ({ query: { after: optional("aaa") } })),
   route("PUT /v1/buckets/{name}", ({ bucket }) => withJson({ trashDays: 30 }, { params: { name: `new-${bucket}` } })),
@@ -276,6 +306,30 @@ const settings = [
     await account.setUpJson("PUT /v1/buckets/{name}", {}, params);
     return { params };
   }),
+  route("POST /v1/bucket-plans/{name}", ({ bucket }) =>
+    withJson({ minioKeys: true, idleUploadsDays: 7, quotaBytes: 1_000_000 }, { params: { name: bucket } }),
+  ),
+  ...["versioning", "lifecycle", "subscriptions"].map((part) =>
+    route(`GET /v1/bucket-${part}/{name}`, ({ bucket }) => ({ params: { name: bucket } })),
+  ),
+  route("PUT /v1/bucket-versioning/{name}", async (account) => {
+    const { params } = await bucketToConfigure(account, "versioning");
+    return withJson({ status: "enabled" }, { params });
+  }),
+  route("PUT /v1/bucket-lifecycle/{name}", async (account) => {
+    const { params, revision } = await bucketToConfigure(account, "lifecycle");
+    return withJson({ rules: lifecycleRules, revision }, { params, query: { dryRun: optional("false") } });
+  }),
+  route(
+    "PUT /v1/bucket-subscriptions/{name}",
+    async (account) => {
+      const { params, revision } = await bucketToConfigure(account, "subscriptions");
+      const subscription = { id: "one", webhook: "missing", events: ["s3:ObjectCreated:*"], prefix: "a", suffix: "b" };
+      return withJson({ subscriptions: [subscription], revision }, { params });
+    },
+    { refusal: "invalid-body" },
+  ),
+  route("GET /v1/rule-summary", ({ bucket }) => ({ query: { folder: `${bucket}/` } })),
   route("GET /v1/rules"),
   ...["false", "true"].map((dryRun) =>
     route(

@@ -31,6 +31,8 @@ const get = (path: (context: Context) => string, rule: Rule = anyone): Operation
   request: (context) => http("GET", path(context)),
   rule,
 });
+const showsConfig = (part: string) =>
+  get(({ bucket }) => `bucket-${part}/${bucket}`, enough(onBucket("list", "bucket", "configure")));
 const listing = (path: (context: Context) => string): Operation => ({
   ...get(path, listsInFolder),
   shows: ["list"],
@@ -241,6 +243,27 @@ const settings = {
   editBucket: {
     request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { minioKeys: true, idleUploadsDays: 30 }),
     rule: onBucket("configure"),
+  },
+  planBucketEdit: {
+    request: ({ bucket }) => http("POST", `bucket-plans/${bucket}`, { idleUploadsDays: 30 }),
+    rule: all(onBucket("configure"), enough(onBucket("list"))),
+  },
+  ruleSummary: get(({ bucket }) => `rule-summary?folder=${bucket}/`, enough(onBucket("list"))),
+  showVersioning: showsConfig("versioning"),
+  showLifecycle: showsConfig("lifecycle"),
+  showSubscriptions: showsConfig("subscriptions"),
+  setVersioning: {
+    request: ({ bucket }) => http("PUT", `bucket-versioning/${bucket}`, { status: "enabled" }),
+    rule: onBucket("configure"),
+  },
+  // The right is checked before the revision.
+  setLifecycle: {
+    request: ({ bucket }) => http("PUT", `bucket-lifecycle/${bucket}`, { rules: [], revision: "stale" }),
+    rule: onBucket("configure"),
+  },
+  setSubscriptions: {
+    request: ({ bucket }) => http("PUT", `bucket-subscriptions/${bucket}`, { subscriptions: [], revision: "stale" }),
+    rule: onBucket("bucket"),
   },
   limitBucket: {
     request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { quotaBytes: 1e9 }),

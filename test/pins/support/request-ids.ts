@@ -83,11 +83,11 @@ const service = {
     setVersioning: change,
     remove: change,
     isConfigured: () => true,
-    wasCreated: () => true,
+    wasApplied: () => true,
     hasMinioKeys: () => false,
     row: () => ({ createdAt: 1, publication: { reads: ["*"] }, rules: { hasLocks: true } }),
     settings: () => ({}),
-    webhooks: () => ["hook"],
+    subscribable: () => ["hook"],
   },
   versions: {
     remove: change,

@@ -12,6 +12,7 @@ import {
   bucket,
   bucketDetails,
   bucketEdit,
+  bucketEditPlan,
   bucketPage,
   bucketsQuery,
   newBucket,
@@ -37,13 +38,20 @@ import type { Route } from "../../route.ts";
 import { idlePeriodMs } from "../cluster/settings.ts";
 
 const path = "/v1/buckets";
-const bucketParameter = restOfPath(bucket.shape.name, (text) => ({ name: parseBucketName(text) }));
+export const bucketParameter = restOfPath(bucket.shape.name, (text) => ({ name: parseBucketName(text) }));
 const folderParameter = restOfPath(z.string().meta({ description: "The folder's name, without `/`" }), (name) => ({
   name,
 }));
 
 export function bucketRoutes(options: ApiOptions): readonly Route[] {
-  return [listRoute(options), showRoute(options), createRoute(options), editRoute(options), deleteRoute(options)];
+  return [
+    listRoute(options),
+    showRoute(options),
+    createRoute(options),
+    editRoute(options),
+    planRoute(options),
+    deleteRoute(options),
+  ];
 }
 
 function listRoute({ service }: ApiOptions): Route {
@@ -90,6 +98,23 @@ function editRoute({ service, config }: ApiOptions): Route {
     });
 }
 
+/** Not a `dryRun` of the edit, whose released response has only one type. */
+function planRoute({ service, config }: ApiOptions): Route {
+  return clientRoute("planBucketEdit", "post", "/v1/bucket-plans/{name}", [
+    "s3:PutBucketPolicy",
+    "s3:PutLifecycleConfiguration",
+  ])
+    .describe("Count what a change of a bucket's settings would delete now. Changes nothing")
+    .problems("invalid-name", "bucket-not-found")
+    .parameter(bucketParameter)
+    .body(bucketEdit, config.limits)
+    .slowJson("What would be deleted", bucketEditPlan, async ({ grant, name, body }) => {
+      const plan = await service.buckets.plan(grant, `${name}/`, changeOf(body));
+      await findBucket(service, grant, name);
+      return plan;
+    });
+}
+
 /** The period cannot be removed, because the store's own may be shorter, and would then abort uploads. */
 function changeOf({ minioKeys, idleUploadsDays, quotaBytes }: BucketEdit): BucketChange {
   const change = {
@@ -102,7 +127,7 @@ function changeOf({ minioKeys, idleUploadsDays, quotaBytes }: BucketEdit): Bucke
 }
 
 /** @throws {DepositoError} `forbidden`, `bucket-not-found` */
-async function findBucket(service: Service, grant: Grant, name: string): Promise<ListedBucket> {
+export async function findBucket(service: Service, grant: Grant, name: string): Promise<ListedBucket> {
   const folder = `${name}/`;
   if (grant.access.reach("any", folder) === "none") throw refusalOf(grant, "list", folder, "not see this bucket");
   const createdAt = await creationTimeOf(service, grant, folder);
@@ -155,7 +180,7 @@ function deleteRoute({ service }: ApiOptions): Route {
       if (name.includes("/")) throw new DepositoError("invalid-name", "name a top-level folder, without any '/'");
       const folder = parseFileName(`${name}/`);
       const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint: "deletion" });
-      const isRetry = service.buckets.wasCreated(context);
+      const isRetry = service.buckets.wasApplied(context);
       // A key without the right is refused by the service, and does not learn whether the bucket exists.
       const isMissing =
         grant.may("bucket", folder) && (await creationTimeOf(service, grant.ofClient(), folder)) === undefined;

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { noRemote } from "../../../../../client/base/remote-address.ts";
 import {
   allRules,
+  type FilteredRuleJson,
   type FolderRulesJson,
   folderRules,
   type RulesEdit,
@@ -15,6 +16,8 @@ import {
   rulesMove,
   rulesMoved,
   rulesPlan,
+  rulesSummary,
+  rulesSummaryQuery,
   type ServerEncryption,
 } from "../../../../../client/rules-wire.ts";
 import { editQuery } from "../../../../../client/wire.ts";
@@ -24,6 +27,7 @@ import { rulesChangeFingerprint } from "../../../../catalog/codec/released-names
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
+import type { FilteredRule } from "../../../../catalog/tables/filtered-rules.ts";
 import {
   type FileRules,
   type FolderRules,
@@ -35,6 +39,7 @@ import {
 } from "../../../../catalog/tables/rules.ts";
 import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import type { ChangePlan } from "../../../../service/folders/rules.ts";
+import type { FilteredSummary, PeriodSummary } from "../../../../service/folders/rules-summary.ts";
 import type { RemoteName } from "../../../../service/remotes/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -136,7 +141,38 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
         },
       ),
     moveRoute({ service, config }),
+    summaryRoute({ service }),
   ];
+}
+
+function summaryRoute({ service }: Pick<ApiOptions, "service">): Route {
+  return clientRoute("summarizeRules", "get", "/v1/rule-summary", ["s3:GetLifecycleConfiguration"])
+    .describe("Get the periods in force in a folder, each with whatever deletes earlier there")
+    .problems("invalid-name")
+    .query(rulesSummaryQuery)
+    .json(200, "The periods", rulesSummary, async ({ grant, query }) => {
+      const folder = prefixOfFolder(query.folder);
+      if (folder.endsWith("/")) parseFileName(folder);
+      const { history, expiry, uploadAge, idleUploads } = await service.rules.summary(grant, folder);
+      return {
+        history: filteredSummaryJson(history),
+        expiry: filteredSummaryJson(expiry),
+        uploads: { age: periodJson(uploadAge), idle: periodJson(idleUploads) },
+        ...(!grant.folders.some((own) => folder.startsWith(own)) && { isPartial: true }),
+      };
+    });
+}
+
+function periodJson({ periodMs, shorterIn }: PeriodSummary) {
+  return {
+    days: periodMs / dayMs,
+    shorterIn: shorterIn.map((each) => ({ folder: each.folder, days: each.periodMs / dayMs })),
+  };
+}
+
+function filteredSummaryJson(summary: FilteredSummary) {
+  const filtered = summary.filtered.map(({ folder, rule }) => ({ folder, ...filteredRuleJson(rule) }));
+  return { ...periodJson(summary), filtered };
 }
 
 function moveRoute({ service, config }: Pick<ApiOptions, "service" | "config">): Route {
@@ -222,14 +258,17 @@ function folderRulesJson(
   };
 }
 
-function filteredJson(rules: FolderRules): Pick<FolderRulesJson, "filtered"> {
-  const filtered = rules.filtered?.map(({ afterMs, onDate, tags, ...rule }) => ({
+function filteredJson({ filtered }: FolderRules): Pick<FolderRulesJson, "filtered"> {
+  return filtered === undefined ? {} : { filtered: filtered.map(filteredRuleJson) };
+}
+
+function filteredRuleJson({ afterMs, onDate, tags, ...rule }: FilteredRule): FilteredRuleJson {
+  return {
     ...rule,
     ...(afterMs > 0 && { afterDays: afterMs / dayMs }),
     ...(onDate !== undefined && { onDate: new Date(onDate).toISOString().slice(0, 10) }),
     ...(tags && { tags: Object.fromEntries(tags.map(({ key, value }) => [key, value])) }),
-  }));
-  return filtered === undefined ? {} : { filtered };
+  };
 }
 
 function hasFields(rules: FolderRulesJson): boolean {
@@ -258,7 +297,7 @@ function otherPeriodJson(
   return s3VersionsMs === foreverMs || s3VersionsMs === restorableMs ? {} : { s3VersionsDays: s3VersionsMs / dayMs };
 }
 
-function planJson({ removed, expiresEarlier, ...plan }: ChangePlan): RulesPlanJson {
+export function planJson({ removed, expiresEarlier, ...plan }: ChangePlan): RulesPlanJson {
   const { files, recounted, kept, versions, uploads, remote, plain } = plan;
   return {
     files,

@@ -56,7 +56,7 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   if (name === undefined) throw invalidBucketName(bucket);
   const step = (fingerprint: string) => idempotentBucketContext(exchange, fingerprint);
   const context = { ...step("creation"), step };
-  const isRetry = isSdkRetry(exchange) && buckets.wasCreated(context);
+  const isRetry = isSdkRetry(exchange) && buckets.wasApplied(context);
   const isNew = isRetry || (await isMissing(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
   if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), context);

@@ -7,6 +7,7 @@ import {
   notificationDocument,
   parseSubscription,
 } from "../../../../s3-format/bucket/notification.ts";
+import { seesSubscriptions } from "../../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -18,9 +19,7 @@ import { bucketSettingsOf, changeSettings } from "./settings.ts";
 export async function getNotification(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const [{ grant }, bucket] = [exchange, prefixOf(exchange.bucket)];
-  // Filters name folders. But clients add a subscription by writing back what they read, so a writer must see all.
-  const isShown = grant.covers(bucket) || grant.may("bucket", bucket);
-  const { subscriptions = [] } = isShown ? bucketSettingsOf(options, exchange) : {};
+  const { subscriptions = [] } = seesSubscriptions(grant, bucket) ? bucketSettingsOf(options, exchange) : {};
   const QueueConfiguration = subscriptions.map(({ id, webhook, events, prefix, suffix }) => {
     const FilterRule = Object.entries({ prefix, suffix }).flatMap(([Name, Value]) => (Value ? { Name, Value } : []));
     const Filter = FilterRule.length === 0 ? undefined : { S3Key: { FilterRule } };
@@ -34,8 +33,7 @@ export async function putNotification(options: S3Options, exchange: S3Exchange):
   const { QueueConfiguration = [] } = await readDocument(options, exchange, notificationDocument, requireChangeBucket);
   await requireBucket(options, exchange);
   const { subscriptions: present = [] } = bucketSettingsOf(options, exchange);
-  // A subscription outlives its webhook, and must not make every later change of the document fail.
-  const webhooks = [...options.service.buckets.webhooks(exchange.grant), ...present.map(({ webhook }) => webhook)];
+  const webhooks = options.service.buckets.subscribable(exchange.grant, prefixOf(exchange.bucket));
   const subscriptions = QueueConfiguration.map((queue) => parseSubscription(queue, webhooks));
   checkSubscriptions(subscriptions);
   if (subscriptions.length > 0) await changeSettings(options, exchange, { subscriptions });

@@ -7,33 +7,38 @@ import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
 import { parseVersioning, versioningDocument } from "../../../../s3-format/bucket/versioning.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
+import { setVersioningStatus } from "../../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
-import type { S3Exchange, S3Options } from "../../exchange.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { changeSettings, readSettings, requireRealBucket } from "./settings.ts";
+import { requireRealBucket } from "./settings.ts";
 
 export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { isSuspended } = await readSettings(options, exchange);
-  const setting = versioningOf(options, exchange) ?? (isSuspended && "suspended");
+  await requireBucket(options, exchange);
+  const { grant, bucket } = exchange;
+  const setting =
+    bucket === allFilesBucket ? undefined : options.service.buckets.versioningStatus(grant, prefixOf(bucket));
   sendXml(exchange, "VersioningConfiguration", { Status: setting && statusBySetting[setting] });
 }
 
 const statusBySetting = { enabled: "Enabled", suspended: "Suspended" } as const;
 
-function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">) {
-  return bucket === allFilesBucket ? undefined : service.versions.s3.versioning(grant, prefixOf(bucket));
-}
-
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
   const document = await readDocument(options, exchange, versioningDocument, requireChangeBucketOrRules);
   const s3Versions = parseVersioning(document);
-  if (s3Versions === "suspended" && versioningOf(options, exchange) === undefined)
-    await changeSettings(options, exchange, { isSuspended: true });
-  else if (!(await changeVersioning(options, exchange, { s3Versions })))
+  await requireRealBucket(options, exchange);
+  const isChanged = await setVersioningStatus(
+    options.service.buckets,
+    exchange.grant,
+    prefixOf(exchange.bucket),
+    s3Versions,
+    (change) => idempotentBucketContext(exchange, change),
+  ).catch(asBucketStateError);
+  if (!isChanged)
     throw new S3Error(
       "InvalidBucketState",
       "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.",

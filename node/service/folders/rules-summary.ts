@@ -1,0 +1,115 @@
+/** Summarizes a folder's periods, each with whatever deletes earlier in that folder. */
+
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
+import { allFolders, rulesOf } from "../../catalog/folders/read-folders.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
+import type { FilteredRule } from "../../catalog/tables/filtered-rules.ts";
+import type { FileRules } from "../../catalog/tables/rules.ts";
+import type { Grant } from "../request/grant.ts";
+import { refusalOf } from "../request/permissions.ts";
+import { restorableMsOf } from "./trash.ts";
+
+export interface PeriodSummary {
+  readonly periodMs: number;
+  readonly shorterIn: readonly { readonly folder: string; readonly periodMs: number }[];
+}
+
+export interface FilteredSummary extends PeriodSummary {
+  readonly filtered: readonly { readonly folder: string; readonly rule: FilteredRule }[];
+}
+
+/** A prefix and what is in force there. */
+interface Place {
+  readonly folder: string;
+  readonly rules: FileRules;
+  readonly idleUploadsMs: number;
+}
+/** The summarized folder, and then the configured prefixes in it. Each follows those that contain it. */
+type Places = readonly [Place, ...Place[]];
+
+/** Whether the folder's rules apply to some name that the key covers. */
+export function seesRulesOf(grant: Grant, folder: string): boolean {
+  return grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own));
+}
+
+/** @throws {DepositoError} `forbidden` */
+export async function summarizeRules(catalog: CatalogReader, grant: Grant, folder: string) {
+  if (!seesRulesOf(grant, folder)) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
+  const { clientId } = grant;
+  const placeOf = (prefix: string): Place => ({
+    folder: prefix,
+    rules: rulesOf(catalog, { clientId, name: prefix as FileName }),
+    idleUploadsMs: idleUploadsMsOf(catalog, clientId, prefix),
+  });
+  const inside = (await allFolders(catalog, clientId))
+    .map(({ prefix }) => prefix)
+    .filter((prefix) => prefix !== folder && prefix.startsWith(folder) && seesRulesOf(grant, prefix));
+  const places: Places = [placeOf(folder), ...inside.map(placeOf)];
+  const restorableMs = restorableMsOf(places[0].rules);
+  return {
+    history: {
+      periodMs: restorableMs,
+      shorterIn: shorterThan(restorableMs, places, shortestHistoryMs),
+      filtered: filteredIn(places, deletesVersionsEarlier),
+    },
+    expiry: {
+      ...limitOf(places, ({ rules }) => rules.removeAfterMs),
+      filtered: filteredIn(places, deletesFilesEarlier),
+    },
+    uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
+    idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
+  };
+}
+
+/** While versioning is suspended, a file that was written before still becomes an S3 version. */
+function shortestHistoryMs({ rules }: Place): number {
+  const restorableMs = restorableMsOf(rules);
+  return rules.s3Versions === "suspended" ? Math.min(restorableMs, rules.s3VersionsMs ?? 0) : restorableMs;
+}
+
+/** For a period in which 0 means never. */
+function limitOf(places: Places, read: (place: Place) => number | undefined): PeriodSummary {
+  const limitMsOf = (place: Place) => read(place) || Number.POSITIVE_INFINITY;
+  return { periodMs: read(places[0]) ?? 0, shorterIn: shorterThan(limitMsOf(places[0]), places, limitMsOf) };
+}
+
+/** Leaves out a prefix that has the same period as the one around it. */
+function shorterThan(
+  limitMs: number,
+  places: Places,
+  periodMsOf: (place: Place) => number,
+): PeriodSummary["shorterIn"] {
+  let enclosing: PeriodSummary["shorterIn"] = [];
+  return places.flatMap((place) => {
+    const entry = { folder: place.folder, periodMs: periodMsOf(place) };
+    enclosing = [...enclosing.filter(({ folder }) => place.folder.startsWith(folder)), entry];
+    return entry.periodMs < limitMs && entry.periodMs !== enclosing.at(-2)?.periodMs ? entry : [];
+  });
+}
+
+/** Names each rule once, at the outermost place where it deletes earlier. */
+function filteredIn(
+  places: Places,
+  isEarlier: (rule: FilteredRule, rules: FileRules) => boolean,
+): FilteredSummary["filtered"] {
+  const found = new Map<string, FilteredSummary["filtered"][number]>();
+  for (const { folder, rules } of places)
+    for (const rule of rules.filtered ?? []) {
+      const key = bucketOf(folder) + rule.id;
+      if (!found.has(key) && isEarlier(rule, rules)) found.set(key, { folder, rule });
+    }
+  return [...found.values()];
+}
+
+function deletesFilesEarlier({ deletes, afterMs }: FilteredRule, { removeAfterMs = 0 }: FileRules): boolean {
+  return deletes === "files" && (removeAfterMs === 0 || afterMs < removeAfterMs);
+}
+
+function deletesVersionsEarlier(
+  { deletes, afterMs }: FilteredRule,
+  { s3Versions, s3VersionsMs = 0 }: FileRules,
+): boolean {
+  return deletes === "versions" && s3Versions !== undefined && afterMs < s3VersionsMs;
+}
