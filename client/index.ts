@@ -25,8 +25,19 @@ export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
-export type { BucketLifecycle, BucketSubscriptions, BucketVersioning, LifecycleRuleJson, SubscriptionJson, SubscriptionsEdit } from "./bucket-config-wire.ts";
-export type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, NewBucket } from "./bucket-wire.ts";
+export type {
+  Bucket,
+  BucketDetails,
+  BucketEdit,
+  BucketEditPlan,
+  BucketLifecycle,
+  BucketSubscriptions,
+  BucketVersioning,
+  LifecycleRuleJson,
+  NewBucket,
+  SubscriptionJson,
+  SubscriptionsEdit,
+} from "./bucket-wire.ts";
 export type { UnsafeFilesOptions } from "./cluster-view.ts";
 export type { Abortable, ConnectionOptions } from "./connection/connection.ts";
 export type { Retry, RetryOptions } from "./connection/retry-policy.ts";
@@ -48,8 +59,6 @@ export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
 export type { Policies } from "./operations/policies.ts";
-export type { BucketPolicy, Policy, PolicyContent, PolicyDraft, PolicyFolders, PolicyPreview } from "./policy-wire.ts";
-export type { RightExceptions } from "./right-wire.ts";
 export type { RemotePruning, Remotes, RemoteVerification, RemoveRemoteOptions } from "./operations/remotes.ts";
 export type { Rules, RulesMoved, RulesStayReason } from "./operations/rules.ts";
 export type { Usage } from "./operations/usage.ts";
@@ -65,6 +74,7 @@ export type {
 export type { Webhooks } from "./operations/webhooks.ts";
 export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./operator-client.ts";
 export type { PlainCountJson, PlainFilesJson } from "./plain-files-wire.ts";
+export type { BucketPolicy, Policy, PolicyContent, PolicyDraft, PolicyFolders, PolicyPreview } from "./policy-wire.ts";
 export type { PublicFolderJson } from "./publish-wire.ts";
 export type { RemoteStatusJson } from "./remote-status-wire.ts";
 export type {
@@ -76,6 +86,7 @@ export type {
   RemoteJson,
   RemoteRemoval,
 } from "./remotes-wire.ts";
+export type { RightExceptions } from "./right-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson, RulesSummary } from "./rules-wire.ts";
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";

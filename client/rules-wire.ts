@@ -265,12 +265,10 @@ export const rulesSummaryQuery = z.strictObject({ folder });
 
 const periodSummary = z.object({
   days: days.meta({ description: "The period in force in the folder itself" }),
-  shorterIn: z
-    .array(z.object({ folder, days }))
-    .meta({
-      description:
-        "The prefixes inside the folder that have a shorter period. The folder itself is listed if its versioning is suspended and its S3 versions expire earlier",
-    }),
+  shorterIn: z.array(z.object({ folder, days })).meta({
+    description:
+      "The prefixes inside the folder that have a shorter period. The folder itself is listed if its versioning is suspended and its S3 versions expire earlier",
+  }),
 });
 const filteredSummary = periodSummary.extend({
   filtered: z

@@ -1,7 +1,13 @@
 /** Implements `client.bucketConfig`: a bucket's versioning, lifecycle rules and event subscriptions. */
 
 import { encodeName } from "../base/names.ts";
-import type { BucketLifecycle, BucketSubscriptions, BucketVersioning, SubscriptionsEdit, VersioningEdit } from "../bucket-config-wire.ts";
+import type {
+  BucketLifecycle,
+  BucketSubscriptions,
+  BucketVersioning,
+  SubscriptionsEdit,
+  VersioningEdit,
+} from "../bucket-wire.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { rulesPlan } from "../connection/response-checks.ts";
 import type { RulesPlanJson } from "../rules-wire.ts";
@@ -47,8 +53,14 @@ export class BucketConfig {
     return this.#request(read("subscriptions", bucket, options), { subscriptions: "list" });
   }
 
-  setSubscriptions(bucket: string, { subscriptions, revision }: SubscriptionsEdit, options: Abortable = {}): Promise<BucketSubscriptions> {
-    return this.#request(write("subscriptions", bucket, { subscriptions, revision }, options), { subscriptions: "list" });
+  setSubscriptions(
+    bucket: string,
+    { subscriptions, revision }: SubscriptionsEdit,
+    options: Abortable = {},
+  ): Promise<BucketSubscriptions> {
+    return this.#request(write("subscriptions", bucket, { subscriptions, revision }, options), {
+      subscriptions: "list",
+    });
   }
 
   readonly #request: Connection["requestJson"] = (request, check) =>

@@ -158,7 +158,10 @@ function effectOfFileExpiry({ replication }: Options, { clientId, after }: PlanR
   const current = rules.s3Versions && readFile(replication.catalog, clientId, name);
   if (current === undefined || dueRuleAction(rules, current, { nowMs })?.type !== "remove")
     return { addedCount: 0, displacesNull: false };
-  return { addedCount: staysInHistory(current, rules, { at: nowMs }) ? 1 : 0, displacesNull: rules.s3Versions === "suspended" };
+  return {
+    addedCount: staysInHistory(current, rules, { at: nowMs }) ? 1 : 0,
+    displacesNull: rules.s3Versions === "suspended",
+  };
 }
 
 function expiryOf(version: FileRecord, periods: Periods, newerCount: number): WallMs {

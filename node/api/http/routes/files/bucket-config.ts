@@ -14,7 +14,7 @@ import {
   type SubscriptionJson,
   subscriptionsEdit,
   versioningEdit,
-} from "../../../../../client/bucket-config-wire.ts";
+} from "../../../../../client/bucket-wire.ts";
 import { rulesPlan } from "../../../../../client/rules-wire.ts";
 import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
