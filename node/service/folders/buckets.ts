@@ -12,6 +12,7 @@ import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
+import { uploadOutcomeOf } from "../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
@@ -149,7 +150,11 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
       const nowMs = options.clock.wallMs();
       let uploads = 0;
       for await (const upload of uploadsTo(catalog, grant.clientId, bucket))
-        if (await isDueForAbort({ catalog }, upload, nowMs, change.idleUploadsMs ?? undefined)) uploads += 1;
+        if (
+          uploadOutcomeOf(upload) === undefined &&
+          (await isDueForAbort({ catalog }, upload, nowMs, change.idleUploadsMs ?? undefined))
+        )
+          uploads += 1;
       return { uploads };
     },
     /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */

@@ -133,7 +133,9 @@ async function planVersions(
       continue;
     }
     const isDisplaced = displacesNull && entry.record.s3Version === "null";
-    const version: FileRecord = isDisplaced ? { ...entry.record, s3Version: "displaced" } : entry.record;
+    // A listed record decodes lazily, and cannot be spread.
+    const displaced = isDisplaced && readFile(options.replication.catalog, clientId, entry.record.name);
+    const version: FileRecord = displaced ? { ...displaced, s3Version: "displaced" } : entry.record;
     const expiryMs = expiryOf(version, after, newer.of(entry).count + addedCount);
     if (expiryMs <= nowMs) {
       versions.deleted += 1;
