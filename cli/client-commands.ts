@@ -9,6 +9,7 @@ import { exitCodes } from "../node/process/exit-codes.ts";
 import { addGroup } from "./commands/access/group.ts";
 import { addKey } from "./commands/access/key.ts";
 import { addLogin } from "./commands/access/login.ts";
+import { addPolicy } from "./commands/access/policy.ts";
 import { addProfile } from "./commands/access/profile.ts";
 import { addUser } from "./commands/access/user.ts";
 import { addBench } from "./commands/cluster/bench.ts";
@@ -75,7 +76,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addUnpublish,
     addCheck,
   ],
-  "Access:": [addLogin, addProfile, addUser, addGroup, addKey],
+  "Access:": [addLogin, addProfile, addUser, addGroup, addPolicy, addKey],
   "Cluster:": [
     addStatus,
     addWhatIf,

@@ -13,6 +13,7 @@ import { englishKeys } from "./keys.ts";
 import { englishLending } from "./lending.ts";
 import { englishLocal } from "./local.ts";
 import { englishPlainFiles } from "./plain-files.ts";
+import { englishPolicies } from "./policies.ts";
 import { englishRemotes } from "./remotes.ts";
 import { englishUsers } from "./users.ts";
 import { englishWebhooks } from "./webhooks.ts";
@@ -183,6 +184,10 @@ export const english = {
     parentKey: "parent key",
     group: "group",
     members: "members",
+    policy: "policy",
+    users: "users",
+    groups: "groups",
+    except: "except",
     policies: "policies",
     rights: "rights",
   },
@@ -544,6 +549,7 @@ export const english = {
   buckets: englishBuckets,
   users: englishUsers,
   groups: englishGroups,
+  policies: englishPolicies,
   encryptionKeys: englishEncryptionKeys,
   keys: englishKeys,
   joining: englishJoining,

@@ -10,6 +10,7 @@ import { portugueseKeys } from "./keys.ts";
 import { portugueseLending } from "./lending.ts";
 import { portugueseLocal } from "./local.ts";
 import { portuguesePlainFiles } from "./plain-files.ts";
+import { portuguesePolicies } from "./policies.ts";
 import { portugueseRemotes } from "./remotes.ts";
 import { portugueseUsers } from "./users.ts";
 import { portugueseWebhooks } from "./webhooks.ts";
@@ -185,6 +186,10 @@ export const portuguese: Texts = {
     parentKey: "chave de origem",
     group: "grupo",
     members: "membros",
+    policy: "política",
+    users: "usuários",
+    groups: "grupos",
+    except: "exceto",
     policies: "políticas",
     rights: "direitos",
   },
@@ -541,6 +546,7 @@ export const portuguese: Texts = {
   buckets: portugueseBuckets,
   users: portugueseUsers,
   groups: portugueseGroups,
+  policies: portuguesePolicies,
   encryptionKeys: portugueseEncryptionKeys,
   keys: portugueseKeys,
   joining: portugueseJoining,

@@ -40,8 +40,29 @@ export function* writtenFields(text: string): Generator<WrittenField> {
 export function atSyntaxError(text: string): string {
   const offset = errorOffsetIn(text);
   if (offset === undefined) return "";
+  const { line, column } = positionOf(text, offset);
+  return ` at line ${line}, column ${column}`;
+}
+
+/** Both count from 1. */
+export function positionOf(text: string, offset: number): { readonly line: number; readonly column: number } {
   const lines = text.slice(0, offset).split("\n");
-  return ` at line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
+  return { line: lines.length, column: (lines.at(-1) ?? "").length + 1 };
+}
+
+/**
+ * Finds a field name or a string in valid JSON. `child` limits the search to one of the objects directly inside the
+ * outermost one, counting from 1. Without a match, returns the start of the object that was searched.
+ */
+export function offsetIn(text: string, child: number | undefined, word: string | undefined): number {
+  let [depth, count, start] = [0, 0, 0];
+  for (const { 0: match, 1: quoted, index } of text.matchAll(token)) {
+    if (match === "{" && ++depth === 2 && ++count === child) start = index;
+    if (match === "}") depth--;
+    const isInside = child === undefined ? depth === 1 : depth > 1 && count === child;
+    if (isInside && quoted !== undefined && JSON.parse(quoted) === word) return index;
+  }
+  return start;
 }
 
 /** Whether this message of `JSON.parse` is about an unexpected token. It then quotes the text, which may hold a secret. */
@@ -53,7 +74,7 @@ export function isBadTokenMessage(message: string): boolean {
 const maxSearchedLength = 32 * 1024;
 
 /** V8 gives no position for an unexpected token. That token ends the shortest start of the text that has this error. */
-function errorOffsetIn(text: string): number | undefined {
+export function errorOffsetIn(text: string): number | undefined {
   const hasBadToken = (length: number) => isBadTokenMessage(syntaxErrorOf(text.slice(0, length)));
   if (!hasBadToken(text.length)) return Number(/at position (\d+)/.exec(syntaxErrorOf(text))?.[1] ?? text.length);
   if (!hasBadToken(maxSearchedLength)) return undefined;

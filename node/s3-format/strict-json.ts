@@ -1,23 +1,26 @@
 /** A strict JSON parser for bucket policies and POST policies, in which no field may be silently dropped. */
 
-import { atSyntaxError, writtenFields } from "../base/json.ts";
+import { atSyntaxError, errorOffsetIn, writtenFields } from "../base/json.ts";
 
 /**
  * Like `JSON.parse`, but rejects duplicate field names, of which `JSON.parse` keeps only the last, and `__proto__`,
  * which zod skips. Accepts a byte-order mark.
  * @throws the error that `makeError` returns
  */
-export function parseStrictJson(given: string, makeError: (reason: string) => Error): unknown {
+export function parseStrictJson(
+  given: string,
+  makeError: (reason: string, offset: number | undefined) => Error,
+): unknown {
   const text = withoutByteOrderMark(given);
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw makeError(`it is not valid JSON${atSyntaxError(text)}`);
+    throw makeError(`it is not valid JSON${atSyntaxError(text)}`, errorOffsetIn(text));
   }
-  for (const { name, earlierOffset } of writtenFields(text)) {
-    if (name === "__proto__") throw makeError(`it has an unknown field: ${name}`);
-    if (earlierOffset !== undefined) throw makeError(`it has the field ${name} twice`);
+  for (const { name, offset, earlierOffset } of writtenFields(text)) {
+    if (name === "__proto__") throw makeError(`it has an unknown field: ${name}`, offset);
+    if (earlierOffset !== undefined) throw makeError(`it has the field ${name} twice`, offset);
   }
   return value;
 }

@@ -1,13 +1,13 @@
 /** `deposito group add|ls|set|remove`: manages groups, which give their policies to their members. */
 
 import type { Command } from "commander";
-import { narrowedUsers } from "../../../client/base/rights.ts";
 import type { Group } from "../../../client/index.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { repeated } from "../../options/right-options.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { warnOfNarrowed } from "./narrowed.ts";
 
 interface AddOptions extends CommonOptions {
   readonly member?: readonly string[];
@@ -36,7 +36,7 @@ export function addGroup(program: Command): void {
     .command("group")
     .summary("manage groups of users")
     .description(
-      "The members of a group get its policies, in addition to their own rights. deposito mc admin policy manages policies.",
+      "The members of a group get its policies, in addition to their own rights. deposito policy manages policies.",
     );
   clusterCommand(
     withAddOptions(group.command("add <group>"))
@@ -103,10 +103,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", output.texts.users.nothingToChange, output.texts.groups.nothingToChangeHint);
   const client = session.client();
-  const before = await client.users({ signal });
-  await print(output, [await client.setGroup(name, edit, { signal })]);
-  for (const { user, folder } of narrowedUsers(before, await client.users({ signal })))
-    output.warning({ warning: "narrowed", user, folder }, output.texts.users.narrowed(user, folder || "/"));
+  await warnOfNarrowed(session, async () => print(output, [await client.setGroup(name, edit, { signal })]));
 }
 
 function print(output: Output, groups: readonly Group[]): Promise<void> {

@@ -11,6 +11,7 @@ import { durationParser } from "../../options/duration.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
 import type { CommonOptions } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
+import { describeExceptions } from "./policy.ts";
 
 interface AddOptions extends CommonOptions {
   readonly can: NewKey["can"];
@@ -105,6 +106,7 @@ export function addKey(program: Command): void {
     const { output, signal } = session;
     const keys = await session.client().keys({ signal });
     const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
+    const hasExceptions = keys.some(({ exceptions }) => exceptions !== undefined);
     const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);
     await output.list(keys, (listed) => ({
       key: listed.keyId,
@@ -118,6 +120,7 @@ export function addKey(program: Command): void {
         user: listed.userDisplayName === undefined ? listed.user : `${listed.userDisplayName} (${listed.user})`,
       }),
       ...(hasParentKeys && { parentKey: listed.parentKey }),
+      ...(hasExceptions && { except: describeExceptions(output, listed.exceptions).join(", ") || null }),
     }));
   });
   clusterCommand(

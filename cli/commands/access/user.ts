@@ -26,6 +26,7 @@ import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
+import { describeExceptions } from "./policy.ts";
 import { addUserCan } from "./user-can.ts";
 
 type AddOptions = CommonOptions & RightOptions & PasswordOptions;
@@ -242,6 +243,7 @@ function cellsOf(output: Output, user: User, hasLabel = user.person !== undefine
         ...user.rights.map(describeRight),
         ...user.policies.map(users.policy),
         ...(user.groups ?? []).map(users.group),
+        ...describeExceptions(output, user.exceptions),
       ].join(", ") || null,
   };
 }

@@ -85,6 +85,7 @@ async function remoteCandidates(argumentName: string | undefined, prefix: string
   }
   if (argumentName === "user") return (await session.client().users({ signal })).map(({ name }) => name);
   if (argumentName === "group") return (await session.client().groups({ signal })).map(({ name }) => name);
+  if (argumentName === "policy") return (await session.client().policies.list({ signal })).map(({ name }) => name);
   if (argumentName === "bucket") return (await session.client().buckets({ signal })).map(({ name }) => name);
   if (argumentName === "client")
     return (await Array.fromAsync(session.operator().clients({ signal }))).map(({ clientId }) => clientId);

@@ -57,6 +57,9 @@ import { rulesRoutes } from "./routes/files/rules.ts";
 import { uploadRoutes } from "./routes/files/uploads.ts";
 import { usageRoute } from "./routes/files/usage.ts";
 import { versionRoutes } from "./routes/files/versions.ts";
+import { bucketPolicyRoutes } from "./routes/policies/bucket-policies.ts";
+import { policyRoutes } from "./routes/policies/policies.ts";
+import { policyPreviewRoute } from "./routes/policies/preview.ts";
 import { apiDocsRoutes } from "./routes/system/api-docs.ts";
 import { consoleRoutes } from "./routes/system/console.ts";
 import { metricsRoute } from "./routes/system/metrics.ts";
@@ -95,6 +98,9 @@ export function apiRoutes(
     checkAccessRoute(options),
     ...userRoutes(options),
     ...groupRoutes(options),
+    ...policyRoutes(options),
+    ...bucketPolicyRoutes(options),
+    policyPreviewRoute(options),
     passwordRoute(options),
     sessionRoute(options, authenticator),
     signOutRoute(options),

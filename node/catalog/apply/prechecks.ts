@@ -26,3 +26,4 @@ export {
   writeTargetOf,
 } from "./make-current.ts";
 export { bucketGrowthOf, refuseOverQuota } from "./quota.ts";
+export { refusePolicyRemoval } from "./access/decide-users.ts";

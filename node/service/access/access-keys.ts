@@ -28,6 +28,7 @@ import { isClientIdTaken, readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
+import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Grant } from "../request/grant.ts";
@@ -90,6 +91,8 @@ export interface ListedKey extends AccessKey {
    * is left out once the listing has `maxListedRightsBytes`.
    */
   readonly effectiveRights?: Rights | undefined;
+  /** Left out together with `effectiveRights`. Any key can have them, through the policy of a bucket. */
+  readonly exceptions?: RightExceptions | undefined;
   readonly prefixCount?: number | undefined;
   /** Set for the service account of a user. */
   readonly user?: string | undefined;
@@ -167,10 +170,12 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
   let bytes = 0;
   for (const key of managesKeys(grant) ? await readManagedKeys(options, grant) : [grant.key]) {
     if (key === undefined || key.isUser) continue;
-    if (key.parent !== undefined) await options.ticks.acquire();
+    await options.ticks.acquire();
     const described = describeKey(options, grant, key);
-    bytes += listedBytesOf(described.effectiveRights ?? []);
-    listed.push(bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined } : described);
+    bytes += listedBytesOf(described.effectiveRights ?? []) + JSON.stringify(described.exceptions ?? "").length;
+    listed.push(
+      bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined, exceptions: undefined } : described,
+    );
   }
   return listed;
 }
@@ -180,14 +185,17 @@ function describeKey(
   { client }: Grant,
   key: AccessKey,
 ): ListedKey {
-  if (key.parent === undefined) return key;
   const ofLog = readRights(catalog, key);
-  const rights = ofLog === undefined ? [] : readPrincipal(catalog, client, key, ofLog, openid).shownRights(ofLog);
+  const principal = ofLog && readPrincipal(catalog, client, key, ofLog, openid);
+  const exceptions = principal && exceptionsOf(principal);
+  if (key.parent === undefined) return exceptions === undefined ? key : { ...key, exceptions };
+  const rights = principal?.shownRights(ofLog ?? []) ?? [];
   const parent = readAccessKey(catalog, key.parent);
   return {
     ...key,
     can: permissionLike(rights),
     effectiveRights: rights,
+    exceptions,
     prefixCount: rights.length,
     ...(parent?.person && { userDisplayName: parent.person.displayName }),
     ...(parent && (parent.isUser ? { user: publicIdOf(parent) } : { parentKey: publicIdOf(parent) })),

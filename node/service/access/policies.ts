@@ -2,6 +2,10 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
+import { refusePolicyRemoval } from "../../catalog/apply/prechecks.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
+import { allFolders } from "../../catalog/folders/read-folders.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
@@ -15,13 +19,17 @@ import {
 } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { parsePolicy } from "../policy/parse-policy.ts";
+import { bindStatement } from "../policy/bind-statement.ts";
+import { foldersOfDocument } from "../policy/folder-policy.ts";
+import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
+import { Principal } from "../policy/principal.ts";
+import { exceptionsOf } from "../policy/right-exceptions.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
-import { proposeSetting } from "../request/propose-once.ts";
+import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { ListingOptions } from "./access-keys.ts";
 import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
@@ -40,7 +48,7 @@ export interface Policy {
 }
 
 /**
- * All operations except `exists` and `checkTemporaryKey` need a key with full access.
+ * All operations except `exists`, `summarize` and `checkTemporaryKey` need a key with full access.
  * @throws {DepositoError} `forbidden`
  */
 export type PolicyOperations = ReturnType<typeof policyOperations>;
@@ -59,6 +67,38 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
   const { catalog } = replication;
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
     (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => textAfterClient(key));
+  /** Returns the fields of the command, or undefined if the policy stays as it is. */
+  const checkSet = async (grant: Grant, name: string, document: string, isImported: boolean) => {
+    requireFullAccess(grant, "manage policies");
+    requireUserLevel(catalog);
+    const { clientId } = grant;
+    const existing = findPolicy(catalog, clientId, name);
+    // Set-up jobs send the same document at every deployment. Storing it again would make a translated policy exact,
+    // and could take away rights that running programs rely on.
+    if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return undefined;
+    const fields = {
+      clientId,
+      policy: checkPolicyName(name, readLevel(catalog)),
+      ...storedPolicy(document, readLevel(catalog), isImported ? document : existing?.document),
+      at: clock.wallMs(),
+    };
+    if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
+      throw new DepositoError("limit-reached", `the client has ${maxPolicies} policies, the limit: remove some first`);
+    return fields;
+  };
+  /** Returns whether the policy exists. */
+  const checkRemove = (grant: Grant, name: string): boolean => {
+    requireFullAccess(grant, "manage policies");
+    const { clientId } = grant;
+    if (findPolicy(catalog, clientId, name) === undefined) return false;
+    if (openid?.rolePolicy?.includes(name) && !builtInRights.has(name) && clientId === readRootKey(catalog)?.clientId)
+      throw new DepositoError(
+        "precondition-failed",
+        `ROLE_POLICY gives the policy ${name} to everybody from the identity provider: take it out of that setting first`,
+      );
+    requireUserLevel(catalog);
+    return true;
+  };
   return {
     /** The built-in policies, and then the client's own by name. */
     async list(grant: Grant): Promise<readonly Policy[]> {
@@ -80,44 +120,41 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     async set(
       grant: Grant,
       { name, document }: Pick<Policy, "name" | "document">,
-      { isImported = false } = {},
+      { isImported = false, context = {} }: { readonly isImported?: boolean; readonly context?: SettingContext } = {},
     ): Promise<void> {
-      requireFullAccess(grant, "manage policies");
-      requireUserLevel(catalog);
-      const { clientId } = grant;
-      const existing = findPolicy(catalog, clientId, name);
-      // Set-up jobs send the same document at every deployment. Storing it again would make a translated policy exact,
-      // and could take away rights that running programs rely on.
-      if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return;
-      const fields = {
-        clientId,
-        policy: checkPolicyName(name, readLevel(catalog)),
-        ...storedPolicy(document, readLevel(catalog), isImported ? document : existing?.document),
-        at: clock.wallMs(),
-      };
-      if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
-        throw new DepositoError(
-          "limit-reached",
-          `the client has ${maxPolicies} policies, the limit: remove some first`,
-        );
-      await proposeSetting(replication, { type: "set-policy", ...fields }, {}, grant);
+      const fields = await checkSet(grant, name, document, isImported);
+      if (fields !== undefined) await proposeSetting(replication, { type: "set-policy", ...fields }, context, grant);
     },
     /**
      * Succeeds if there is no such policy.
      * @throws {DepositoError} `precondition-failed`: the policy is attached to a user or a group, or `ROLE_POLICY`
      * names it
      */
-    async remove(grant: Grant, name: string): Promise<void> {
-      requireFullAccess(grant, "manage policies");
+    async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
       const { clientId } = grant;
-      if (findPolicy(catalog, clientId, name) === undefined) return;
-      if (openid?.rolePolicy?.includes(name) && !builtInRights.has(name) && clientId === readRootKey(catalog)?.clientId)
-        throw new DepositoError(
-          "precondition-failed",
-          `ROLE_POLICY gives the policy ${name} to everybody from the identity provider: take it out of that setting first`,
-        );
-      requireUserLevel(catalog);
-      await proposeSetting(replication, { type: "remove-policy", clientId, policy: name }, {}, grant);
+      if (checkRemove(grant, name))
+        await proposeSetting(replication, { type: "remove-policy", clientId, policy: name }, context, grant);
+    },
+    /** Throws what `set` would throw, or without a document what `remove` would. Changes nothing. */
+    async check(grant: Grant, name: string, document: string | undefined): Promise<void> {
+      if (document !== undefined) await checkSet(grant, name, document, false);
+      else if (checkRemove(grant, name)) {
+        const refusal = refusePolicyRemoval(catalog, readLevel(catalog), grant.clientId, name);
+        if (refusal?.type === "refused") throw refusalError(refusal);
+      }
+    },
+    /** What the policy gives to a user who has nothing else. */
+    async summarize({ document, rights, isTranslated }: Policy) {
+      if (isTranslated) return { rights };
+      await ticks.acquire();
+      const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
+      const principal = new Principal({ sets, hasDocuments: true });
+      return { rights: principal.rights, exceptions: exceptionsOf(principal), folders: foldersOfDocument(document) };
+    },
+    /** The rows of the buckets that have settings, such as a policy. */
+    async bucketRows(grant: Grant): Promise<readonly Folder[]> {
+      requireFullAccess(grant, "manage policies");
+      return (await allFolders(catalog, grant.clientId)).filter(({ prefix }) => prefix === bucketOf(prefix));
     },
     exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
     /**
@@ -135,6 +172,16 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       return withoutPrincipals(document);
     },
   };
+}
+
+/** Turns each variable into a text that names it, so that a summary shows `home/{aws:username}/`. */
+function bindForAnybody(statement: PolicyStatement) {
+  const named = (texts: readonly string[]) => texts.map((text) => text.replaceAll(anyVariable, (all) => all.slice(1)));
+  const conditions = statement.conditions.map((each) => ({ ...each, values: named(each.values) }));
+  return bindStatement(
+    { ...statement, resources: named(statement.resources), conditions },
+    { origin: "", userName: undefined },
+  );
 }
 
 function findPolicy(view: CatalogView, clientId: ClientId, name: string): Policy | undefined {

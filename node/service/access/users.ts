@@ -17,6 +17,7 @@ import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
+import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -46,6 +47,7 @@ export interface User {
   readonly groups: readonly string[];
   /** What the user may do while enabled. */
   readonly effectiveRights: Rights;
+  readonly exceptions?: RightExceptions;
   readonly isDisabled: boolean;
   /** Everybody knows the password, so the user has no rights until a key with full access sets another. */
   readonly hasPublishedPassword: boolean;
@@ -56,7 +58,7 @@ export interface User {
 }
 
 /** The fields that the user's own row holds. `effectiveRights` would also need the user's groups and policies. */
-export type StoredUser = Omit<User, "effectiveRights">;
+export type StoredUser = Omit<User, "effectiveRights" | "exceptions">;
 
 export interface UserPage {
   readonly users: readonly User[];
@@ -87,9 +89,9 @@ export function userOperations(options: Options) {
   const { catalog } = replication;
   return {
     ...serviceAccountOperations(options),
-    /** By name, without people from a provider. A user sees only itself, and another restricted key sees nobody. */
-    list: async (grant: Grant): Promise<readonly StoredUser[]> =>
-      (await readUsers(options, grant, { withExternal: false })).map(storedUser),
+    /** By name. A user sees only itself, and another restricted key sees nobody. */
+    list: async (grant: Grant, { withExternal = false } = {}): Promise<readonly StoredUser[]> =>
+      (await readUsers(options, grant, { withExternal })).map(storedUser),
     /**
      * Lists the users whose names sort after `after`, including people from an identity provider. A page ends once it
      * holds about `maxListedRightsBytes`.
@@ -104,7 +106,9 @@ export function userOperations(options: Options) {
         await options.ticks.acquire();
         const user = describeUser(options, grant, key);
         bytes +=
-          listedBytesOf(user.rights) + listedBytesOf(user.effectiveRights) + JSON.stringify(user.person ?? "").length;
+          listedBytesOf(user.rights) +
+          listedBytesOf(user.effectiveRights) +
+          JSON.stringify([user.person, user.exceptions]).length;
         users.push(user);
       }
       return { users, next: undefined };
@@ -331,8 +335,10 @@ function storedUser(key: AccessKey): StoredUser {
 
 function describeUser({ replication: { catalog }, openid }: Options, { client }: Grant, key: AccessKey): User {
   const ofLog = readUserRights(catalog, key);
-  const effectiveRights = readPrincipal(catalog, client, key, ofLog, openid).shownRights(ofLog);
-  return { ...storedUser(key), effectiveRights };
+  const principal = readPrincipal(catalog, client, key, ofLog, openid);
+  const effectiveRights = principal.shownRights(ofLog);
+  const exceptions = exceptionsOf(principal);
+  return { ...storedUser(key), effectiveRights, ...(exceptions && { exceptions }) };
 }
 
 /** @throws {DepositoError} `key-not-found` */

@@ -39,12 +39,17 @@ export function readBucketPolicy(document: unknown, bucket: string): BucketPolic
     const { label, named, resources } = statement;
     const foreign = resources.find((each) => !mayMatch(each.replaceAll(anyVariable, "*"), bucket));
     if (foreign !== undefined)
-      throw policyRefusal(label, `Policy has invalid resource: arn:aws:s3:::${foreign} is not in the bucket ${bucket}`);
+      throw policyRefusal(
+        label,
+        `Policy has invalid resource: arn:aws:s3:::${foreign} is not in the bucket ${bucket}`,
+        `arn:aws:s3:::${foreign}`,
+      );
     const unfit = isPublic(statement) ? named.find((action) => !publicActions.has(action)) : undefined;
     if (unfit !== undefined)
       throw policyRefusal(
         label,
         `the Action ${unfit} cannot be allowed to everyone, only ${[...publicActions].join(", ")}`,
+        unfit,
       );
   }
   return { bucket, statements };
@@ -80,6 +85,7 @@ export function usersNamedIn({ statements }: BucketPolicy, clientId: ClientId): 
       throw policyRefusal(
         label,
         `the Principal ${principal} is of another account. Clients share nothing: write arn:aws:iam:::user/NAME`,
+        principal,
       );
     }),
   );

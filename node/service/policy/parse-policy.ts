@@ -101,6 +101,7 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
       throw policyRefusal(
         label,
         `Principal can only be "*" in a user's policy. Remove it, and attach the policy to the users that it names`,
+        "Principal",
       );
     const statement = statementOf(written, label, kind === "user" ? userActionsFor(written) : s3Actions);
     requireKnownVariables(statement, Version !== "2008-10-17");
@@ -170,10 +171,11 @@ function actionsMatching(
     throw policyRefusal(
       label,
       `the Action ${pattern} is not supported: a policy gives rights to buckets and objects only, and the Action of a user's policy may also be ${adminActions.join(" or ")}. ${adviceOnUnsupported(pattern, Effect)}`,
+      pattern,
     );
   const actions = matchesAmong(known, pattern);
   if (actions.length > 0) return actions;
-  throw policyRefusal(label, `the Action ${pattern} is unknown. Correct its spelling, or remove it`);
+  throw policyRefusal(label, `the Action ${pattern} is unknown. Correct its spelling, or remove it`, pattern);
 }
 
 /** As at Amazon, the case of an action does not matter. */
@@ -191,7 +193,7 @@ function adviceOnUnsupported(pattern: string, effect: Written["Effect"]): string
 }
 
 function patternOf(arn: string, label: string): string {
-  const refuse = (reason: string) => policyRefusal(label, `the Resource ${arn} ${reason}`);
+  const refuse = (reason: string) => policyRefusal(label, `the Resource ${arn} ${reason}`, arn);
   const path = arn === "*" ? arn : /^arn:aws:s3:[^:]*:[^:]*:(.*)$/s.exec(arn)?.[1];
   if (path === undefined) throw refuse("is not a bucket or an object. Start it with arn:aws:s3:::");
   if (path === "" || path.startsWith("/")) throw refuse("names no bucket. Write its name, or *");
@@ -207,7 +209,11 @@ function conditionsOf({ Condition = {} }: Written, label: string): readonly Cond
       const key = conditionKeyOf(written);
       const problem = key === undefined ? `the key ${written} is unknown` : problemOf({ operator, key, values: given });
       if (key !== undefined && problem === undefined) return { operator, key, values: given };
-      throw policyRefusal(label, `in the Condition, ${problem}. ${doNotRemove}`);
+      throw policyRefusal(
+        label,
+        `in the Condition, ${problem}. ${doNotRemove}`,
+        key === undefined ? written : operator,
+      );
     }),
   );
 }
@@ -226,10 +232,31 @@ function parse<Value>(schema: z.ZodType<Value>, input: unknown, where: string): 
   const { data, error } = schema.safeParse(input, { error: settingsErrorMap });
   if (error === undefined) return data;
   const [issue] = error.issues;
+  const word =
+    issue?.code === "unrecognized_keys" ? issue.keys[0] : issue?.path.findLast((part) => typeof part === "string");
   const path = issue?.path.join(".") ?? "";
-  throw policyRefusal(where, `${path === "" ? "" : `${path}: `}${issue?.message}`);
+  throw policyRefusal(where, `${path === "" ? "" : `${path}: `}${issue?.message}`, word);
 }
 
-export function policyRefusal(where: string, reason: string): DepositoError {
-  return new DepositoError("invalid-body", `${where}: ${reason}`);
+/** An offset in the document's text, or else the number of a statement and a field name or string in it. */
+interface Place {
+  readonly offset?: number | undefined;
+  readonly statement?: number | undefined;
+  readonly word?: string | undefined;
+}
+
+/** A mistake in a document, with its place for an editor. */
+export class PolicyError extends DepositoError {
+  readonly place: Place;
+
+  constructor(message: string, place: Place) {
+    super("invalid-body", message);
+    this.place = place;
+  }
+}
+
+/** `where` is a statement's label, or "the policy". `word` is the field name or string that is wrong. */
+export function policyRefusal(where: string, reason: string, word?: string): DepositoError {
+  const number = /^statement (\d+)/.exec(where)?.[1];
+  return new PolicyError(`${where}: ${reason}`, { statement: number === undefined ? undefined : Number(number), word });
 }

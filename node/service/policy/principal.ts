@@ -47,6 +47,12 @@ export interface PersonParts {
   readonly ofBuckets: (claims: SessionClaimValues) => readonly Statement[];
 }
 
+/** Asks about every name under a prefix, in any request. */
+export function questionAboutAll(action: S3Action, right: Action, name: string): Question {
+  const factOf = (key: string) => (key === "s3:prefix" || key === "s3:delimiter" ? undefined : "unknown");
+  return { action, right, name, isPrefix: true, factOf };
+}
+
 export class Principal {
   readonly parts: PrincipalParts;
   readonly #concerned = new Map<S3Action | undefined, Map<RightName, Concerned>>();
@@ -110,11 +116,8 @@ export class Principal {
   }
 
   rightsWhere(isEnough: (allows: Decision["allows"]) => boolean): Rights {
-    const factOf = (key: string) => (key === "s3:prefix" || key === "s3:delimiter" ? undefined : "unknown");
     const has = (right: Action, name: string) =>
-      actionsOfRight[right].every((action) =>
-        isEnough(this.decide({ action, right, name, isPrefix: true, factOf }).allows),
-      );
+      actionsOfRight[right].every((action) => isEnough(this.decide(questionAboutAll(action, right, name)).allows));
     const found = actions.flatMap((right) => {
       const sets = this.#concerning(actionsOfRight[right][0], right).map(({ allows }) => allows);
       const candidates = new Set(sets.flat().flatMap((each) => each.prefixes(actionsOfRight[right][0], right)));

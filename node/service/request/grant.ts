@@ -41,6 +41,7 @@ import { statementOfRights } from "../policy/presets.ts";
 import { Principal } from "../policy/principal.ts";
 import type { ProviderRules } from "../policy/provider-rules.ts";
 import { clientPrincipal, readAnonymous, readPrincipal } from "../policy/read-principal.ts";
+import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
 import { narrowPrincipal, type SessionLimits } from "../policy/session-limits.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
@@ -339,6 +340,11 @@ export class Grant {
   /** A summary for people and programs: where the key has each right, at least for some names or requests. */
   get rights(): Rights {
     return this.#identity.principal.shownRights(this.#identity.rights);
+  }
+
+  /** Where `rights` do not hold in full. */
+  get exceptions(): RightExceptions | undefined {
+    return exceptionsOf(this.#identity.principal);
   }
 
   /** Whether a policy's document takes part in the decisions. */

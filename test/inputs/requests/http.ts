@@ -44,6 +44,11 @@ const groupParams = async (account: Account) => {
   await account.setUpJson("POST /v1/groups", { name });
   return { params: { name } };
 };
+const policyFolders = { rights: [{ prefix: "photos/", actions: ["get"] }], denied: ["photos/private/"] };
+const policyOf = (bucket: string) =>
+  JSON.stringify({
+    Statement: { Effect: "Deny", Principal: "*", Action: "s3:GetObject", Resource: `arn:aws:s3:::${bucket}/no/*` },
+  });
 const newName = ({ bucket }: Account) => `${bucket}/folder/uniq.txt`;
 const sha256 = digestOfContent("sha256", "hex");
 
@@ -459,6 +464,17 @@ const clients = [
     return withJson({ ...members, ...policies, disabled: true }, await groupParams(account));
   }),
   route("DELETE /v1/groups/{name}", groupParams),
+  route("GET /v1/policies"),
+  route("GET /v1/policies/{name}", () => ({ params: { name: "readwrite" } })),
+  route("PUT /v1/policies/{name}", () => withJson({ folders: policyFolders }, { params: { name: "family" } })),
+  route("DELETE /v1/policies/{name}", () => ({ params: { name: "family" } })),
+  route("GET /v1/bucket-policies"),
+  route("GET /v1/bucket-policies/{name}", ({ bucket }) => ({ params: { name: bucket } })),
+  route("PUT /v1/bucket-policies/{name}", ({ bucket }) =>
+    withJson({ document: policyOf(bucket) }, { params: { name: bucket } }),
+  ),
+  route("DELETE /v1/bucket-policies/{name}", ({ bucket }) => ({ params: { name: bucket } })),
+  route("POST /v1/policy-preview", ({ bucket }) => withJson({ bucket, document: policyOf(bucket) })),
   route("PUT /v1/password", () => withJson({ current: password, password: "another password" }), { key: "user" }),
   route("DELETE /v1/sessions"),
   route("DELETE /v1/links"),

@@ -10,6 +10,7 @@ import { invalidBucketName, S3Error } from "../../../s3-format/errors.ts";
 import type { PolicyChange } from "../../../service/folders/bucket-policies.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { SettingContext } from "../../../service/request/propose-once.ts";
+import { withPublicName } from "../../bucket-policy.ts";
 import { connectionStateOf } from "../../request-context.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { bucketSettingsOf } from "../operations/bucket/settings.ts";
@@ -36,16 +37,14 @@ export async function changePublication(
   context: SettingContext = connectionStateOf(request.response),
 ): Promise<void> {
   const { grant, bucket } = request;
-  const isPublic = publicationOf(options, request) !== undefined;
-  const { bucketPolicy, ...settings } = change;
-  const onlyRemoves = Object.values(settings).every((value) => value === null || value === undefined);
-  if (!isPublic && onlyRemoves && bucketPolicy === undefined) return;
-  const name = parsePublicName(bucket);
-  if (bucket === allFilesBucket)
-    throw new S3Error("InvalidRequest", `${allFilesBucket} cannot be public: publish a specific bucket`);
-  if (name === undefined) throw invalidBucketName(bucket);
-  const named = isPublic || onlyRemoves ? change : { ...change, name };
-  await options.service.publications.set(grant, prefixOf(bucket), named, context);
+  const named = withPublicName(options.service.buckets.row(grant, prefixOf(bucket)), change, () => {
+    const name = parsePublicName(bucket);
+    if (bucket === allFilesBucket)
+      throw new S3Error("InvalidRequest", `${allFilesBucket} cannot be public: publish a specific bucket`);
+    if (name === undefined) throw invalidBucketName(bucket);
+    return name;
+  });
+  if (named !== undefined) await options.service.publications.set(grant, prefixOf(bucket), named, context);
 }
 
 /** Like `changePublication`, but safe against SDK retries. For requests that change nothing else. */

@@ -103,7 +103,8 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
   const { clientId, policy: name, document, rights, at: updatedAt } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
-  if (builtInRights.has(name) && !hasFeature(draft.cluster.level, "exactPolicies")) return refuseBuiltIn(draft, name);
+  if (builtInRights.has(name) && !hasFeature(draft.cluster.level, "exactPolicies"))
+    return refuseBuiltIn(draft.cluster.level, name);
   const userCount = readPolicy(draft, clientId, name)?.userCount ?? 0;
   draft.write(
     policyKey(clientId, name),
@@ -118,22 +119,30 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
  */
 export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-policy">): Outcome {
   const { clientId, policy: name } = command;
-  const refusal = refuseByClient(readClient(draft, clientId), command);
+  const refusal =
+    refuseByClient(readClient(draft, clientId), command) ??
+    refusePolicyRemoval(draft, draft.cluster.level, clientId, name);
   if (refusal !== undefined) return refusal;
-  // A client may redefine a built-in policy such as `readwrite`. Removing that definition would give the policy's users
-  // the built-in rights, which may be wider.
-  if (builtInRights.has(name)) return refuseBuiltIn(draft, name);
-  const policy = readPolicy(draft, clientId, name);
-  if (policy === undefined) return { type: "done" };
-  const holders = hasFeature(draft.cluster.level, "accounts") ? "users and groups" : "users";
-  if (policy.userCount > 0)
-    return refuse("precondition-failed", `the policy ${name} is in use: detach it from its ${holders} first`);
-  draft.write(policyKey(clientId, name), undefined);
+  if (readPolicy(draft, clientId, name) !== undefined) draft.write(policyKey(clientId, name), undefined);
   return { type: "done" };
 }
 
-function refuseBuiltIn({ cluster }: Draft, name: string): Outcome {
-  const limit = hasFeature(cluster.level, "exactPolicies")
+export function refusePolicyRemoval(
+  view: CatalogView,
+  level: number,
+  clientId: ClientId,
+  name: string,
+): Outcome | undefined {
+  // A client may redefine a built-in policy such as `readwrite`. Removing that definition would give the policy's users
+  // the built-in rights, which may be wider.
+  if (builtInRights.has(name)) return refuseBuiltIn(level, name);
+  if ((readPolicy(view, clientId, name)?.userCount ?? 0) <= 0) return undefined;
+  const holders = hasFeature(level, "accounts") ? "users and groups" : "users";
+  return refuse("precondition-failed", `the policy ${name} is in use: detach it from its ${holders} first`);
+}
+
+function refuseBuiltIn(level: number, name: string): Outcome {
+  const limit = hasFeature(level, "exactPolicies")
     ? "removed: detach it, or create it again with other statements"
     : "changed: choose another name";
   return refuse("forbidden", `the policy ${name} is built in and cannot be ${limit}`);

@@ -120,6 +120,7 @@ export function clientAccountRoute({ service }: ApiOptions): Route {
         ...(grant.key?.isUser && { user: grant.publicId }),
         ...(grant.key?.isUser && grant.key.person && { displayName: grant.key.person.displayName }),
         rights: grant.rights,
+        exceptions: grant.exceptions,
         fullAccess: grant.hasFullAccess,
       };
       // Noncurrent versions are not counted per folder, so a key limited to a folder gets no version totals.

@@ -100,7 +100,7 @@ function listedKeyJson(key: ListedKey): ClientKey {
   };
 }
 
-function keyJson(key: AccessKey): ClientKey {
+function keyJson(key: ListedKey): ClientKey {
   const { label, can, endsAt, createdAt, isRoot, isDisabled } = key;
   const folders = foldersOf(key);
   return {
@@ -113,6 +113,7 @@ function keyJson(key: AccessKey): ClientKey {
     ...(isRoot && { root: true }),
     ...(isDisabled && { disabled: true }),
     admin: key.parent === undefined && isFullAccess(key),
+    exceptions: key.exceptions,
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),
     lastUsedAt: lastUseJson(key),

@@ -114,6 +114,7 @@ function userJson(described: User): UserJson {
     ...(described.groups.length > 0 && { groups: described.groups }),
     person: described.person,
     effectiveRights,
+    exceptions: described.exceptions,
     disabled: isDisabled,
     hasPublishedPassword,
     createdAt: isoTime(createdAt),

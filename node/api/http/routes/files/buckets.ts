@@ -204,7 +204,7 @@ async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: F
 }
 
 /** @throws {DepositoError} `invalid-name` */
-function parseBucketName(name: string): string {
+export function parseBucketName(name: string): string {
   if (isBucketName(name)) return name;
   throw new DepositoError(
     "invalid-name",

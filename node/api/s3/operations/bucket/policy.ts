@@ -2,29 +2,26 @@
 
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
-import { asPolicyErrors, formatBucketPolicy, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
+import { asPolicyErrors, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { withoutByteOrderMark } from "../../../../s3-format/strict-json.ts";
-import { policyInEffect } from "../../../../service/folders/bucket-policies.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
+import { hasPolicy, policyOfBucket } from "../../../bucket-policy.ts";
 import { connectionStateOf } from "../../../request-context.ts";
 import { send } from "../../../response.ts";
 import { requirePublish } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
-import { changePublicationIdempotently, publicationOf, requireUnblocked } from "../../public/bucket-publication.ts";
+import { changePublicationIdempotently, requireUnblocked } from "../../public/bucket-publication.ts";
 import { readText } from "../../request/read-document.ts";
 import { requestIdHeader, sendEmpty, sendXml } from "../../response/send.ts";
 
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket } = exchange;
-  const publication = publicationOf(options, exchange);
-  const published =
-    publication && hasPolicy(publication) ? (publication.policy ?? formatBucketPolicy(bucket, publication)) : undefined;
   const row = options.service.buckets.row(exchange.grant, prefixOf(bucket));
   // Such a policy may name other users and folders.
   if (row?.policy !== undefined && !exchange.grant.covers(prefixOf(bucket))) requirePublish(exchange);
-  const body = policyInEffect(row, published);
+  const body = policyOfBucket(bucket, row);
   if (body === undefined)
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
   const headers = { "Content-Type": "application/json", ...requestIdHeader(exchange) };
@@ -79,8 +76,4 @@ export async function getPolicyStatus(options: S3Options, exchange: S3Exchange):
       : await options.service.publications.exposures(grant, prefixOf(bucket) + prefix, isAborted);
   const Exposure = exposures.map(({ cause, name }) => ({ Cause: cause, Name: encodeURIComponent(name) }));
   sendXml(exchange, "PolicyStatus", { IsPublic, Exposure });
-}
-
-function hasPolicy({ reads, lists }: Partial<PublicationSettings> = {}): boolean {
-  return reads !== undefined || lists !== undefined;
 }

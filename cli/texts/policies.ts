@@ -1,0 +1,41 @@
+/** The texts of `deposito policy`, in both languages. */
+
+export const englishPolicies = {
+  listHint: "deposito policy ls shows the policies, deposito user ls the users, and deposito group ls the groups",
+  needsContent: "give either --file, or folders as in --read photos --deny taxes",
+  needsHolder: "give --user or --group",
+  missing: (name: string) => `there is no policy ${name}`,
+  noneInBucket: (bucket: string) => `the bucket ${bucket} has no policy`,
+  saved: (name: string) => `saved  ${name}`,
+  attached: (name: string, holder: string) => `${holder} has the policy ${name}`,
+  detached: (name: string, holder: string) => `detached the policy ${name} from ${holder}`,
+  notAttached: (name: string, holder: string) => `the policy ${name} is not attached to ${holder}`,
+  dryRun: "Dry run: nothing was changed.",
+  affects: (names: string) => `Affects: ${names || "no user or group"}`,
+  allKeys: "every user and key",
+  becomesPublic: "This change opens files to everyone.",
+  staysAsPublic: "Nothing becomes public.",
+  everyoneMay: { reads: "Everyone may read", lists: "Everyone may list", writes: "Everyone may write" },
+  denied: (right: string) => `denied: ${right}`,
+  limited: (right: string) => `only in part: ${right}`,
+};
+
+export const portuguesePolicies: typeof englishPolicies = {
+  listHint: "deposito policy ls mostra as políticas, deposito user ls os usuários e deposito group ls os grupos",
+  needsContent: "informe --file, ou pastas como em --read fotos --deny impostos",
+  needsHolder: "informe --user ou --group",
+  missing: (name) => `não existe a política ${name}`,
+  noneInBucket: (bucket) => `o bucket ${bucket} não tem política`,
+  saved: (name) => `salva  ${name}`,
+  attached: (name, holder) => `${holder} tem a política ${name}`,
+  detached: (name, holder) => `a política ${name} foi desanexada de ${holder}`,
+  notAttached: (name, holder) => `a política ${name} não está anexada a ${holder}`,
+  dryRun: "Simulação: nada foi alterado.",
+  affects: (names) => `Afeta: ${names || "nenhum usuário ou grupo"}`,
+  allKeys: "todos os usuários e chaves",
+  becomesPublic: "Esta alteração abre arquivos para todos.",
+  staysAsPublic: "Nada se torna público.",
+  everyoneMay: { reads: "Todos podem ler", lists: "Todos podem listar", writes: "Todos podem gravar" },
+  denied: (right) => `negado: ${right}`,
+  limited: (right) => `só em parte: ${right}`,
+};

@@ -1,0 +1,101 @@
+/** HTTP routes with which administrators manage the policies of buckets. */
+
+import { bucketPolicy, bucketPolicyContent, bucketPolicyList } from "../../../../../client/policy-wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import type { Folder } from "../../../../catalog/folders/folder.ts";
+import { parsePublicName } from "../../../../catalog/tables/publications.ts";
+import type { PolicyChange } from "../../../../service/folders/bucket-policies.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import type { Service } from "../../../../service/service.ts";
+import { hasPolicy, policyOfBucket, withPublicName } from "../../../bucket-policy.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { type ClientCall, clientRoute } from "../../declare-route.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import { restOfPath } from "../../path-parameters.ts";
+import type { Route } from "../../route.ts";
+import { findBucket, parseBucketName } from "../files/buckets.ts";
+import { documentIn } from "./documents.ts";
+import { contextOf, requirePolicyManager } from "./policies.ts";
+
+const path = "/v1/bucket-policies";
+const bucketParameter = restOfPath(bucketPolicy.shape.bucket, (bucket) => ({ bucket }));
+
+export function bucketPolicyRoutes({ service, config }: ApiOptions): readonly Route[] {
+  const set = async (call: ClientCall & { readonly bucket: string }, document: string | undefined) => {
+    const { grant, bucket } = call;
+    const change = await checkBucketPolicy(service, grant, bucket, document);
+    if (change !== undefined) await service.publications.set(grant, `${bucket}/`, change, contextOf(call, document));
+  };
+  return [
+    clientRoute("listBucketPolicies", "get", path, ["s3:GetBucketPolicy"])
+      .describe("List the buckets that have a policy, by name")
+      .problems("forbidden")
+      .largeJson("The policies", bucketPolicyList, async ({ grant }) => ({
+        policies: (await service.policies.bucketRows(grant)).flatMap((row) => {
+          const bucket = row.prefix.slice(0, -1);
+          const document = policyOfBucket(bucket, row);
+          return document === undefined ? [] : { bucket, document };
+        }),
+      })),
+    clientRoute("readBucketPolicy", "get", `${path}/{name}`, ["s3:GetBucketPolicy"])
+      .describe("Get a bucket's policy")
+      .problems("invalid-name", "bucket-not-found")
+      .guard(requirePolicyManager)
+      .parameter(bucketParameter)
+      .json(200, "The policy", bucketPolicy, async ({ grant, bucket }) => ({
+        bucket,
+        document: policyOfBucket(bucket, await readBucketRow(service, grant, bucket)) ?? null,
+      })),
+    clientRoute("setBucketPolicy", "put", `${path}/{name}`, ["s3:PutBucketPolicy"])
+      .describe("Replace a bucket's policy. An `Allow` for everyone publishes the bucket")
+      .problems(
+        "invalid-name",
+        "invalid-header",
+        "bucket-not-found",
+        "name-taken",
+        "limit-reached",
+        "precondition-failed",
+      )
+      .guard(requirePolicyManager)
+      .parameter(bucketParameter)
+      .headers(idempotencyHeader)
+      .body(bucketPolicyContent, config.limits)
+      .empty("The policy is in force", (call) => set(call, documentIn(call.body))),
+    clientRoute("removeBucketPolicy", "delete", `${path}/{name}`, ["s3:DeleteBucketPolicy"])
+      .describe("Remove a bucket's policy, if it has one")
+      .problems("invalid-name", "invalid-header", "bucket-not-found", "precondition-failed")
+      .guard(requirePolicyManager)
+      .parameter(bucketParameter)
+      .headers(idempotencyHeader)
+      .empty("The bucket has no policy", (call) => set(call, undefined)),
+  ];
+}
+
+/** @throws {DepositoError} `invalid-name`, `bucket-not-found` */
+export async function readBucketRow(service: Service, grant: Grant, bucket: string): Promise<Folder | undefined> {
+  // A `Deny` for everyone must not keep an administrator from repairing the policy.
+  await findBucket(service, grant.ofClient(), parseBucketName(bucket));
+  return service.buckets.row(grant, `${bucket}/`);
+}
+
+/** Returns the change that stores the document, or that removes the policy. Undefined if there is nothing to remove. */
+export async function checkBucketPolicy(
+  service: Service,
+  grant: Grant,
+  bucket: string,
+  document: string | undefined,
+): Promise<PolicyChange | undefined> {
+  const row = await readBucketRow(service, grant, bucket);
+  if (document === undefined && row?.policy === undefined && !hasPolicy(row?.publication)) return undefined;
+  const change = service.publications.policyChange(grant, bucket, document);
+  if (change.reads !== null && service.buckets.settings(grant, `${bucket}/`).blocks?.includes("BlockPublicPolicy"))
+    throw new DepositoError(
+      "forbidden",
+      "this bucket's S3 public access block forbids a public policy: delete the block first",
+    );
+  return withPublicName(row, change, () => {
+    const name = parsePublicName(bucket);
+    if (name === undefined) throw new DepositoError("invalid-name", `${bucket} cannot have a policy: rename it`);
+    return name;
+  });
+}

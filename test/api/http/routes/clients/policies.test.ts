@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actions, presetActions } from "../../../../../client/base/rights.ts";
+import type { PolicyPreview } from "../../../../../client/index.ts";
+import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
+import { openWithUser } from "../../../s3/support/users.ts";
+
+useCheapKeyDerivation();
+
+const { owner, user } = await openWithUser();
+const read = async (path: string, send = owner) => JSON.parse((await send(`GET /v1/${path}`)).text);
+const preview = async (body: object): Promise<PolicyPreview> =>
+  JSON.parse((await owner("POST /v1/policy-preview", { body })).text);
+const statement = (Effect: string, Action: string, path: string, more: object = {}) => ({
+  Effect,
+  Action,
+  Resource: `arn:aws:s3:::${path}`,
+  ...more,
+});
+const documentOf = (...Statement: readonly object[]) => JSON.stringify({ Statement }, undefined, 2);
+const everyone = { Principal: "*" };
+
+for (const bucket of ["photos", "docs", "taxes", "site"]) await owner(`PUT /${bucket}`);
+for (const name of ["photos/a", "photos/gifts/a", "docs/a", "docs/school/a", "taxes/a"])
+  await owner(`PUT /${name}`, { body: "text" });
+
+async function give(body: object): Promise<void> {
+  await owner("PUT /v1/policies/family", { body });
+  await owner("PATCH /v1/users/alice", { body: { attach: ["family"] } });
+}
+
+test("Policies: one made from folders is enforced, and is read back as those folders", async () => {
+  const rights = [
+    { prefix: "docs/school/", actions: presetActions.read },
+    { prefix: "photos/", actions: presetActions.write },
+  ];
+  const folders = { rights, denied: ["photos/gifts/"] };
+  await give({ folders });
+  assert.deepEqual((await read("policies/family")).folders, folders);
+  for (const line of [
+    "PUT /photos/b",
+    "DELETE /photos/b",
+    "GET /photos",
+    "GET /docs/school/a",
+    "GET /docs?prefix=school/",
+    "GET /docs?location",
+    "GET /",
+  ])
+    assert.ok((await user(line)).status < 300, line);
+  for (const line of [
+    "GET /photos/gifts/a",
+    "PUT /photos/gifts/b",
+    "GET /photos?prefix=gifts/",
+    "GET /docs/a",
+    "GET /docs",
+    "PUT /docs/school/b",
+  ])
+    assert.equal((await user(line)).status, 403, line);
+  assert.equal((await user("PUT /photos/b", { headers: { "x-amz-acl": "public-read" } })).status, 403);
+  assert.match((await user("GET /photos")).text, /gifts\/a/);
+  assert.deepEqual((await read("users/alice")).exceptions.limited, [{ prefix: "photos/gifts/", actions: ["list"] }]);
+});
+
+test("Policies: folders and documents are never converted inexactly", async () => {
+  for (const right of [
+    { prefix: "a*/", actions },
+    { prefix: "photos", actions },
+    { prefix: "photos/", actions: ["add"] },
+  ])
+    assert.match(
+      (await preview({ name: "new", folders: { rights: [right], denied: [] } })).error?.message ?? "",
+      /a policy cannot/,
+    );
+  assert.equal(
+    (await preview({ name: "new", document: documentOf(statement("Allow", "s3:GetObject", "photos/*")) })).folders,
+    undefined,
+  );
+});
+
+test("Policies: the summaries of a user, its key and its policy name what is denied or limited", async () => {
+  const all = statement("Allow", "s3:*", "*");
+  const limited = (action: string) => ({ denied: [], limited: [{ prefix: "docs/", actions: [action] }] });
+  const fromOffice = { Condition: { IpAddress: { "aws:SourceIp": "10.0.0.0/8" } } };
+  await give({ document: documentOf(all) });
+  await user("POST /v1/keys", { body: { can: "write" } });
+  for (const [statements, expected] of [
+    [[all], undefined],
+    [[all, statement("Deny", "s3:*", "taxes/*")], { denied: [{ prefix: "taxes/", actions }], limited: [] }],
+    [[all, statement("Deny", "s3:GetObject", "docs/*", fromOffice)], limited("get")],
+    [[all, statement("Deny", "s3:DeleteObjectVersion", "docs/*")], limited("delete")],
+    [[statement("Allow", "s3:GetObject", "docs/*.pdf")], limited("get")],
+  ] as const) {
+    await give({ document: documentOf(...statements) });
+    for (const shown of [await read("users/alice"), await read("clients/me", user), await read("policies/family")])
+      assert.deepEqual(shown.exceptions, expected);
+    assert.deepEqual((await read("keys", user)).keys[0].exceptions?.limited, expected?.limited);
+  }
+});
+
+test("Policies: a dry run gives the position of a mistake", async () => {
+  const good = statement("Allow", "s3:GetObject", "docs/*");
+  for (const [document, expected] of [
+    ['{\n  "Statement": oops }', [2, 16]],
+    ['{"Id": "a",\n "Id": "b"}', [2, 2]],
+    [documentOf(good, { ...good, Action: "s3:Gte" }), [10, 17]],
+    [documentOf(good, { ...good, Effect: "Permit" }), [9, 7]],
+    [documentOf(good, { Effect: "Deny" }), [8, 5]],
+  ] as const) {
+    const { error } = await preview({ name: "new", document });
+    assert.deepEqual([error?.line, error?.column], expected, document);
+  }
+});
+
+test("Policies: a dry run for a bucket says what becomes public, also when only a Deny goes", async () => {
+  const open = statement("Allow", "s3:GetObject", "site/*", everyone);
+  const denial = statement("Deny", "s3:*", "site/*", everyone);
+  const document = documentOf(open, denial);
+  const first = await preview({ bucket: "site", document: documentOf(open) });
+  assert.deepEqual([first.becomesPublic, first.public?.reads], [true, ["site/*"]]);
+  assert.deepEqual((await read("bucket-policies")).policies, []);
+
+  await owner("PUT /v1/bucket-policies/site", { body: { document } });
+  assert.equal((await owner("GET /site?policy")).text, document);
+  assert.deepEqual((await read("bucket-policies")).policies, [{ bucket: "site", document }]);
+  assert.equal((await preview({ bucket: "site", document })).becomesPublic, false);
+  assert.equal((await preview({ bucket: "site", document: documentOf(open) })).becomesPublic, true);
+  assert.equal((await preview({ bucket: "site" })).becomesPublic, false);
+  await owner("DELETE /v1/bucket-policies/site");
+  assert.equal((await read("bucket-policies/site")).document, null);
+
+  await owner("PUT /site/a", { headers: { "x-amz-acl": "public-read" } });
+  await owner("PUT /v1/bucket-policies/site", { body: { document: documentOf(denial) } });
+  assert.equal((await preview({ bucket: "site" })).becomesPublic, true);
+});
