@@ -30,6 +30,7 @@ export function documentOfFolders({ rights, denied }: PolicyFolders): string {
       "invalid-body",
       `a policy cannot name the folder ${unfit}: it must end in /, and have no *, ? or \${`,
     );
+  const buckets = [...new Set(rights.map(({ prefix }) => bucketOf(prefix)))];
   const levels = Map.groupBy(rights, (right) => right.actions.join());
   const Statement = [
     ...levels.values().flatMap((same) => {
@@ -40,6 +41,7 @@ export function documentOfFolders({ rights, denied }: PolicyFolders): string {
         ...(given.includes("list") ? onListings("Allow", prefixes) : []),
       ];
     }),
+    ...(buckets.length > 0 ? [onFiles("Allow", probes, buckets)] : []),
     ...(denied.length > 0 ? [onFiles("Deny", ["s3:*"], denied), ...onListings("Deny", denied)] : []),
   ];
   if (Statement.length === 0) throw new DepositoError("invalid-body", "the policy is empty: name at least one folder");
@@ -59,7 +61,7 @@ function actionsFor(given: readonly Action[]): readonly string[] {
     if (action.endsWith("Attributes")) return given.includes("get");
     return answersFor.length > 0 && answersFor.every((right) => given.includes(right));
   });
-  return [...new Set([...covered, ...given.flatMap((right) => actionsOfRight[right]), ...probes])];
+  return [...new Set([...covered, ...given.flatMap((right) => actionsOfRight[right])])];
 }
 
 function onFiles(Effect: string, Action: readonly string[], prefixes: readonly string[]): object {
