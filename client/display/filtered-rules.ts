@@ -7,7 +7,7 @@ import { sizeText } from "./sizes.ts";
 
 const en = {
   title: "S3 lifecycle rules that also delete",
-  hint: "Change them with an S3 client, such as mc ilm rule.",
+  hint: "Change them in the bucket's settings in the console, or with an S3 client, such as mc ilm rule.",
   files: "deletes files",
   versions: "deletes noncurrent versions",
   tagged: (tags: string) => `tagged ${tags}`,
@@ -24,7 +24,7 @@ const en = {
 
 const pt: typeof en = {
   title: "Regras de ciclo de vida do S3 que também excluem",
-  hint: "Altere-as com um cliente S3, como mc ilm rule.",
+  hint: "Altere-as nas configurações do bucket no console, ou com um cliente S3, como mc ilm rule.",
   files: "exclui arquivos",
   versions: "exclui versões anteriores",
   tagged: (tags) => `com a tag ${tags}`,

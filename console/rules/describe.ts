@@ -2,16 +2,17 @@
 
 import { noRemote } from "../../client/base/remote-address.ts";
 import { actions } from "../../client/base/rights.ts";
-import type { RuleEffect } from "../../client/display/folder-rules.ts";
+import { effectsOf, isRisky, type RuleEffect } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
-import type { FolderRulesJson } from "../../client/index.ts";
+import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { period } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
 import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
 import { rules } from "../state/rules/rules.ts";
 import type { Caution, SettingKind } from "../state/rules/settings.ts";
 import { text } from "../text/text.ts";
+import type { ReviewLine } from "./reviewed-form.tsx";
 
 export function folderName(folder: string): string {
   return folder === "" ? text.value.rules.allFiles : escapeUnprintable(folder);
@@ -62,7 +63,18 @@ export function publicSourceOf(folder: string): string | undefined {
   )?.folder;
 }
 
-export function describeEffect(effect: RuleEffect): string {
+export function describePlan(plan: RulesPlanJson | undefined, edit: RulesEdit): readonly ReviewLine[] {
+  if (plan === undefined) return [];
+  const strings = text.value.rules.effects;
+  const lines = effectsOf(plan, edit).map((effect): ReviewLine => ({
+    line: describeEffect(effect),
+    tone: isRisky(effect) ? "grave" : effect.type === "cold-rule" ? "caution" : undefined,
+  }));
+  if (plan.files > 0 && edit.lock !== undefined) lines.push({ line: strings.locksStay(plan.files) });
+  return lines.length > 0 ? lines : [{ line: strings.none(plan.files) }];
+}
+
+function describeEffect(effect: RuleEffect): string {
   const { effects } = text.value.rules;
   switch (effect.type) {
     case "delete-files":

@@ -1,24 +1,36 @@
 /** One row of the settings panel: what applies, and the button that opens its form. */
 
 import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { ConfiguredBucket } from "../state/rules/folder-details.ts";
 
 export interface Disclosure {
   readonly isOpen: boolean;
   readonly onToggle: (isOpen: boolean) => void;
 }
 
+export interface BucketRowProps extends Disclosure {
+  /** Undefined if the folder is no bucket. The row is not shown then. */
+  readonly bucket: ConfiguredBucket | undefined;
+}
+
 interface RowProps extends Disclosure {
   readonly title: string;
   readonly value: string;
   readonly notes: readonly (string | undefined)[];
+  /** The `<li>` elements of a list below the value. */
+  readonly entries?: readonly ComponentChildren[];
   /** The label of the button that opens the form. Undefined if the setting cannot be changed. */
   readonly action: string | undefined;
   readonly children: (close: () => void) => ComponentChildren;
 }
 
-export function Row({ title, value, notes, action, isOpen, onToggle, children }: RowProps) {
+export function Row({ title, value, notes, entries = [], action, isOpen, onToggle, children }: RowProps) {
   const button = useRef<HTMLButtonElement>(null);
+  // An entry's buttons disappear when one of them opens the form.
+  useLayoutEffect(() => {
+    if (isOpen && document.activeElement === document.body) button.current?.focus();
+  }, [isOpen]);
   const close = () => {
     onToggle(false);
     button.current?.focus();
@@ -42,6 +54,7 @@ export function Row({ title, value, notes, action, isOpen, onToggle, children }:
           {action}
         </button>
       )}
+      {entries.length > 0 && <ul>{entries}</ul>}
       {isOpen && <div class="setting-form">{children(close)}</div>}
     </section>
   );

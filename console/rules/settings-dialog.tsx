@@ -1,11 +1,10 @@
 /** The panel with all settings of one folder. Each row shows what applies and where it comes from, and opens a form. */
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { isBucketName } from "../../client/base/bucket-names.ts";
 import { removalOf, ruleFor } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
-import type { AllRules } from "../../client/rules-wire.ts";
+import type { AllRules, RulesSummary } from "../../client/rules-wire.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
@@ -14,23 +13,28 @@ import { PublishForm } from "../files/actions/publish-dialog.tsx";
 import { list, period } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
+import { type ConfiguredBucket, readBucket, readSummary } from "../state/rules/folder-details.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
 import {
   effectiveRules,
   exceptionsIn,
   isLockable,
+  isOff,
   ownKinds,
   type SettingKind,
-  settingKinds,
 } from "../state/rules/settings.ts";
 import { client, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { BucketSettings } from "./bucket-settings.tsx";
+import { IdleUploadsRow, KeysRow, QuotaRow } from "./bucket-settings.tsx";
 import { ChangeForm } from "./change-form.tsx";
-import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
+import { describePublic, describeSource, folderName, publicSourceOf } from "./describe.ts";
 import { FilteredRules } from "./filtered-rules.tsx";
+import { LifecycleRow } from "./lifecycle-row.tsx";
 import { SettingEditor } from "./setting-editor.tsx";
-import { Row } from "./setting-row.tsx";
+import { type Disclosure, Row } from "./setting-row.tsx";
+import { SubscriptionsRow } from "./subscriptions-row.tsx";
+import { describeSetting } from "./summaries.ts";
+import { VersioningRow } from "./versioning-row.tsx";
 
 const maxExceptionsShown = 3;
 
@@ -48,14 +52,21 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
     // A node that reports no `canChange` is from before remotes.
     return rules.peek()?.canChange === undefined ? [] : await client.peek()?.rules.remotes({ signal });
   });
+  // One setting can change what another row says, so all rows are read again after each form.
+  const [closedForms, setClosedForms] = useState(0);
+  const details = useQuery(`${owner.value} ${closedForms}`, async (signal) => {
+    const [summary, bucket] = await Promise.all([readSummary(folder, signal), readBucket(folder, signal)]);
+    return { summary, bucket };
+  });
+  const isLoaded = remotes !== undefined && details.key !== undefined;
   const { rules: strings, loading, close } = text.value;
   return (
     <Dialog title={strings.settingsOf(folderName(folder))} onClose={onClose}>
       <div class="settings">
-        <ErrorMessage error={error} />
-        {remotes === undefined && error === undefined && <p role="status">{loading}</p>}
-        {remotes !== undefined && rules.value !== undefined && (
-          <Settings all={rules.value} folder={folder} remotes={remotes} initial={initial} />
+        <ErrorMessage error={error ?? details.error} />
+        {!isLoaded && error === undefined && <p role="status">{loading}</p>}
+        {isLoaded && rules.value !== undefined && (
+          <Settings all={rules.value} folder={folder} remotes={remotes} initial={initial} summary={details.data?.summary} bucket={details.data?.bucket} onFormClosed={() => setClosedForms((count) => count + 1)} />
         )}
         <div class="dialog-actions">
           <Button onClick={onClose}>{close}</Button>
@@ -70,61 +81,47 @@ interface PanelProps {
   readonly folder: string;
   readonly remotes: readonly string[];
   readonly initial: SettingKind | undefined;
+  readonly summary: RulesSummary | undefined;
+  readonly bucket: ConfiguredBucket | undefined;
+  readonly onFormClosed: () => void;
 }
 
-function Settings({ all, folder, remotes, initial }: PanelProps) {
+function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed }: PanelProps) {
   const { folders } = all;
   const canChange = all.canChange && may("configure", folder);
   const [open, setOpen] = useState<string | undefined>(canChange === false ? undefined : initial);
   const strings = text.value.rules;
   const effective = effectiveRules(folders, folder);
-  const own = ownKinds(folders, folder);
-  const resettable = own.filter((kind) => kind !== "encryption");
+  const [hadRareRules] = useState(!isOff(effective.later) || !isOff(effective.remote));
+  const resettable = ownKinds(folders, folder).filter((kind) => kind !== "encryption");
   const intro = useRef<HTMLParagraphElement>(null);
   // A reset removes its own row, which had the focus.
   useLayoutEffect(() => {
     if (document.activeElement === document.body) intro.current?.focus();
   }, [resettable.length]);
-  const sourceOf = (kind: SettingKind) => {
-    const source = ruleFor(folders, folder, kind)?.folder;
-    const isImplied = source === folder && kind !== "lock" && !own.includes(kind);
-    return isImplied ? strings.sources.versioning : describeSource(folder, source);
-  };
-  const trashDays = folders.find((each) => each.folder === folder)?.trashDays;
-  const trashNote = (kind: SettingKind) =>
-    kind === "keepVersionsDays" && trashDays ? strings.trash(period(trashDays)) : undefined;
-  const disclosure = (id: string) => ({
+  const disclosure = (id: string): Disclosure => ({
     isOpen: open === id,
-    onToggle: (isOpen: boolean) => setOpen(isOpen ? id : undefined),
+    onToggle: (isOpen) => {
+      setOpen(isOpen ? id : undefined);
+      if (!isOpen) onFormClosed();
+    },
   });
-  const obstacleTo = (kind: SettingKind) => {
-    if (kind === "remote" && remotes.length === 0) return strings.noRemotes;
-    return kind === "lock" && !isLockable(folder) ? strings.lockTopLevel : undefined;
-  };
-  // An older node reports no locks, so their absence means nothing.
-  const kinds = settingKinds.filter((kind) => kind !== "lock" || canChange !== undefined);
+  const rule = (kind: SettingKind) => <RuleRow {...{ all, folder, kind, remotes, summary, canChange }} {...disclosure(kind)} />;
   return (
     <>
       <p ref={intro} tabIndex={-1} class={canChange === false ? "read-only" : "dim"}>
         {canChange === false ? strings.readOnly : strings.scope}
       </p>
-      {kinds.map((kind) => (
-        <Row
-          key={kind}
-          title={strings.kinds[kind].title}
-          value={describeValue(effective, kind)}
-          notes={[
-            sourceOf(kind),
-            trashNote(kind),
-            describeExceptions(exceptionsIn(folders, folder, kind), folder),
-            obstacleTo(kind),
-          ]}
-          action={canChange === false || obstacleTo(kind) !== undefined ? undefined : strings.change}
-          {...disclosure(kind)}
-        >
-          {(close) => <SettingEditor {...{ folders, folder, kind, remotes }} onClose={close} />}
-        </Row>
-      ))}
+<VersioningRow bucket={bucket} isLocked={effective.lock !== undefined} {...disclosure("versioning")} />
+{rule("keepVersionsDays")}
+{rule("deleteAfterDays")}
+{rule("endUploadsAfterDays")}
+<LifecycleRow bucket={bucket} {...disclosure("lifecycle")} />
+{/* An older node reports no locks, so their absence means nothing. */}
+{canChange !== undefined && rule("lock")}
+{rule("encryption")}
+{rule("replicas")}
+<QuotaRow bucket={bucket} {...disclosure("quota")} />
       <Row
         title={strings.publicAccess}
         value={describePublic(folder)}
@@ -134,9 +131,14 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
       >
         {(close) => <PublishForm folder={folder} onClose={close} />}
       </Row>
-      {folder.endsWith("/") && isBucketName(folder.slice(0, -1)) && (
-        <BucketSettings name={folder.slice(0, -1)} disclosure={disclosure} />
-      )}
+<SubscriptionsRow bucket={bucket} {...disclosure("events")} />
+<details open={hadRareRules}>
+<summary>{strings.config.more}</summary>
+{rule("later")}
+{rule("remote")}
+<IdleUploadsRow bucket={bucket} {...disclosure("idleUploads")} />
+<KeysRow bucket={bucket} {...disclosure("keys")} />
+</details>
       {canChange !== false && resettable.length > 0 && (
         <Row
           title={strings.ownRules}
@@ -152,16 +154,59 @@ function Settings({ all, folder, remotes, initial }: PanelProps) {
           )}
         </Row>
       )}
-      <FilteredRules folders={folders} folder={folder} />
+      {summary === undefined && <FilteredRules folders={folders} folder={folder} />}
     </>
   );
 }
 
+interface RuleRowProps extends Disclosure, Pick<PanelProps, "all" | "folder" | "remotes" | "summary"> {
+  readonly kind: SettingKind;
+  readonly canChange: boolean | undefined;
+}
+
+function RuleRow({ all: { folders }, folder, kind, remotes, summary, canChange, ...disclosure }: RuleRowProps) {
+  const strings = text.value.rules;
+  const { value, earlier } = describeSetting(effectiveRules(folders, folder), kind, summary);
+  const source = ruleFor(folders, folder, kind)?.folder;
+  const isImplied = source === folder && kind !== "lock" && !ownKinds(folders, folder).includes(kind);
+  // The source is that of the age limit, and says nothing of the limit on idle time.
+  const hasSource = kind !== "endUploadsAfterDays" || source !== undefined;
+  const history = kind === "keepVersionsDays" ? folders.find((each) => each.folder === folder) : undefined;
+  const obstacle = obstacleTo(kind, folder, remotes);
+  return (
+    <Row
+      {...disclosure}
+      title={strings.kinds[kind].title}
+      value={value}
+      notes={[
+        isImplied ? strings.sources.versioning : hasSource ? describeSource(folder, source) : undefined,
+        history?.trashDays ? strings.trash(period(history.trashDays)) : undefined,
+        history?.s3VersionsDays ? strings.config.summary.suspended(period(history.s3VersionsDays)) : undefined,
+        describeExceptions(exceptionsIn(folders, folder, kind), folder),
+        obstacle,
+      ]}
+      entries={abridged(earlier).map((line) => <li key={line}>{line}</li>)}
+      action={canChange === false || obstacle !== undefined ? undefined : strings.change}
+    >
+      {(close) => <SettingEditor {...{ folders, folder, kind, remotes }} onClose={close} />}
+    </Row>
+  );
+}
+
+function obstacleTo(kind: SettingKind, folder: string, remotes: readonly string[]): string | undefined {
+  const { noRemotes, lockTopLevel } = text.value.rules;
+  if (kind === "remote" && remotes.length === 0) return noRemotes;
+  return kind === "lock" && !isLockable(folder) ? lockTopLevel : undefined;
+}
+
+function abridged(lines: readonly string[]): readonly string[] {
+  const omitted = lines.length - maxExceptionsShown;
+  return omitted > 0 ? [...lines.slice(0, maxExceptionsShown), text.value.rules.others(omitted)] : lines;
+}
+
 function describeExceptions(inner: readonly string[], folder: string): string | undefined {
   if (inner.length === 0) return undefined;
-  const { except, others } = text.value.rules;
-  const names = inner.slice(0, maxExceptionsShown).map((name) => escapeUnprintable(name.slice(folder.length)));
-  return except(list(inner.length > names.length ? [...names, others(inner.length - names.length)] : names));
+  return text.value.rules.except(list(abridged(inner.map((name) => escapeUnprintable(name.slice(folder.length))))));
 }
 
 function publicNotes(folder: string): readonly (string | undefined)[] {

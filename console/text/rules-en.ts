@@ -1,6 +1,7 @@
 /** English UI strings for a folder's settings and the Rules page. Part of `en.ts`. */
 
 import { bytes, count } from "../format.ts";
+import { bucketConfigEn } from "./bucket-config-en.ts";
 
 const counted = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
 const copies = (amount: number) => (amount === 1 ? "1 file or version" : `${count(amount)} files and versions`);
@@ -35,6 +36,7 @@ export const rulesEn = {
     versioning: "Default with S3 versioning",
   },
 
+  config: bucketConfigEn,
   bucket: {
     keys: {
       title: "S3 keys",
@@ -45,7 +47,7 @@ export const rulesEn = {
     idleUploads: {
       title: "Idle uploads",
       help: "An S3 program that is interrupted can leave an unfinished upload, whose parts take space.",
-      never: "Never aborted",
+      never: "No limit on idle time",
       set: "Abort an upload that gets no part for",
       after: (period: string) => `Aborted after ${period} without a part`,
       warning: (period: string) =>

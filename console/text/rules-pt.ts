@@ -1,6 +1,7 @@
 /** Portuguese UI strings for a folder's settings and the Rules page. Part of `pt.ts`. */
 
 import { bytes, count } from "../format.ts";
+import { bucketConfigPt } from "./bucket-config-pt.ts";
 import type { RulesText } from "./rules-en.ts";
 
 const counted = (amount: number, one: string, many = `${one}s`) => `${count(amount)} ${amount === 1 ? one : many}`;
@@ -37,6 +38,7 @@ export const rulesPt: RulesText = {
     versioning: "Padrão com o versionamento do S3",
   },
 
+  config: bucketConfigPt,
   bucket: {
     keys: {
       title: "Chaves do S3",
@@ -47,7 +49,7 @@ export const rulesPt: RulesText = {
     idleUploads: {
       title: "Envios parados",
       help: "Um programa S3 que é interrompido pode deixar um envio inacabado, cujas partes ocupam espaço.",
-      never: "Nunca são cancelados",
+      never: "Sem limite de tempo parado",
       set: "Cancelar um envio que fica sem receber partes por",
       after: (period) => `Cancelados após ${period} sem uma parte`,
       warning: (period) =>

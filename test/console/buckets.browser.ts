@@ -52,6 +52,7 @@ test("Console: buckets and their trash", async (t) => {
       await dialog.locator("form").waitFor({ state: "detached" });
       await dialog.getByRole("region", { name: title }).getByText(shown).waitFor();
     };
+    await dialog.getByText("More settings").click();
     await change("S3 keys", () => dialog.getByLabel("as MinIO does").check(), "Drop leading slashes");
     const shorten = async () => {
       await dialog.getByLabel("Period").fill("2");

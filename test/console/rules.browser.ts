@@ -97,6 +97,7 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await page.getByRole("dialog").getByRole("button", { name: "photos" }).press("Enter");
   await page.getByRole("dialog").getByRole("group", { name: "photos" }).waitFor();
   await page.getByRole("button", { name: "Open settings" }).press("Enter");
+  await page.getByText("More settings").click();
   const later = setting(page, "Replicas later");
   await later.getByRole("button", { name: "Change" }).click();
   await later.getByLabel("Unit").selectOption("year");
