@@ -1,13 +1,17 @@
-/** The rows of the settings panel that only a bucket has: its treatment of keys, its idle uploads and its quota. */
+/** The rows of the settings panel that only a bucket has: its S3 keys, idle uploads, quota and policy. */
 
 import { useState } from "preact/hooks";
 import type { BucketDetails, BucketEdit, BucketEditPlan } from "../../client/index.ts";
+import { BucketPolicyDialog } from "../access/policy-dialog.tsx";
 import { QuotaInputs } from "../access/quota-dialog.tsx";
+import { useAction } from "../components/async-hooks.ts";
+import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice } from "../components/form-fields.tsx";
 import { bytes, period } from "../format.ts";
 import { hasFullAccess, may } from "../state/access/own-key.ts";
 import { parseQuota, quotaFields } from "../state/access/quota.ts";
 import { daysOf, maxAmount, periodOf, units } from "../state/rules/draft.ts";
+import { readSettings } from "../state/rules/rules.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { ReviewedForm, type ReviewLine } from "./reviewed-form.tsx";
@@ -18,7 +22,13 @@ export function KeysRow({ bucket, ...disclosure }: BucketRowProps) {
   if (bucket === undefined) return null;
   const strings = text.value.rules.bucket.keys;
   return (
-    <Row {...disclosure} title={strings.title} value={bucket.minioKeys ? strings.minio : strings.s3} notes={[]} action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}>
+    <Row
+      {...disclosure}
+      title={strings.title}
+      value={bucket.minioKeys ? strings.minio : strings.s3}
+      notes={[]}
+      action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}
+    >
       {(close) => <KeysForm bucket={bucket} onClose={close} />}
     </Row>
   );
@@ -28,7 +38,13 @@ export function IdleUploadsRow({ bucket, ...disclosure }: BucketRowProps) {
   if (bucket === undefined) return null;
   const strings = text.value.rules.bucket.idleUploads;
   return (
-    <Row {...disclosure} title={strings.title} value={bucket.idleUploadsDays > 0 ? strings.after(period(bucket.idleUploadsDays)) : strings.never} notes={[]} action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}>
+    <Row
+      {...disclosure}
+      title={strings.title}
+      value={bucket.idleUploadsDays > 0 ? strings.after(period(bucket.idleUploadsDays)) : strings.never}
+      notes={[]}
+      action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}
+    >
       {(close) => <IdleUploadsForm bucket={bucket} onClose={close} />}
     </Row>
   );
@@ -38,9 +54,41 @@ export function QuotaRow({ bucket, ...disclosure }: BucketRowProps) {
   if (bucket === undefined) return null;
   const strings = text.value.rules.bucket.quota;
   return (
-    <Row {...disclosure} title={strings.title} value={bucket.quotaBytes === null ? strings.none : bytes(bucket.quotaBytes)} notes={[]} action={hasFullAccess.value ? text.value.rules.change : undefined}>
+    <Row
+      {...disclosure}
+      title={strings.title}
+      value={bucket.quotaBytes === null ? strings.none : bytes(bucket.quotaBytes)}
+      notes={[]}
+      action={hasFullAccess.value ? text.value.rules.change : undefined}
+    >
       {(close) => <QuotaForm bucket={bucket} onClose={close} />}
     </Row>
+  );
+}
+
+export function PolicyRow({ bucket, isOpen, onToggle }: BucketRowProps) {
+  const { error, run } = useAction();
+  const { rules, access } = text.value;
+  if (bucket === undefined || client.value === undefined || !hasFullAccess.value) return null;
+  return (
+    <>
+      <Row
+        title={access.policies.bucketPolicy}
+        value={rules.config.policy}
+        notes={[]}
+        action={rules.change}
+        {...{ isOpen, onToggle }}
+      />
+      <ErrorMessage error={error} />
+      {isOpen && (
+        <BucketPolicyDialog
+          client={client.value}
+          bucket={bucket.name}
+          onSaved={() => void run(readSettings)}
+          onClose={() => onToggle(false)}
+        />
+      )}
+    </>
   );
 }
 
@@ -54,17 +102,24 @@ function KeysForm({ bucket, ...form }: FormProps) {
   const { keys: strings } = text.value.rules.bucket;
   return (
     <ReviewedForm {...form} edit={{ minioKeys }} onApply={saveTo(bucket.name)}>
-<p class="dim">{strings.help}</p>
-<fieldset aria-label={strings.title}>
-      <Choice type="radio" name="choice" label={strings.s3} checked={!minioKeys} onChange={() => setMinioKeys(false)} />
-      <Choice
-        type="radio"
-        name="choice"
-        label={strings.minio}
-        checked={minioKeys}
-        onChange={() => setMinioKeys(true)}
-      />
-    </fieldset></ReviewedForm>
+      <p class="dim">{strings.help}</p>
+      <fieldset aria-label={strings.title}>
+        <Choice
+          type="radio"
+          name="choice"
+          label={strings.s3}
+          checked={!minioKeys}
+          onChange={() => setMinioKeys(false)}
+        />
+        <Choice
+          type="radio"
+          name="choice"
+          label={strings.minio}
+          checked={minioKeys}
+          onChange={() => setMinioKeys(true)}
+        />
+      </fieldset>
+    </ReviewedForm>
   );
 }
 
@@ -76,7 +131,8 @@ function IdleUploadsForm({ bucket: { name, idleUploadsDays: before }, ...form }:
   const days = draft.isOn ? daysOf(draft) : 0;
   const isShorter = days !== undefined && days > 0 && (before === 0 || days < before);
   const review = (_: BucketEdit, plan: BucketEditPlan | undefined): readonly ReviewLine[] => {
-    if (plan !== undefined && plan.uploads > 0) return [{ line: effects["abort-uploads"](plan.uploads), tone: "grave" }];
+    if (plan !== undefined && plan.uploads > 0)
+      return [{ line: effects["abort-uploads"](plan.uploads), tone: "grave" }];
     return isShorter ? [{ line: strings.warning(period(days)), tone: "caution" }] : [];
   };
   return (
@@ -84,43 +140,54 @@ function IdleUploadsForm({ bucket: { name, idleUploadsDays: before }, ...form }:
       {...form}
       edit={days === undefined ? undefined : { idleUploadsDays: days }}
       problem={fields.invalid(maxAmount(draft.unit))}
-dryRun={(edit, signal) => client.peek()?.planBucketEdit(name, { ...edit, signal })} review={review} onApply={saveTo(name)}>
-<p class="dim">{strings.help}</p>
-<fieldset aria-label={strings.title}>
-      <Choice
-        type="radio"
-        name="choice"
-        label={strings.never}
-        checked={!draft.isOn}
-        onChange={() => setDraft({ ...draft, isOn: false })}
-      />
-      <Choice
-        type="radio"
-        name="choice"
-        label={strings.set}
-        checked={draft.isOn}
-        onChange={() => setDraft({ ...draft, isOn: true })}
-      />
-      <div class="setting-fields">
-        <PeriodFields draft={draft} units={units} onChange={(typed) => setDraft({ ...draft, ...typed, isOn: true })} />
-      </div>
-    </fieldset></ReviewedForm>
+      dryRun={(edit, signal) => client.peek()?.planBucketEdit(name, { ...edit, signal })}
+      review={review}
+      onApply={saveTo(name)}
+    >
+      <p class="dim">{strings.help}</p>
+      <fieldset aria-label={strings.title}>
+        <Choice
+          type="radio"
+          name="choice"
+          label={strings.never}
+          checked={!draft.isOn}
+          onChange={() => setDraft({ ...draft, isOn: false })}
+        />
+        <Choice
+          type="radio"
+          name="choice"
+          label={strings.set}
+          checked={draft.isOn}
+          onChange={() => setDraft({ ...draft, isOn: true })}
+        />
+        <div class="setting-fields">
+          <PeriodFields
+            draft={draft}
+            units={units}
+            onChange={(typed) => setDraft({ ...draft, ...typed, isOn: true })}
+          />
+        </div>
+      </fieldset>
+    </ReviewedForm>
   );
 }
 
 function QuotaForm({ bucket, ...form }: FormProps) {
   const [fields, setFields] = useState(quotaFields(bucket.quotaBytes));
   const quotaBytes = parseQuota(fields);
-const strings = text.value.rules.bucket.quota;
+  const strings = text.value.rules.bucket.quota;
   return (
     <ReviewedForm
       {...form}
       edit={quotaBytes === undefined ? undefined : { quotaBytes }}
-      problem={text.value.access.quota.invalid} onApply={saveTo(bucket.name)}>
-<p class="dim">{strings.help}</p>
-<fieldset aria-label={strings.title}>
-      <QuotaInputs fields={fields} onChange={setFields} />
-    </fieldset></ReviewedForm>
+      problem={text.value.access.quota.invalid}
+      onApply={saveTo(bucket.name)}
+    >
+      <p class="dim">{strings.help}</p>
+      <fieldset aria-label={strings.title}>
+        <QuotaInputs fields={fields} onChange={setFields} />
+      </fieldset>
+    </ReviewedForm>
   );
 }
 

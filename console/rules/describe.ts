@@ -66,10 +66,12 @@ export function publicSourceOf(folder: string): string | undefined {
 export function describePlan(plan: RulesPlanJson | undefined, edit: RulesEdit): readonly ReviewLine[] {
   if (plan === undefined) return [];
   const strings = text.value.rules.effects;
-  const lines = effectsOf(plan, edit).map((effect): ReviewLine => ({
-    line: describeEffect(effect),
-    tone: isRisky(effect) ? "grave" : effect.type === "cold-rule" ? "caution" : undefined,
-  }));
+  const lines = effectsOf(plan, edit).map(
+    (effect): ReviewLine => ({
+      line: describeEffect(effect),
+      tone: isRisky(effect) ? "grave" : effect.type === "cold-rule" ? "caution" : undefined,
+    }),
+  );
   if (plan.files > 0 && edit.lock !== undefined) lines.push({ line: strings.locksStay(plan.files) });
   return lines.length > 0 ? lines : [{ line: strings.none(plan.files) }];
 }

@@ -8,7 +8,14 @@ import { Choice, Field } from "../components/form-fields.tsx";
 import { bytes, period } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
 import type { ConfiguredBucket } from "../state/rules/folder-details.ts";
-import { isNumberField, type LifecycleDraft, type LifecycleField, lifecycleDraftOf, lifecycleRuleOf, newLifecycleRule } from "../state/rules/lifecycle-draft.ts";
+import {
+  isNumberField,
+  type LifecycleDraft,
+  type LifecycleField,
+  lifecycleDraftOf,
+  lifecycleRuleOf,
+  newLifecycleRule,
+} from "../state/rules/lifecycle-draft.ts";
 import { readSettings } from "../state/rules/rules.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -79,7 +86,9 @@ function RuleForm({ bucket, item, isRemoval, listWith, onClose }: RuleFormProps)
       onClose={onClose}
     >
       {isRemoval && item && <p>{removes(describeRule(item))}</p>}
-      {!isRemoval && rule !== "read-only" && <RuleFields draft={draft} onChange={(fields) => setDraft({ ...draft, ...fields })} />}
+      {!isRemoval && rule !== "read-only" && (
+        <RuleFields draft={draft} onChange={(fields) => setDraft({ ...draft, ...fields })} />
+      )}
     </ReviewedForm>
   );
 }
@@ -90,7 +99,8 @@ function cautionsOf(rule: LifecycleRuleJson, { versioning, trashDays }: Configur
   const strings = text.value.rules.config.lifecycle;
   const lines = [strings.fromNowOn(describeRule(rule))];
   if ((rule.deleteAfterDays || rule.deleteOnDate) && trashDays === 0) lines.push(strings.noHistory);
-  if ((rule.keepsNewest || rule.deleteVersionsAfterDays) && versioning?.status === "off") lines.push(strings.noVersions);
+  if ((rule.keepsNewest || rule.deleteVersionsAfterDays) && versioning?.status === "off")
+    lines.push(strings.noVersions);
   return lines.map((line) => ({ line, tone: "caution" }));
 }
 
@@ -100,11 +110,20 @@ interface FieldsProps {
 }
 
 const usualFields = ["keepsNewest", "deleteVersionsAfterDays", "deleteAfterDays", "prefix"] as const;
-const rareFields = ["largerThanBytes", "smallerThanBytes", "deleteOnDate", "endUploadsAfterDays", "storageClass", "afterDays"] as const;
+const rareFields = [
+  "largerThanBytes",
+  "smallerThanBytes",
+  "deleteOnDate",
+  "endUploadsAfterDays",
+  "storageClass",
+  "afterDays",
+] as const;
 
 function RuleFields({ draft, onChange }: FieldsProps) {
   const strings = text.value.rules.config.lifecycle;
-  const [hadRareFields] = useState(draft.tags.length > 0 || draft.deleteLoneMarkers === true || rareFields.some((name) => draft[name] !== ""));
+  const [hadRareFields] = useState(
+    draft.tags.length > 0 || draft.deleteLoneMarkers === true || rareFields.some((name) => draft[name] !== ""),
+  );
   const field = (name: LifecycleField) => (
     <Field
       key={name}
@@ -133,7 +152,11 @@ function RuleFields({ draft, onChange }: FieldsProps) {
           {field("id")}
         </div>
       </details>
-      <Choice label={strings.fields.enabled} checked={draft.enabled} onChange={({ currentTarget }) => onChange({ enabled: currentTarget.checked })} />
+      <Choice
+        label={strings.fields.enabled}
+        checked={draft.enabled}
+        onChange={({ currentTarget }) => onChange({ enabled: currentTarget.checked })}
+      />
     </>
   );
 }
@@ -150,7 +173,9 @@ function TagFields({ draft: { tags }, onChange }: FieldsProps) {
               label={strings.tag[part](index + 1)}
               autoCapitalize="off"
               value={tag[part]}
-              onInput={({ currentTarget }) => onChange({ tags: tags.with(index, { ...tag, [part]: currentTarget.value }) })}
+              onInput={({ currentTarget }) =>
+                onChange({ tags: tags.with(index, { ...tag, [part]: currentTarget.value }) })
+              }
             />
           ))}
         </div>

@@ -42,7 +42,12 @@ export function ListRow<Item>(props: ListRowProps<Item>) {
       {canChange &&
         !isOpen &&
         [change, config.remove].map((label) => (
-          <Button key={label} class="quiet" aria-label={`${label}: ${line}`} onClick={() => open(index, label !== change)}>
+          <Button
+            key={label}
+            class="quiet"
+            aria-label={`${label}: ${line}`}
+            onClick={() => open(index, label !== change)}
+          >
             {label}
           </Button>
         ))}

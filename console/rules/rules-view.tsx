@@ -31,9 +31,9 @@ export function RulesView() {
   const [opened, setOpened] = useState<string>();
   const [visits, setVisits] = useState(0);
   const close = () => {
- setOpened(undefined);
- setVisits(visits + 1);
-};
+    setOpened(undefined);
+    setVisits(visits + 1);
+  };
   const { rules: strings, actions, loading } = text.value;
   const all = rules.value;
   return (
@@ -112,8 +112,9 @@ function RuleCells({ folders, folder, kinds, visits }: CellsProps) {
   // Subfolders have rows of their own, so only a filtered rule or a limit on idle time is worth a request.
   const filtered = filteredRulesAround(folders, folder);
   const needsSummary = filtered.length > 0 || kinds.includes("endUploadsAfterDays");
-  const { data: summary, error } = useQuery(JSON.stringify([enclosing, filtered, needsSummary, visits]), async (signal) =>
-    needsSummary ? await readSummary(folder, signal) : undefined,
+  const { data: summary, error } = useQuery(
+    JSON.stringify([enclosing, filtered, needsSummary, visits]),
+    async (signal) => (needsSummary ? await readSummary(folder, signal) : undefined),
   );
   return (
     <>

@@ -22,7 +22,8 @@ interface RowProps extends Disclosure {
   readonly entries?: readonly ComponentChildren[];
   /** The label of the button that opens the form. Undefined if the setting cannot be changed. */
   readonly action: string | undefined;
-  readonly children: (close: () => void) => ComponentChildren;
+  /** Omitted if the form is a dialog of its own. */
+  readonly children?: (close: () => void) => ComponentChildren;
 }
 
 export function Row({ title, value, notes, entries = [], action, isOpen, onToggle, children }: RowProps) {
@@ -55,7 +56,7 @@ export function Row({ title, value, notes, entries = [], action, isOpen, onToggl
         </button>
       )}
       {entries.length > 0 && <ul>{entries}</ul>}
-      {isOpen && <div class="setting-form">{children(close)}</div>}
+      {isOpen && children && <div class="setting-form">{children(close)}</div>}
     </section>
   );
 }

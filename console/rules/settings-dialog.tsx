@@ -25,7 +25,7 @@ import {
 } from "../state/rules/settings.ts";
 import { client, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { IdleUploadsRow, KeysRow, QuotaRow } from "./bucket-settings.tsx";
+import { IdleUploadsRow, KeysRow, PolicyRow, QuotaRow } from "./bucket-settings.tsx";
 import { ChangeForm } from "./change-form.tsx";
 import { describePublic, describeSource, folderName, publicSourceOf } from "./describe.ts";
 import { FilteredRules } from "./filtered-rules.tsx";
@@ -66,7 +66,15 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
         <ErrorMessage error={error ?? details.error} />
         {!isLoaded && error === undefined && <p role="status">{loading}</p>}
         {isLoaded && rules.value !== undefined && (
-          <Settings all={rules.value} folder={folder} remotes={remotes} initial={initial} summary={details.data?.summary} bucket={details.data?.bucket} onFormClosed={() => setClosedForms((count) => count + 1)} />
+          <Settings
+            all={rules.value}
+            folder={folder}
+            remotes={remotes}
+            initial={initial}
+            summary={details.data?.summary}
+            bucket={details.data?.bucket}
+            onFormClosed={() => setClosedForms((count) => count + 1)}
+          />
         )}
         <div class="dialog-actions">
           <Button onClick={onClose}>{close}</Button>
@@ -106,22 +114,24 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
       if (!isOpen) onFormClosed();
     },
   });
-  const rule = (kind: SettingKind) => <RuleRow {...{ all, folder, kind, remotes, summary, canChange }} {...disclosure(kind)} />;
+  const rule = (kind: SettingKind) => (
+    <RuleRow {...{ all, folder, kind, remotes, summary, canChange }} {...disclosure(kind)} />
+  );
   return (
     <>
       <p ref={intro} tabIndex={-1} class={canChange === false ? "read-only" : "dim"}>
         {canChange === false ? strings.readOnly : strings.scope}
       </p>
-<VersioningRow bucket={bucket} isLocked={effective.lock !== undefined} {...disclosure("versioning")} />
-{rule("keepVersionsDays")}
-{rule("deleteAfterDays")}
-{rule("endUploadsAfterDays")}
-<LifecycleRow bucket={bucket} {...disclosure("lifecycle")} />
-{/* An older node reports no locks, so their absence means nothing. */}
-{canChange !== undefined && rule("lock")}
-{rule("encryption")}
-{rule("replicas")}
-<QuotaRow bucket={bucket} {...disclosure("quota")} />
+      <VersioningRow bucket={bucket} isLocked={effective.lock !== undefined} {...disclosure("versioning")} />
+      {rule("keepVersionsDays")}
+      {rule("deleteAfterDays")}
+      {rule("endUploadsAfterDays")}
+      <LifecycleRow bucket={bucket} {...disclosure("lifecycle")} />
+      {/* An older node reports no locks, so their absence means nothing. */}
+      {canChange !== undefined && rule("lock")}
+      {rule("encryption")}
+      {rule("replicas")}
+      <QuotaRow bucket={bucket} {...disclosure("quota")} />
       <Row
         title={strings.publicAccess}
         value={describePublic(folder)}
@@ -131,14 +141,15 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
       >
         {(close) => <PublishForm folder={folder} onClose={close} />}
       </Row>
-<SubscriptionsRow bucket={bucket} {...disclosure("events")} />
-<details open={hadRareRules}>
-<summary>{strings.config.more}</summary>
-{rule("later")}
-{rule("remote")}
-<IdleUploadsRow bucket={bucket} {...disclosure("idleUploads")} />
-<KeysRow bucket={bucket} {...disclosure("keys")} />
-</details>
+      <SubscriptionsRow bucket={bucket} {...disclosure("events")} />
+      <details open={hadRareRules}>
+        <summary>{strings.config.more}</summary>
+        <PolicyRow bucket={bucket} {...disclosure("policy")} />
+        {rule("later")}
+        {rule("remote")}
+        <IdleUploadsRow bucket={bucket} {...disclosure("idleUploads")} />
+        <KeysRow bucket={bucket} {...disclosure("keys")} />
+      </details>
       {canChange !== false && resettable.length > 0 && (
         <Row
           title={strings.ownRules}

@@ -55,14 +55,19 @@ function SubscriptionForm({ bucket, webhooks, item, isRemoval, listWith, onClose
   const { events: strings, removes } = text.value.rules.config;
   const { events } = draft;
   const toggle = (event: string) =>
-    setDraft({ ...draft, events: events.includes(event) ? events.filter((each) => each !== event) : [...events, event] });
+    setDraft({
+      ...draft,
+      events: events.includes(event) ? events.filter((each) => each !== event) : [...events, event],
+    });
   const hasWildcard = [draft.prefix, draft.suffix].some((filter) => filter?.includes("*"));
   return (
     <ReviewedForm
       edit={isRemoval ? listWith() : events.length === 0 ? undefined : listWith(draft)}
       problem={strings.noEvents}
       review={() => (hasWildcard && !isRemoval ? [{ line: strings.noWildcards, tone: "caution" }] : [])}
-      onApply={({ items, revision }) => client.peek()?.bucketConfig.setSubscriptions(bucket, { subscriptions: items, revision })}
+      onApply={({ items, revision }) =>
+        client.peek()?.bucketConfig.setSubscriptions(bucket, { subscriptions: items, revision })
+      }
       onClose={onClose}
     >
       {isRemoval ? (
@@ -80,7 +85,12 @@ function SubscriptionForm({ bucket, webhooks, item, isRemoval, listWith, onClose
             <legend>{strings.when}</legend>
             {/* An S3 program may have subscribed to narrower events. */}
             {[...new Set([created, removed, ...initial.events])].map((event) => (
-              <Choice key={event} label={eventName(event)} checked={events.includes(event)} onChange={() => toggle(event)} />
+              <Choice
+                key={event}
+                label={eventName(event)}
+                checked={events.includes(event)}
+                onChange={() => toggle(event)}
+              />
             ))}
           </fieldset>
           <div class="field-pairs">

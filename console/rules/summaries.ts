@@ -15,16 +15,25 @@ interface Described {
 }
 
 /** Without a summary, and for a setting that is no period, the value is that of the `effective` rules. */
-export function describeSetting(effective: FolderRulesJson, kind: SettingKind, summary: RulesSummary | undefined): Described {
+export function describeSetting(
+  effective: FolderRulesJson,
+  kind: SettingKind,
+  summary: RulesSummary | undefined,
+): Described {
   const { config, bucket } = text.value.rules;
   const ofDays = (days: number) => describeValue({ folder: effective.folder, [kind]: days }, kind);
   if (summary !== undefined && kind === "endUploadsAfterDays") {
     const { age, idle } = summary.uploads;
     const ofIdleDays = (days: number) => bucket.idleUploads.after(period(days));
-    const limits = age.days === 0 ? ofIdleDays(idle.days) : config.summary.bothLimits(period(age.days), period(idle.days));
-    return qualified(idle.days === 0 ? ofDays(age.days) : limits, [...shorter(age, ofDays), ...shorter(idle, ofIdleDays)]);
+    const limits =
+      age.days === 0 ? ofIdleDays(idle.days) : config.summary.bothLimits(period(age.days), period(idle.days));
+    return qualified(idle.days === 0 ? ofDays(age.days) : limits, [
+      ...shorter(age, ofDays),
+      ...shorter(idle, ofIdleDays),
+    ]);
   }
-  const part = kind === "keepVersionsDays" ? summary?.history : kind === "deleteAfterDays" ? summary?.expiry : undefined;
+  const part =
+    kind === "keepVersionsDays" ? summary?.history : kind === "deleteAfterDays" ? summary?.expiry : undefined;
   if (part === undefined) return { value: describeValue(effective, kind), earlier: [] };
   const filtered = part.filtered.map((rule) => describeFilteredRule(rule, locale.value));
   return qualified(ofDays(part.days), [...filtered, ...shorter(part, ofDays)]);

@@ -41,7 +41,12 @@ function VersioningForm({ bucket, status, onClose }: FormProps) {
     await readSettings();
   };
   return (
-    <ReviewedForm edit={next} review={() => [{ line: strings.cautions[next], tone: "caution" }]} onApply={apply} onClose={onClose}>
+    <ReviewedForm
+      edit={next}
+      review={() => [{ line: strings.cautions[next], tone: "caution" }]}
+      onApply={apply}
+      onClose={onClose}
+    >
       <p class="dim">{strings.help}</p>
     </ReviewedForm>
   );

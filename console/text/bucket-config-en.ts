@@ -2,10 +2,12 @@
 
 import { count } from "../format.ts";
 
-const counted = (amount: number, noun: string) => amount === 0 ? "None" : `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
+const counted = (amount: number, noun: string) =>
+  amount === 0 ? "None" : `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
 
 export const bucketConfigEn = {
   more: "More settings",
+  policy: "Who may do what here, as JSON",
   add: "Add",
   remove: "Remove",
   removes: (item: string) => `To be removed: “${item}”`,
@@ -30,8 +32,10 @@ export const bucketConfigEn = {
     suspend: "Suspend",
     locked: "The lock keeps it enabled",
     cautions: {
-      enabled: "Versioning can later be suspended, but not turned off. Versions count towards the quota, and stay until History or a lifecycle rule limits them.",
-      suspended: "Existing versions stay. A file that is uploaded from now on leaves no S3 version when it is replaced or deleted.",
+      enabled:
+        "Versioning can later be suspended, but not turned off. Versions count towards the quota, and stay until History or a lifecycle rule limits them.",
+      suspended:
+        "Existing versions stay. A file that is uploaded from now on leaves no S3 version when it is replaced or deleted.",
     },
   },
   lifecycle: {
@@ -73,7 +77,8 @@ export const bucketConfigEn = {
     problems: {
       number: "Enter days, versions and bytes as whole numbers, in digits only.",
       transition: "To move files, say both where and after how many days.",
-      "read-only": "This disabled rule has parts that the console cannot show. Change it with an S3 client, or remove it.",
+      "read-only":
+        "This disabled rule has parts that the console cannot show. Change it with an S3 client, or remove it.",
     },
     fromNowOn: (rule: string) => `From now on, this happens without asking. ${rule}`,
     noHistory: "This bucket keeps no history, so the deleted files cannot be restored.",

@@ -3,10 +3,12 @@
 import { count } from "../format.ts";
 import type { BucketConfigText } from "./bucket-config-en.ts";
 
-const counted = (amount: number, one: string, many: string) => amount === 0 ? `Nenhuma ${one}` : `${count(amount)} ${amount === 1 ? one : many}`;
+const counted = (amount: number, one: string, many: string) =>
+  amount === 0 ? `Nenhuma ${one}` : `${count(amount)} ${amount === 1 ? one : many}`;
 
 export const bucketConfigPt: BucketConfigText = {
   more: "Mais configurações",
+  policy: "Quem pode fazer o quê aqui, em JSON",
   add: "Adicionar",
   remove: "Remover",
   removes: (item) => `Será removida: “${item}”`,
@@ -31,8 +33,10 @@ export const bucketConfigPt: BucketConfigText = {
     suspend: "Suspender",
     locked: "O bloqueio o mantém ativado",
     cautions: {
-      enabled: "O versionamento poderá ser suspenso, mas não desativado. As versões contam para a cota, e ficam até que o Histórico ou uma regra de ciclo de vida as limite.",
-      suspended: "As versões existentes ficam. Um arquivo enviado de agora em diante não deixa uma versão do S3 ao ser substituído ou excluído.",
+      enabled:
+        "O versionamento poderá ser suspenso, mas não desativado. As versões contam para a cota, e ficam até que o Histórico ou uma regra de ciclo de vida as limite.",
+      suspended:
+        "As versões existentes ficam. Um arquivo enviado de agora em diante não deixa uma versão do S3 ao ser substituído ou excluído.",
     },
   },
   lifecycle: {
@@ -74,7 +78,8 @@ export const bucketConfigPt: BucketConfigText = {
     problems: {
       number: "Informe dias, versões e bytes como números inteiros, só com dígitos.",
       transition: "Para mover arquivos, informe para onde e após quantos dias.",
-      "read-only": "Esta regra desativada tem partes que o console não pode mostrar. Altere-a com um cliente S3, ou remova-a.",
+      "read-only":
+        "Esta regra desativada tem partes que o console não pode mostrar. Altere-a com um cliente S3, ou remova-a.",
     },
     fromNowOn: (rule) => `De agora em diante, isto acontece sem perguntar. ${rule}`,
     noHistory: "Este bucket não mantém histórico, por isso os arquivos excluídos não podem ser restaurados.",

@@ -160,7 +160,7 @@ export const rulesEn = {
     recount: (files: number, toCopy: number, toFree: number) =>
       `The replica count of ${counted(files, "file")} will change: ${bytes(toCopy)} to copy, ${bytes(toFree)} to free.`,
     "stay-plain": (files: number, versions: number) =>
-      `${counted(files, "file")} and ${counted(versions, "earlier version")} stay plain until an operator runs: deposito encryption existing --start`,
+      `${counted(files, "file")} and ${counted(versions, "earlier version")} stay plain until an administrator encrypts existing files, on the Cluster page.`,
     "keep-count": (files: number) =>
       `The replica count of ${counted(files, "file")} will stay, because it was chosen for the file, is locked, or is older than rules.`,
     upload: (amount: number, size: number) => `${copies(amount)} (${bytes(size)}) will be copied to a remote.`,

@@ -158,7 +158,7 @@ export const rulesPt: RulesText = {
     recount: (files, toCopy, toFree) =>
       `Muda o número de réplicas de ${counted(files, "arquivo")}: ${bytes(toCopy)} a copiar, ${bytes(toFree)} a liberar.`,
     "stay-plain": (files, versions) =>
-      `Sem criptografia (arquivos: ${files}, versões anteriores: ${versions}) até que um operador execute: deposito encryption existing --start`,
+      `Sem criptografia (arquivos: ${files}, versões anteriores: ${versions}) até que um administrador criptografe os arquivos existentes, na página Cluster.`,
     "keep-count": (files) =>
       `Mantém o número de réplicas de ${counted(files, "arquivo")}, porque foi escolhido para o arquivo, está bloqueado ou é anterior às regras.`,
     upload: (amount, size) => `Copia ${copies(amount)} (${bytes(size)}) para um remoto.`,

@@ -146,7 +146,7 @@ test("Console: the Rules page, a folder's settings and its trash tell of lifecyc
   await user.assertAccessible();
   await user.screenshot("filtered-rules");
   await page.getByRole("button", { name: /Settings.*box/ }).click();
-  await page.getByRole("dialog").getByText(rule).waitFor();
+  await shows(setting(page, "History"), rule);
   await user.screenshot("filtered-settings");
   await page.goto(`${api}/console#/trash/box/`);
   await page.getByText(rule).waitFor();

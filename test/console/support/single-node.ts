@@ -3,7 +3,7 @@
 import type { TestContext } from "node:test";
 import type { Browser } from "playwright-core";
 import type { Credentials } from "../../../cli/local/cluster-api.ts";
-import { DepositoClient } from "../../../client/index.ts";
+import { DepositoClient, OperatorClient } from "../../../client/index.ts";
 import { startCluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { openBrowser } from "./console-user.ts";
@@ -16,6 +16,7 @@ export interface SingleNode {
   readonly s3Port: number | undefined;
   readonly credentials: Credentials;
   readonly client: DepositoClient;
+  readonly operator: OperatorClient;
 }
 
 export async function startSingleNode(
@@ -36,5 +37,13 @@ export async function startSingleNode(
   });
   const { api } = cluster.node("n1");
   const credentials = await DepositoClient.register({ endpoints: [api], label });
-  return { browser, api, s3Port, credentials, client: new DepositoClient({ endpoints: [api], ...credentials }) };
+  const operator = new OperatorClient({ endpoints: [api], adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN });
+  return {
+    browser,
+    api,
+    s3Port,
+    credentials,
+    operator,
+    client: new DepositoClient({ endpoints: [api], ...credentials }),
+  };
 }
