@@ -11,7 +11,10 @@ interface History {
   readonly name: string;
   readonly entries: AsyncIterator<Entry, void>;
   next?: Entry | undefined;
-  /** The versions of this name that became entries which were already yielded, and that have not been reached yet. */
+  /**
+   * The versions at which the file left this name. Yielding an entry that was moved from version 5 of `a` adds 5 to the
+   * origins of `a`. The 5 is removed when the history of `a` has been read back to that version.
+   */
   origins: number[];
   /** Whether the entries being read belong to the file. */
   isFollowed: boolean;
@@ -69,6 +72,9 @@ function belongs(history: History, entry: Entry): boolean {
   // The origin itself may have expired or been deleted.
   if (history.origins.some((version) => version >= entry.version)) history.isFollowed = true;
   history.origins = history.origins.filter((version) => version < entry.version);
-  if (!isOrigin && "type" in entry && entry.type === "moved" && entry.to !== history.name) history.isFollowed = false;
+  // A revert also leaves a move event, whose destination is the same name.
+  const isMoveAway = "type" in entry && entry.type === "moved" && entry.to !== history.name;
+  // A move event has the number of the version that moved. At an origin that was this file, and elsewhere another file.
+  if (isMoveAway && !isOrigin) history.isFollowed = false;
   return history.isFollowed;
 }

@@ -191,7 +191,7 @@ async function scanFolder(session: Session, name: string): Promise<PrefixSummary
 }
 
 /**
- * Points a user who tries `/` or `*` to `get .`, unless stored names start with that text.
+ * Points a user who tries `*` to `get .`, unless stored names start with that text.
  * @throws {CommandError} `notFound`
  */
 async function refuseIfMissing(session: Session, name: string): Promise<void> {

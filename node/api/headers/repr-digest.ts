@@ -29,8 +29,10 @@ const hashes: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Returns the SHA-256 in a digest header (RFC 9530), or undefined if the header is absent or has only other algorithms.
- * @throws {DepositoError} `invalid-header`: not a dictionary, not 32 bytes, or two different digests.
+ * Returns the SHA-256 in a digest header (RFC 9530), or undefined if the header is absent or uses another supported
+ * algorithm instead.
+ * @throws {DepositoError} `invalid-header`: not a dictionary, no supported algorithm, a digest of the wrong length, or
+ * two different digests for one algorithm.
  */
 export function parseReprDigest(value: string | undefined, field: DigestField = "Repr-Digest"): Sha256 | undefined {
   if (value === undefined) return undefined;

@@ -80,8 +80,12 @@ const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
  * preflight.
  */
 function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
-  // Browsers send `Sec-Fetch-Site` only over HTTPS, and a proxy may use a different host name than the page.
-  return hasOtherOrigin(headers) && ("sec-fetch-site" in headers || !requiresPreflight(headers));
+  if (!hasOtherOrigin(headers)) return false;
+  if ("sec-fetch-site" in headers) return true;
+  // Over plain HTTP, the only sign is that `Origin` differs from `Host`. That is also true of this node's own console
+  // behind a proxy that changes `Host`. A request that needs a preflight is safe to treat as same-origin: if the page's
+  // origin were not allowed, the preflight would have failed, and the browser would not have sent the request.
+  return !requiresPreflight(headers);
 }
 
 /**

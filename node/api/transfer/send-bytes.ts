@@ -38,7 +38,8 @@ export interface SendBytesOptions {
 export async function sendBytes(options: SendBytesOptions): Promise<void> {
   const { exchange, retrieval, start, end, metrics } = options;
   const { request, response } = exchange;
-  // Whoever is about to delete another copy must learn whether the disk still has the bytes.
+  // An import sends this header when it compares a file before deleting MinIO's copy. Bytes from the cache would not
+  // prove that a disk still has the file.
   const skipsCache = request.headers["cache-control"] === "no-cache";
   const cached = start === end ? emptyBytes : skipsCache ? undefined : retrieval.readCached({ start, end });
   if (cached !== undefined) return sendCached(options, cached);
@@ -128,8 +129,8 @@ export async function waitForClient(
 }
 
 /**
- * Makes HEAD fail whenever GET would for a file whose replicas are recorded as lost. It tries to read one byte, because
- * some node may still have the data.
+ * Makes HEAD fail, as GET does, if all replicas of the file are lost. If the record says so, this tries to read one
+ * byte, because some node may still have the data.
  * @throws {DepositoError} `file-lost`, `not-enough-nodes`
  */
 export async function requireReadable(
@@ -140,8 +141,10 @@ export async function requireReadable(
   const { record } = retrieval;
   const sizeBytes = sizeOf(record);
   const { state, isUndecryptable } = service.health(record);
-  if (state !== "lost" || isUndecryptable === true || retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined)
-    return;
+  if (state !== "lost") return;
+  // HEAD must work without the encryption key: rclone takes a failing HEAD for a change, and gives up its own copy.
+  if (isUndecryptable === true) return;
+  if (retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined) return;
   const disconnect = new AbortController();
   response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected")));
   for await (const _ of retrieval.readBlob({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;

@@ -129,11 +129,18 @@ export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord
   return backups.slice(0, -2).filter(({ sizeBytes }) => sizeBytes === undefined);
 }
 
-/** Whether a backup that is retained or being written may refer to the object, which must then not be deleted. */
+/**
+ * Whether a dead object, to which no file refers any more, must stay for a backup that is retained or being written.
+ * False for a live object, which the caller must keep for its files.
+ *
+ * Files referred to the object from `storedAtIndex` until `deadAtIndex`. A backup shows the catalog at some point from
+ * its `index` until its `finishedAtIndex`. The backup may refer to the object if the two ranges overlap.
+ */
 export function isNeededByBackup(view: CatalogView, object: RemoteObject): boolean {
   const { remoteId, storedAtIndex = 0, deadAtIndex } = object;
-  if (deadAtIndex === undefined || deadAtIndex === storedAtIndex) return false;
-  // A remote that is down or draining keeps its backups for long. They must not hold the objects stored since.
+  if (deadAtIndex === undefined) return false;
+  // The object was dead on arrival, for example because its files were deleted during the upload.
+  if (deadAtIndex === storedAtIndex) return false;
   const mayRefer = ({ index, finishedAtIndex }: RemoteBackup) =>
     index < deadAtIndex && (finishedAtIndex === undefined || storedAtIndex < finishedAtIndex);
   const remotes = readRemotes(view).filter(({ state }) => state !== "lost");

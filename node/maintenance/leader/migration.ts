@@ -7,7 +7,7 @@
  * A publication is a folder's public access. A marker file is an empty file that records a bucket, such as `photos/`.
  *
  * The job persists no state: the next leader skips what is already migrated. Current files keep their format, and are
- * read only if their replica counts may have been capped.
+ * read only by `markCappedCounts`.
  */
 
 import type { ClientId } from "../../base/ids.ts";
@@ -38,7 +38,10 @@ type ClusterView = Pick<Replication, "catalog" | "propose">;
 interface MigrationOptions {
   readonly cluster: ClusterView & Pick<Replication, "totals">;
   readonly logger: Logger;
-  /** The last step: `markCappedCounts`. */
+  /**
+   * The last step. It marks the files that got fewer replicas than the default because the cluster had too few nodes,
+   * so that their counts rise when nodes join. Level 3 did not record that.
+   */
   readonly markCappedCounts?: () => AsyncIterable<void>;
 }
 
@@ -100,12 +103,14 @@ export async function* migrateVersions(
   clientId: ClientId,
   prefix: string,
 ): AsyncGenerator<number, void> {
-  let lastListedName: FileName | undefined;
+  let nameOfLastS3Version: FileName | undefined;
   for await (const rows of rangePages(cluster, fileRange(clientId, noncurrentPrefixOf(prefix), undefined))) {
     const versions = rows.flatMap((row) => {
       const file = listedFile(clientId, row);
-      const isNewest = lastListedName !== originalName(file.name);
-      if (isS3Version(file)) lastListedName = originalName(file.name);
+      // A name's versions come newest first. `isNewest` means that S3 lists no newer noncurrent version of the name. It
+      // matters only for an S3 version, which may then need a delete marker (`impliedMarker`).
+      const isNewest = nameOfLastS3Version !== originalName(file.name);
+      if (isS3Version(file)) nameOfLastS3Version = originalName(file.name);
       return isMigrated(file) ? [] : { name: file.name, isNewest };
     });
     for (let offset = 0; offset < versions.length; offset += pageRows) {

@@ -6,7 +6,10 @@ import { readTextFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import { unquote } from "./addresses.ts";
 
-/** Variables by name. None is empty: compose files pass an unset variable as an empty one. */
+/**
+ * Variables by name. Empty ones are left out, because compose files pass an unset variable as an empty one. Only a
+ * `DEPOSITO_OTHER_` variable may be empty.
+ */
 export type Variables = Readonly<Partial<Record<string, string>>>;
 
 export const isOn = (value: string): boolean => /^(?:on|true|t|1|yes|enabled)$/i.test(value);

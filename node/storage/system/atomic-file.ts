@@ -20,8 +20,8 @@ export async function* streamFile(path: string): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Creates or replaces a file that only its owner can read, and returns its size. `write` passes the bytes to `consume`,
- * and `check` receives them as read back from disk. If either fails, the destination is unchanged.
+ * Creates or replaces a file that only its owner can read, and returns its size. `write` calls `consume` once with the
+ * bytes, and `check` receives them as read back from disk. If either fails, the destination is unchanged.
  * @throws {DepositoError} `config-invalid` if the path exists but is not a regular file; any error from `write` or
  * `check`
  */

@@ -16,14 +16,15 @@ export const userCalls: AdminCalls = {
   "PUT add-user": adminCall({ query, body: "encrypted" }, (request, { accessKey }) => addUser(request, accessKey)),
   "GET user-info": adminCall({ query }, async ({ options, grant }, { accessKey }) => {
     const user = await options.service.users.get(grant, accessKey);
-    // MinIO has no such field. They stay out of `policyName`, which programs read and then write back.
+    // MinIO has no `rights`. A user's own rights stay out of `policyName`, which programs read and then write back.
     return { ...userJson(user), ...(user.rights.length > 0 && { rights: user.rights }) };
   }),
   "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) => {
     const users = await options.service.users.list(grant);
     return Object.fromEntries(users.map((user) => [user.name, userJson(user)]));
   }),
-  // MinIO has no such call. The image's `mc` compares its answers before and after a change, to warn about mirrors.
+  // MinIO has no such call. The image's `mc` compares its answers before and after a change. It warns if a user may now
+  // list fewer files, because a tool that mirrors with that user's key would take the hidden files for deleted.
   "GET deposito-user-rights": adminCall(
     { query: { after: z.string().optional() } },
     async ({ options, grant }, { after }) => {

@@ -26,9 +26,9 @@ export function startableNodes({ nodes, peerList }: Facts): readonly NodeId[] {
   return stopped.filter((id) => !blank.includes(id) && peerList.replaced.every(({ node }) => node !== id));
 }
 
-/** For clients. A removal may name a machine. */
-export function reversibleOnly(steps: readonly Step[]): Pick<Finding, "steps"> {
-  return { steps: steps.filter(({ reversible }) => reversible) };
+/** Clients do not see the irreversible steps: those are removals, which may reveal the name of a machine. */
+export function stepsForClients(steps: readonly Step[]): readonly Step[] {
+  return steps.filter(({ reversible }) => reversible);
 }
 
 function down(facts: Facts, { member, lastSeenWallMs }: NodeFacts): Finding<"node-down"> {
@@ -37,7 +37,7 @@ function down(facts: Facts, { member, lastSeenWallMs }: NodeFacts): Finding<"nod
     ? [startNodes(facts, [id]).step, ...stepsToRetire(facts, member)]
     : [];
   const about = { subject: id, sinceMs: lastSeenWallMs, values: { node: id } };
-  return { code: "node-down", severity: "warning", ...about, steps, forClients: reversibleOnly(steps) };
+  return { code: "node-down", severity: "warning", ...about, steps, forClients: { steps: stepsForClients(steps) } };
 }
 
 /** A plain removal is advised only if the cluster keeps its number of voters and of replicas. */

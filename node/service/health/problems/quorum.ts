@@ -15,7 +15,7 @@ import {
 } from "../advice.ts";
 import type { Facts } from "../facts.ts";
 import { forecast, isMajorityUp, neededCopies } from "../forecast.ts";
-import { reversibleOnly, startableNodes } from "./nodes.ts";
+import { startableNodes, stepsForClients } from "./nodes.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
 const ofCluster = { severity: "critical", subject: "cluster", values: {}, steps: [], forClients: true } as const;
@@ -47,6 +47,7 @@ function noMajority(facts: Facts): Finding<"no-majority"> {
     values: { up: working.length, voters: voters.length, needed: majority(voters.length) },
     steps: [
       ...stepsThatReach("hasMajority", [startNodes(facts, startableNodes(facts).filter(votes))]),
+      // Voters that are up but still fetch the catalog will count soon. If they make a majority, no recovery is needed.
       ...(isMajorityUp(facts) ? [] : [{ code: "recover-cluster", values: {}, reversible: false }]),
     ],
   };
@@ -55,7 +56,7 @@ function noMajority(facts: Facts): Finding<"no-majority"> {
 function writesFail(facts: Facts): Finding<"writes-fail"> {
   const steps = stepsToWrite(facts);
   const values = { needed: neededCopies(facts.quorums), usable: facts.quorums.writable.length };
-  return { ...ofCluster, code: "writes-fail", values, steps, forClients: reversibleOnly(steps) };
+  return { ...ofCluster, code: "writes-fail", values, steps, forClients: { steps: stepsForClients(steps) } };
 }
 
 function stepsToWrite(facts: Facts): readonly Step[] {
@@ -73,7 +74,7 @@ function stepsToWrite(facts: Facts): readonly Step[] {
   return [
     ...stepsThatReach("hasSpace", [...(isOneEnough ? repairs : [startAndFreeSpace(facts, down, full)]), ...drains]),
     ...stepsThatReach("hasSpace", additions).slice(0, 1),
-    // What cannot be undone must bring writes back all by itself.
+    // A removal cannot be undone, so it is advised only if writes then work without any other step.
     ...stepsThatReach("acceptsWrites", removals).slice(0, 1),
   ];
 }
