@@ -30,7 +30,6 @@ import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
-import type { Group, GroupEdit, NewGroup } from "./group-wire.ts";
 import { BucketConfig } from "./operations/bucket-config.ts";
 import { followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
@@ -48,7 +47,7 @@ import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
 import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
 import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
-import type { NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";
+import type { Group, GroupEdit, NewGroup, NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";
 import type {
   ClientAccount,
   ClientKey,

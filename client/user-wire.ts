@@ -1,4 +1,4 @@
-/** The requests and responses of `/v1/users` and `PUT /v1/password`. */
+/** The requests and responses of `/v1/users`, `/v1/groups` and `PUT /v1/password`. */
 
 import { z } from "zod";
 import { right, rightExceptions, rights } from "./right-wire.ts";
@@ -18,7 +18,7 @@ const givenRights = z
   .max(maxRights)
   .readonly()
   .meta({ description: "The prefixes can have 8,192 bytes together" });
-export const givenPolicies = z
+const givenPolicies = z
   .array(z.string())
   .max(maxPolicies)
   .readonly()
@@ -98,3 +98,42 @@ export const passwordChange = z
   .strictObject({ current: z.string().meta({ description: "The password until now", format: "password" }), password })
   .meta({ id: "PasswordChange" });
 export type PasswordChange = z.infer<typeof passwordChange>;
+
+const maxMembers = 1000;
+
+const groupName = z.string().meta({ description: "1 to 128 characters without commas or slashes", example: "staff" });
+const givenMembers = z.array(z.string()).max(maxMembers).readonly().meta({ description: "The names of users" });
+const disabled = z.boolean().meta({ description: "If true, the members have no rights at all, not even their own" });
+
+export const group = z
+  .object({
+    name: groupName,
+    members: z.array(z.string()).readonly().meta({ description: "The names of the users in the group" }),
+    policies: z.array(z.string()).readonly().meta({ description: "The names of the policies that each member gets" }),
+    disabled,
+  })
+  .meta({ id: "Group" });
+export type Group = z.infer<typeof group>;
+
+/** The response to `GET /v1/groups`. */
+export const groupList = z.object({ groups: z.array(group) }).meta({ id: "Groups" });
+export type GroupList = z.infer<typeof groupList>;
+
+/** The body of `POST /v1/groups`. */
+export const newGroup = z
+  .strictObject({ name: groupName, members: givenMembers.optional(), policies: givenPolicies.optional() })
+  .meta({ id: "NewGroup" });
+export type NewGroup = z.infer<typeof newGroup>;
+
+/** The body of `PATCH /v1/groups/{name}`. It names changes and no whole lists, so concurrent edits keep each other. */
+export const groupEdit = z
+  .strictObject({
+    addMembers: givenMembers,
+    removeMembers: givenMembers,
+    attach: givenPolicies,
+    detach: givenPolicies.meta({ description: "The names of the policies to detach" }),
+    disabled,
+  })
+  .partial()
+  .meta({ id: "GroupEdit" });
+export type GroupEdit = z.infer<typeof groupEdit>;

@@ -8,12 +8,11 @@ import type { AccessAnswer } from "../access-check-wire.ts";
 import { parseDigestHeader } from "../base/sha256.ts";
 import type { Bucket, BucketPage } from "../bucket-wire.ts";
 import { unexpectedResponse } from "../errors.ts";
-import type { Group, GroupList } from "../group-wire.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesMovedJson, RulesPlanJson } from "../rules-wire.ts";
 import type { StoreSettingsJson } from "../store-settings-wire.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
-import type { User, UserList } from "../user-wire.ts";
+import type { Group, GroupList, User, UserList } from "../user-wire.ts";
 import type { FolderReverted, PastPage, Purged, VersionPage } from "../versions-wire.ts";
 import type { WhatIfJson } from "../what-if-wire.ts";
 import type {

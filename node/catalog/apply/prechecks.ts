@@ -8,6 +8,7 @@
 
 export { refuseRootClient } from "./access/decide-client.ts";
 export { hasLapsed } from "./access/decide-people.ts";
+export { refusePolicyRemoval } from "./access/decide-users.ts";
 export { readReplacedRootKeys } from "./access/replaced-root-keys.ts";
 export { actorFor, onlyAdding } from "./access/resolve-actor.ts";
 export { canBeParent } from "./access/service-accounts.ts";
@@ -26,4 +27,3 @@ export {
   writeTargetOf,
 } from "./make-current.ts";
 export { bucketGrowthOf, refuseOverQuota } from "./quota.ts";
-export { refusePolicyRemoval } from "./access/decide-users.ts";
