@@ -5,7 +5,7 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import {
-  allFiles,
+  allFiles, foldersOf,
   type Level,
   levelActions,
   levelOf,
@@ -28,7 +28,8 @@ interface RightsFieldsProps {
 }
 
 export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsProps) {
-  const { users: strings } = text.value.access;
+  const { users: strings, policies } = text.value.access;
+const deniesSubfolder = foldersOf(rows).denied.some((prefix) => prefix.slice(0, -1).includes("/"));
   const helpId = useId();
   const element = useRef<HTMLFieldSetElement>(null);
   const addButton = useRef<HTMLButtonElement>(null);
@@ -57,6 +58,7 @@ export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsP
         />
       ))}
       <div role="status">
+{deniesSubfolder && <p class="caution">{policies.namesStayListed}</p>}
         {rightsOf(rows)
           .filter(({ actions }) => actions.includes("get"))
           .map(({ prefix }) => (

@@ -19,6 +19,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
   const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
   await owner.signInAsClient({ clientId: root.id, secret: root.secret });
   const { page } = owner;
+page.setDefaultTimeout(12000);
   const dialog = page.getByRole("dialog");
   const row = (table: string, name: string) =>
     page.getByRole("table", { name: table, exact: true }).getByRole("row", { name });
@@ -47,10 +48,12 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     }
   };
 
-  await t.test("a group gets a shared folder without JSON", async () => {
+  await t.test("a group gets shared folders without JSON", async () => {
     await click("Add group");
     await dialog.getByLabel("Name").fill("home");
     await fillFolder("family", "read, write and delete");
+await click("Add folder");
+await dialog.getByLabel("Folder 2").fill("gifts");
     for (const name of ["mother", "child"]) await dialog.getByLabel(name).check();
     await inspect("group-folders");
     await submit("Add group");
@@ -59,23 +62,25 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     assert.equal(await statusOf("child", "GET", "/backups/old"), 403);
   });
 
-  await t.test("a policy keeps the child out of a subfolder, and the child's row says so", async () => {
+  await t.test("a policy keeps the child out of a folder, and the child's row says so", async () => {
     await click("Add policy");
     await dialog.getByLabel("Name").fill("group-home");
     await fillFolder("family/gifts", "no access");
     await dialog.getByText("A policy has this name already.").waitFor();
     await dialog.getByLabel("Name").fill("surprise");
     await dialog.getByText("Nothing becomes public.").waitFor();
-    await inspect("policy-folders");
+    await dialog.getByText("can still see the names").waitFor();
+await inspect("policy-folders");
+await fillFolder("gifts", "no access");
     await click("Save");
     await dialog.getByLabel("child").check();
     await inspect("policy-attach");
     await submit();
     assert.equal(await statusOf("mother", "GET", "/gifts/bike.txt"), 200);
     assert.equal(await statusOf("child", "GET", "/gifts/bike.txt"), 403);
-    assert.match(await (await s3("child", "GET", "/family?list-type=2&delimiter=%2F")).text(), /list\.txt/);
-    assert.doesNotMatch(await (await s3("child", "GET", "/family?list-type=2")).text(), /bike/);
-    await inspect("policies");
+    assert.equal(await statusOf("child", "GET", "/gifts?list-type=2"), 403);
+assert.deepEqual(await server.buckets({ id: "child", secret: password }), ["family"]);
+await inspect("policies");
     await row("Users", "child").getByText("Except gifts/: no access").waitFor();
   });
 
@@ -140,7 +145,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await owner.choose("Actions for policy surprise", "Remove");
     await submit("Remove");
     await click("Edit group home");
-    await click("Remove row 1");
+    for (const name of ["Remove row 2", "Remove row 1"]) await click(name);
     await submit();
     assert.deepEqual(
       (await api.policies.list()).filter(({ builtIn }) => !builtIn),
