@@ -9,7 +9,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { without } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
 import { chosenNames, isLocal, NameChoices } from "./name-choices.tsx";
-import { RightsList } from "./rights-list.tsx";
+import { PolicyRights } from "./rights-list.tsx";
 
 interface AttachDialogProps {
   readonly client: DepositoClient;
@@ -39,7 +39,7 @@ export function AttachDialog({ client, policy, onClose, onChange }: AttachDialog
       onClose={onClose}
       onConfirm={(form) => save(form).finally(onChange)}
     >
-      <RightsList {...policy} />
+      <PolicyRights policy={policy} />
       <ErrorMessage error={error} />
       <fieldset class="fields field-group">
         <legend>{access.users.title}</legend>

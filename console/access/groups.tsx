@@ -17,7 +17,7 @@ import { text } from "../text/text.ts";
 import { chosenNames, isLocal, NameChoices, PolicyChoices } from "./name-choices.tsx";
 import { policyMessageOf } from "./policy-fields.tsx";
 import { RightsFields } from "./rights-fields.tsx";
-import { RightsList } from "./rights-list.tsx";
+import { PolicyRights, RightsList } from "./rights-list.tsx";
 
 type Task =
   | { readonly type: "edit"; readonly group: Group | undefined; readonly policies: readonly Policy[] }
@@ -109,7 +109,7 @@ function GroupRow({ group, policies, onEdit, onRemove }: GroupRowProps) {
     <tr>
       <th scope="row">{name}</th>
       <td class="wide">
-        {only !== undefined && <RightsList {...only} />}
+        {only !== undefined && <PolicyRights policy={only} />}
         {group.policies.length === 0 ? (
           <RightsList rights={[]} />
         ) : (

@@ -15,7 +15,7 @@ import { text } from "../text/text.ts";
 import { AttachDialog } from "./attach-dialog.tsx";
 import { BucketPolicyDialog, PolicyDialog } from "./policy-dialog.tsx";
 import { holdersText } from "./policy-fields.tsx";
-import { RightsList } from "./rights-list.tsx";
+import { PolicyRights } from "./rights-list.tsx";
 
 type Verb = "edit" | "attach" | "remove";
 type Task =
@@ -111,7 +111,7 @@ function PolicyRow({ policy, onTask }: { readonly policy: Policy; readonly onTas
         {policy.builtIn && <small>{strings.builtIn}</small>}
       </th>
       <td class="wide">
-        <RightsList {...policy} />
+        <PolicyRights policy={policy} />
       </td>
       <td data-title={strings.holders}>{holdersText(policy) || strings.nobody}</td>
       <td class="act">

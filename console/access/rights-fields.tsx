@@ -5,7 +5,8 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import {
-  allFiles, foldersOf,
+  allFiles,
+  foldersOf,
   type Level,
   levelActions,
   levelOf,
@@ -29,7 +30,7 @@ interface RightsFieldsProps {
 
 export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsProps) {
   const { users: strings, policies } = text.value.access;
-const deniesSubfolder = foldersOf(rows).denied.some((prefix) => prefix.slice(0, -1).includes("/"));
+  const deniesSubfolder = foldersOf(rows).denied.some((prefix) => prefix.slice(0, -1).includes("/"));
   const helpId = useId();
   const element = useRef<HTMLFieldSetElement>(null);
   const addButton = useRef<HTMLButtonElement>(null);
@@ -58,7 +59,7 @@ const deniesSubfolder = foldersOf(rows).denied.some((prefix) => prefix.slice(0, 
         />
       ))}
       <div role="status">
-{deniesSubfolder && <p class="caution">{policies.namesStayListed}</p>}
+        {deniesSubfolder && <p class="caution">{policies.namesStayListed}</p>}
         {rightsOf(rows)
           .filter(({ actions }) => actions.includes("get"))
           .map(({ prefix }) => (

@@ -3,8 +3,9 @@
 import type { Action, Right } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { User } from "../../client/index.ts";
+import type { Policy } from "../../client/policy-wire.ts";
 import type { RightExceptions } from "../../client/right-wire.ts";
-import { folderText, levelOf } from "../state/access/rights-draft.ts";
+import { folderText, levelOf, rightsOf, rowsOfFolders } from "../state/access/rights-draft.ts";
 import { text } from "../text/text.ts";
 
 interface RightsListProps {
@@ -49,6 +50,12 @@ export function UserRights({ user }: { readonly user: User }) {
       {groups !== undefined && <small>{text.value.access.groups.memberOf(escapeUnprintable(groups.join(", ")))}</small>}
     </>
   );
+}
+
+/** The folders also name the denials that override only other policies. */
+export function PolicyRights({ policy }: { readonly policy: Policy }) {
+  if (policy.folders === undefined || policy.translated) return <RightsList {...policy} />;
+  return <RightsList rights={rightsOf(rowsOfFolders(policy.folders))} />;
 }
 
 export function scopeText(prefix: string): string {

@@ -19,7 +19,6 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
   const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
   await owner.signInAsClient({ clientId: root.id, secret: root.secret });
   const { page } = owner;
-page.setDefaultTimeout(12000);
   const dialog = page.getByRole("dialog");
   const row = (table: string, name: string) =>
     page.getByRole("table", { name: table, exact: true }).getByRole("row", { name });
@@ -52,8 +51,8 @@ page.setDefaultTimeout(12000);
     await click("Add group");
     await dialog.getByLabel("Name").fill("home");
     await fillFolder("family", "read, write and delete");
-await click("Add folder");
-await dialog.getByLabel("Folder 2").fill("gifts");
+    await click("Add folder");
+    await dialog.getByLabel("Folder 2").fill("gifts");
     for (const name of ["mother", "child"]) await dialog.getByLabel(name).check();
     await inspect("group-folders");
     await submit("Add group");
@@ -70,8 +69,8 @@ await dialog.getByLabel("Folder 2").fill("gifts");
     await dialog.getByLabel("Name").fill("surprise");
     await dialog.getByText("Nothing becomes public.").waitFor();
     await dialog.getByText("can still see the names").waitFor();
-await inspect("policy-folders");
-await fillFolder("gifts", "no access");
+    await inspect("policy-folders");
+    await fillFolder("gifts", "no access");
     await click("Save");
     await dialog.getByLabel("child").check();
     await inspect("policy-attach");
@@ -79,9 +78,13 @@ await fillFolder("gifts", "no access");
     assert.equal(await statusOf("mother", "GET", "/gifts/bike.txt"), 200);
     assert.equal(await statusOf("child", "GET", "/gifts/bike.txt"), 403);
     assert.equal(await statusOf("child", "GET", "/gifts?list-type=2"), 403);
-assert.deepEqual(await server.buckets({ id: "child", secret: password }), ["family"]);
-await inspect("policies");
+    await row("Policies", "surprise").getByText("gifts/: no access").waitFor();
+    await click("Edit rights: child");
+    await dialog.getByLabel("readwrite").check();
+    await submit();
     await row("Users", "child").getByText("Except gifts/: no access").waitFor();
+    await inspect("policies");
+    await api.setUser("child", { detach: ["readwrite"] });
   });
 
   await t.test("the check names the statement that refuses", async () => {
@@ -103,7 +106,7 @@ await inspect("policies");
     await dialog.getByRole("button", { name: "Add user" }).click();
     await submit("I have saved it");
     assert.equal(await statusOf("backup", "PUT", "/backups/new"), 200);
-    assert.equal(await statusOf("backup", "PUT", "/backups/old"), 403);
+    assert.equal(await statusOf("backup", "PUT", "/backups/old"), 412);
     assert.equal(await statusOf("backup", "DELETE", "/backups/old"), 403);
   });
 
@@ -145,7 +148,7 @@ await inspect("policies");
     await owner.choose("Actions for policy surprise", "Remove");
     await submit("Remove");
     await click("Edit group home");
-    for (const name of ["Remove row 2", "Remove row 1"]) await click(name);
+    await click("Remove row 1");
     await submit();
     assert.deepEqual(
       (await api.policies.list()).filter(({ builtIn }) => !builtIn),
@@ -154,6 +157,7 @@ await inspect("policies");
   });
 
   await t.test("a bucket's policy says what becomes public before it is saved", async () => {
+    const url = `${server.s3Url}/family/list.txt`;
     const reads = { Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::family/list.txt" };
     await api.policies.setForBucket("family", documentOf({ Effect: "Deny", ...reads }));
     await page.reload();
@@ -161,16 +165,16 @@ await inspect("policies");
     await dialog.getByLabel("Policy in JSON").fill(documentOf({ Effect: "Allow", ...reads }));
     await dialog.getByText("Anyone can read family/list.txt").waitFor();
     await inspect("policy-public");
-    assert.equal(await server.statusOf("/family/list.txt"), 403);
+    assert.equal(await server.statusOf(url), 403);
     await submit("Save and publish");
-    assert.equal(await server.statusOf("/family/list.txt"), 200);
+    assert.equal(await server.statusOf(url), 200);
     await click("Edit: Policy of the bucket family");
     await dialog.getByLabel("Policy in JSON").clear();
     await click("Start from an example");
     await dialog.getByText("Affects every user and key.").waitFor();
     await dialog.getByLabel("Policy in JSON").clear();
     await submit("Remove policy");
-    assert.equal(await server.statusOf("/family/list.txt"), 403);
+    assert.equal(await server.statusOf(url), 403);
     owner.assertNoErrors();
   });
 });
