@@ -13,6 +13,10 @@ const name = z.string().meta({
   example: "ana",
 });
 const password = z.string().meta({ description: "8 to 200 bytes. It is also the S3 secret key", format: "password" });
+const admin = z.boolean().meta({
+  description:
+    "Whether the user is an administrator, who has full access. In the root key's client, an administrator is also an operator, and only an operator can make, change or remove one",
+});
 const givenRights = z
   .array(right)
   .max(maxRights)
@@ -32,7 +36,7 @@ export const user = z
     groups: z.array(z.string()).readonly().optional().meta({ description: "The names of the user's groups, if any" }),
     person: z.object({ displayName: z.string(), issuer: z.string(), subject: z.string() }).optional().meta({
       description:
-        "Set for a person from the identity provider. `name` is then a generated id, and `displayName` need not be unique. Only `disabled` and `signOut` can be changed",
+        "Set for a person from the identity provider. `name` is then a generated id, and `displayName` need not be unique. Only `admin`, `disabled` and `signOut` can be changed",
     }),
     effectiveRights: rights.meta({
       description:
@@ -40,6 +44,7 @@ export const user = z
     }),
     exceptions: rightExceptions,
     disabled: z.boolean().meta({ description: "If true, the user's credentials are refused as if they were unknown" }),
+    admin: admin.optional(),
     hasPublishedPassword: z.boolean().meta({
       description: "True if the password is a well-known default. The user has no rights until it is replaced",
     }),
@@ -68,7 +73,7 @@ export type UserList = z.infer<typeof userList>;
 
 /** The body of `POST /v1/users`. */
 export const newUser = z
-  .strictObject({ name, password, rights: givenRights.optional(), policies: givenPolicies.optional() })
+  .strictObject({ name, password, rights: givenRights.optional(), policies: givenPolicies.optional(), admin: admin.optional() })
   .meta({ id: "NewUser" });
 export type NewUser = z.infer<typeof newUser>;
 
@@ -78,6 +83,7 @@ export const userEdit = z
     password,
     rights: givenRights,
     disabled: z.boolean(),
+    admin,
     signOut: z.boolean().meta({
       description: "If true, ends the user's sessions, temporary keys and share links. Service accounts stay",
     }),

@@ -297,7 +297,7 @@ export const english = {
   versionsAreKeptHint: (name: string) =>
     `deposito history ${name} shows what is kept; a rule for versions already applies`,
   seeRulesHint:
-    "versions are kept only if a rule requires it; to see the rules, run deposito rule ls with the client's own secret",
+    "versions are kept only if a rule requires it; to see the rules, run deposito rule ls as an administrator",
   fileRevertUnsupported: "this node is too old to revert a single file to a point in time",
   revertToVersionHint: (name: string) => `deposito history ${name} lists its versions; choose one with --to`,
   confirmRevert: "Revert? Files created later will be deleted, but kept in the history.",
@@ -493,7 +493,7 @@ export const english = {
     unauthenticated:
       "run deposito login again, with --user or --client-id; an operator can issue a new password or secret",
     forbidden:
-      "use the client's own secret if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN or the root key",
+      "ask an administrator if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN, the root key or an administrator",
     "file-not-found": "deposito ls lists your files",
     "invalid-name": "deposito ls lists the existing names; deposito put --name stores a file under a different name",
     "no-such-route": "the node is older than this program, or the server is not a deposito node",

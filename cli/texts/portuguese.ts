@@ -296,7 +296,7 @@ export const portuguese: Texts = {
   versionsAreKeptHint: (name) =>
     `deposito history ${name} mostra as versões mantidas; já existe uma regra para versões`,
   seeRulesHint:
-    "as versões só são mantidas se uma regra exigir; para ver as regras, execute deposito rule ls com o segredo do próprio cliente",
+    "as versões só são mantidas se uma regra exigir; para ver as regras, execute deposito rule ls como administrador",
   fileRevertUnsupported: "este nó é antigo demais para restaurar um único arquivo a um ponto no tempo",
   revertToVersionHint: (name) => `deposito history ${name} lista as versões; escolha uma com --to`,
   confirmRevert: "Restaurar? Os arquivos criados depois serão excluídos, mas mantidos no histórico.",
@@ -489,7 +489,7 @@ export const portuguese: Texts = {
     unauthenticated:
       "execute deposito login novamente, com --user ou --client-id; um operador pode gerar uma nova senha ou um novo segredo",
     forbidden:
-      "use o segredo do próprio cliente se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN ou a chave root",
+      "peça a um administrador se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN, a chave root ou um administrador",
     "file-not-found": "deposito ls lista seus arquivos",
     "invalid-name": "deposito ls lista os nomes existentes; deposito put --name salva o arquivo com outro nome",
     "no-such-route": "o nó é mais antigo que este programa, ou o servidor não é um nó do deposito",

@@ -19,7 +19,7 @@ export const englishUsers = {
   noRights: (name: string) => `${name} has no rights yet. To give some: deposito user set ${name} --write FOLDER`,
   none: "There are no users. To add one: deposito user add NAME --write FOLDER",
   nothingToChange: "no setting to change was given",
-  nothingToChangeHint: "add a right such as --read FOLDER, or --revoke, --password, --sign-out, --disable or --enable",
+  nothingToChangeHint: "add a right such as --read FOLDER, or --revoke, --admin, --password, --sign-out, --disable or --enable",
   nothingToRevoke: (name: string, folder: string) =>
     `${name} has no right of their own on ${folder} or inside it, so nothing was changed`,
   listHint: "deposito user ls shows the users and their rights",
@@ -29,9 +29,11 @@ export const englishUsers = {
     `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
     `The sessions, temporary keys and share links of ${name} have ended. Their keys still work, and they can sign in again: --disable stops both.`,
+  administrator: "administrator",
+  demoted: "The users and --admin keys that they made stay: check deposito user ls and deposito key ls.",
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint:
-    "managing users needs the root key or the client's own secret; deposito user password changes your own",
+    "managing users needs root or an administrator; deposito user password changes your own",
   confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
   confirmPersonRemoval: (name: string) =>
     `Remove ${name} with their keys? The files stay. They can sign in again through the provider: --disable prevents that.`,
@@ -68,7 +70,7 @@ export const portugueseUsers: typeof englishUsers = {
   none: "Não há usuários. Para adicionar um: deposito user add NOME --write PASTA",
   nothingToChange: "nenhuma alteração foi indicada",
   nothingToChangeHint:
-    "acrescente um direito como --read PASTA, ou --revoke, --password, --sign-out, --disable ou --enable",
+    "acrescente um direito como --read PASTA, ou --revoke, --admin, --password, --sign-out, --disable ou --enable",
   nothingToRevoke: (name, folder) =>
     `${name} não tem direito próprio em ${folder} nem dentro dela, então nada foi alterado`,
   listHint: "deposito user ls mostra os usuários e seus direitos",
@@ -78,9 +80,11 @@ export const portugueseUsers: typeof englishUsers = {
     `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
     `As sessões, as chaves temporárias e os links de compartilhamento de ${name} foram encerrados. Suas chaves continuam valendo, e a pessoa pode entrar de novo: --disable impede as duas coisas.`,
+  administrator: "administrador",
+  demoted: "Os usuários e as chaves --admin que a pessoa criou ficam: confira deposito user ls e deposito key ls.",
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint:
-    "gerenciar usuários exige a chave root ou o segredo do próprio cliente; deposito user password altera a sua senha",
+    "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
   confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,
   confirmPersonRemoval: (name) =>
     `Remover ${name} com suas chaves? Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,

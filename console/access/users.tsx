@@ -11,6 +11,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { AdministratorDialog } from "./administrator-dialog.tsx";
 import { CheckAccessDialog } from "./check-access-dialog.tsx";
 import { lastUseText } from "./last-use.ts";
 import { UserRights } from "./rights-list.tsx";
@@ -23,7 +24,7 @@ import {
 } from "./user-dialogs.tsx";
 
 interface UserTask {
-  readonly type: "rights" | "check" | "password" | "sign-out" | "remove";
+  readonly type: "rights" | "check" | "password" | "sign-out" | "admin" | "remove";
   readonly user: User;
 }
 type Task = { readonly type: "add" } | UserTask;
@@ -81,6 +82,7 @@ export function Users({ client, changes, onChange }: UsersProps) {
       {task?.type === "rights" && <EditRightsDialog {...dialog} user={task.user} onSaved={onChange} />}
       {task?.type === "check" && <CheckAccessDialog {...dialog} name={task.user.name} />}
       {task?.type === "password" && <NewPasswordDialog {...dialog} user={task.user} onSaved={handOver} />}
+      {task?.type === "admin" && <AdministratorDialog {...dialog} user={task.user} name={nameOf(task.user)} onSaved={onChange} />}
       {task?.type === "sign-out" && (
         <Confirm
           title={strings.signOutUser(nameOf(task.user))}
@@ -129,6 +131,7 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
     [
       { label: strings.check.open, run: () => onTask({ type: "check", user }) },
       ...(person === undefined ? [{ label: strings.newPassword, run: () => onTask({ type: "password", user }) }] : []),
+      { label: user.admin ? access.administrators.demote : access.administrators.promote, run: () => onTask({ type: "admin", user }) },
       { label: strings.signOut, run: () => onTask({ type: "sign-out", user }) },
       { label: user.disabled ? access.enable : access.disable, run: onToggleDisabled },
     ],
@@ -138,6 +141,7 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
     <tr>
       <th scope="row">
         {name}
+        {user.admin && <small>{access.administrators.role}</small>}
         {person !== undefined && <small class="mono">{user.name}</small>}
       </th>
       <td class="wide">

@@ -24,7 +24,7 @@ export interface ClientCredentials {
 /** The credentials for requests. They hold session tokens in place of the secret and the admin token. */
 export interface Session {
   readonly client?: ClientCredentials;
-  /** Whether `client` is the root key, which also signs in as operator. */
+  /** Whether `client` also signs in as operator, as root and its administrators do. */
   readonly isRoot?: boolean;
   readonly adminToken?: string;
 }
@@ -119,7 +119,7 @@ export async function signInClient(credentials: ClientCredentials): Promise<void
   const signedIn = await api.account();
   const { token } = await api.openSession();
   batch(() => {
-    addRole({ client: { id: credentials.clientId, token, isRoot: signedIn.root === true } });
+    addRole({ client: { id: credentials.clientId, token, isRoot: isOperator(signedIn) } });
     account.value = signedIn;
   });
 }
@@ -167,7 +167,16 @@ export async function changePassword(change: PasswordChange): Promise<void> {
 export async function refreshAccount(): Promise<void> {
   const id = owner.value;
   const result = await client.value?.account();
-  if (owner.value === id) account.value = result;
+  if (owner.value !== id) return;
+  account.value = result;
+  // A user can be promoted or demoted during a session.
+  const key = parse(localStorage.getItem(storageKey)).client;
+  if (result !== undefined && key !== undefined && key.id === id && key.isRoot !== isOperator(result))
+    addRole({ client: { ...key, isRoot: isOperator(result) } });
+}
+
+function isOperator(signedIn: ClientAccount): boolean {
+  return (signedIn.operator ?? signedIn.root) === true;
 }
 
 /**

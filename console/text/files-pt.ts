@@ -126,7 +126,7 @@ export const filesPt: FilesText = {
     indexPage: "Página de índice",
     errorPage: "Página de erro",
     websiteHelp: "Opcional, para hospedar um site. Por exemplo, index.html e 404.html.",
-    limited: "Esta chave não pode publicar pastas. Entre com o ID e o segredo do cliente.",
+    limited: "Esta chave não pode publicar pastas. Entre como administrador.",
     all: "Pastas públicas",
     none: "Nenhuma pasta pública. Para tornar uma pasta pública, abra-a e selecione Publicar.",
     folder: "Pasta",

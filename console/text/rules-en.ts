@@ -16,7 +16,7 @@ export const rulesEn = {
   settingsOf: (folder: string) => `Settings of ${folder}`,
   scope: "They apply to this folder and its subfolders.",
   readOnly:
-    "You are signed in with a key that is limited to a folder, a permission or a period, so you can see these settings but not change them. To change them, sign in with the client's own secret.",
+    "You are signed in with a key that is limited to a folder, a permission or a period, so you can see these settings but not change them. To change them, sign in as an administrator.",
   change: "Change",
   apply: "Apply",
   publicAccess: "Public access",

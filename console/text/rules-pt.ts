@@ -18,7 +18,7 @@ export const rulesPt: RulesText = {
   settingsOf: (folder) => `Configurações de ${folder}`,
   scope: "Valem para esta pasta e suas subpastas.",
   readOnly:
-    "Você entrou com uma chave limitada a uma pasta, uma permissão ou um período, por isso pode ver estas configurações, mas não alterá-las. Para alterá-las, entre com o segredo do próprio cliente.",
+    "Você entrou com uma chave limitada a uma pasta, uma permissão ou um período, por isso pode ver estas configurações, mas não alterá-las. Para alterá-las, entre como administrador.",
   change: "Alterar",
   apply: "Aplicar",
   publicAccess: "Acesso público",

@@ -97,7 +97,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
       ? { endpoints: connection.endpoints, members: [] }
       : await discoverNodes({ ...clientOptions, members }, signal);
   // Verify the secret last: a concurrent `profile rotate` may have saved a new one, which must not be overwritten.
-  const { root, user } = await new DepositoClient(clientOptions).account({ signal });
+  const { root, operator = root, user } = await new DepositoClient(clientOptions).account({ signal });
   const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
   const previous = currentProfile ?? profiles.find(name);
   const savedToken =
@@ -109,7 +109,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     clientId,
     secret,
     ca,
-    isRoot: root,
+    isRoot: operator,
     adminToken: options.operator === true ? adminToken : savedToken,
   };
   // A profile selected by the environment applies to this shell only, so it does not become the current one.

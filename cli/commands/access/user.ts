@@ -29,7 +29,7 @@ import { warnOfLeftBehind } from "./left-behind.ts";
 import { describeExceptions } from "./policy.ts";
 import { addUserCan } from "./user-can.ts";
 
-type AddOptions = CommonOptions & RightOptions & PasswordOptions;
+type AddOptions = CommonOptions & RightOptions & PasswordOptions & { readonly admin?: boolean };
 
 interface SetOptions extends AddOptions {
   readonly revoke?: readonly string[];
@@ -49,6 +49,8 @@ const hints: Hints = ({ users }) => ({
   forbidden: users.forbiddenHint,
 });
 
+const adminHelp = "make the user an administrator, who may do everything that you may";
+
 export function addUser(program: Command): void {
   const user = program
     .command("user")
@@ -59,12 +61,14 @@ export function addUser(program: Command): void {
     );
   clusterCommand(
     withPasswordOptions(withRightOptions(user.command("add <user>")))
+      .option("--admin", adminHelp)
       .summary("add a user")
       .description(
         "Adds a user, and asks for the password; without a terminal, generates one. Each right can be repeated, " +
           "and covers the subfolders. / is all files.\n" +
           "  deposito user add ana --read photos --write docs --add inbox",
       ),
+    { "--admin": "always" },
   ).run(add, hints);
   clusterCommand(
     user
@@ -88,11 +92,15 @@ export function addUser(program: Command): void {
           "  deposito user set ana --write photos --revoke inbox\n" +
           "  deposito user set ana --revoke / --read docs    # only this right remains",
       )
+      .option("--admin", adminHelp)
+      .option("--no-admin", "make an administrator an ordinary user again")
       .option("--disable", "refuse the user's requests")
       .option("--enable", "accept the user's requests again")
       .option("--sign-out", "end the user's sessions, temporary keys and share links"),
     {
       "--revoke": "always",
+      "--admin": "always",
+      "--no-admin": "always",
       "--password": { conflicts: ["--password-file", "--generate-password"] },
       "--disable": { conflicts: ["--enable"] },
       "--enable": "always",
@@ -119,9 +127,10 @@ async function add(session: Session, name: string, options: AddOptions): Promise
   const { users } = output.texts;
   const client = session.client();
   const rights = givenRights(options);
+  const { admin } = options;
   const chosen = await readNewPassword(session, options, { mayGenerate: true });
-  await printUser(output, await client.addUser({ name, password: chosen.password, rights }, { signal }), chosen);
-  if (rights.length === 0) output.note(users.noRights(shellQuote(name)));
+  await printUser(output, await client.addUser({ name, password: chosen.password, rights, admin }, { signal }), chosen);
+  if (rights.length === 0 && !admin) output.note(users.noRights(shellQuote(name)));
   output.note(users.signIn(`deposito login ${shellQuote(session.endpoints[0] ?? "")} --user ${shellQuote(name)}`));
   await warnOfLeftBehind(session, readablePrefixes(rights));
 }
@@ -141,11 +150,11 @@ async function list(session: Session): Promise<void> {
 async function set(session: Session, name: string, options: SetOptions): Promise<void> {
   const { output, signal } = session;
   const { users } = output.texts;
-  const { revoke = [], disable = false, enable = false, signOut } = options;
+  const { revoke = [], disable = false, enable = false, signOut, admin } = options;
   const given = givenRights(options);
   const folders = [...new Set([...revoke, ...given.map(({ prefix }) => prefix)])];
   const hasPassword = (options.password ?? options.passwordFile ?? options.generatePassword) !== undefined;
-  if (folders.length === 0 && !hasPassword && !disable && !enable && !signOut)
+  if (folders.length === 0 && !hasPassword && !disable && !enable && !signOut && admin === undefined)
     throw new CommandError("usage", users.nothingToChange, users.nothingToChangeHint);
   const client = session.client();
   // Asked first, so that the rights are not read minutes before they are written.
@@ -161,9 +170,11 @@ async function set(session: Session, name: string, options: SetOptions): Promise
     password: chosen?.password,
     disabled: disable || enable ? disable : undefined,
     signOut,
+    admin,
   };
   const user = await client.setUser(name, edit, { signal });
   await printUser(output, user, chosen);
+  if (admin === false) output.note(users.demoted);
   if (signOut && !user.disabled) output.note(users.signedOut(user.person?.displayName ?? user.name));
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
   for (const folder of narrowedFolders(previous?.effectiveRights ?? [], user.effectiveRights))
@@ -240,6 +251,7 @@ function cellsOf(output: Output, user: User, hasLabel = user.person !== undefine
     lastUsed: user.lastUsedAt && timeText(user.lastUsedAt),
     rights:
       [
+        ...(user.admin ? [users.administrator] : []),
         ...user.rights.map(describeRight),
         ...user.policies.map(users.policy),
         ...(user.groups ?? []).map(users.group),

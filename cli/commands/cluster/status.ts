@@ -101,7 +101,7 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
   };
   if (clientId !== undefined || adminToken === undefined)
     for await (const file of session.client().unsafeFiles({ signal })) printFile(file);
-  if (adminToken !== undefined && account?.root !== true)
+  if (adminToken !== undefined && (account?.operator ?? account?.root) !== true)
     for await (const file of session.operator().unsafeFiles({ signal }))
       if (file.client !== account?.clientId) printFile(file);
   if (remedies.size === 0) output.note(output.texts.allSafe);

@@ -1,6 +1,6 @@
 /**
  * Authenticates HTTP API requests: clients with HTTP Basic (RFC 7617), and operators with a Bearer token (RFC 6750) or
- * with the root key in Basic. A session token can take the place of the secret or of the Bearer token.
+ * as root or an administrator in Basic. A session token can take the place of the secret or of the Bearer token.
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -34,7 +34,7 @@ import type { AuthRule } from "./route.ts";
 export type Caller =
   | { readonly type: "anyone" }
   | { readonly type: "client"; readonly grant: Grant }
-  /** `grant` is set if the operator signed in with the root key. */
+  /** `grant` is set if the operator signed in as root or as an administrator. */
   | { readonly type: "operator"; readonly grant?: Grant };
 
 type Authorization = ({ readonly type: "basic" } & Credentials) | { readonly type: "bearer"; readonly token: string };
@@ -165,10 +165,10 @@ export class Authenticator {
       rule === "either"
         ? await this.#authenticateObserver(proof, sender)
         : await this.#authenticateClient(proof, sender, replacesSecret ? idempotencyKeyOf(request) : undefined);
-    if (rule === "client" || !grant.isRoot) return { type: "client", grant };
+    if (rule === "client" || !grant.isOperator) return { type: "client", grant };
     // `corsOrigins` trusts a page with files, which is no reason to let it use a stored root key for the cluster.
     if (isForgeable(request))
-      throw new DepositoError("forbidden", "a page from another origin must send X-Requested-With to use the root key");
+      throw new DepositoError("forbidden", "a page from another origin must send X-Requested-With to act as operator");
     return { type: "operator", grant };
   }
 

@@ -33,6 +33,7 @@ import { decideRemoveGroup, decideSetGroup } from "./access/decide-groups.ts";
 import { decideRemoveLapsed, decideSetPerson } from "./access/decide-people.ts";
 import { decideSetRootKey } from "./access/decide-root-key.ts";
 import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy } from "./access/decide-users.ts";
+import { refuseNonOperator } from "./access/operators.ts";
 import { resolveActor } from "./access/resolve-actor.ts";
 import { decideSetClusterKeys } from "./decide-cluster-keys.ts";
 import { decideCountFiles } from "./decide-count-files.ts";
@@ -70,7 +71,7 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
 export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
   draft.index = context.index;
   const { command, actor, key } = resolveActor(draft, context.command);
-  if (!isFileCommand(command)) return dispatch(draft, context, command, actor);
+  if (!isFileCommand(command)) return refuseNonOperator(draft, command, key) ?? dispatch(draft, context, command, actor);
   const change: DecidedChange = { command, key, records: [], markers: [] };
   draft.change = change;
   const outcome = dispatch(draft, context, command, actor);

@@ -24,6 +24,7 @@ interface ClientRequest {
 export interface UserChange {
   readonly rights?: Rights | undefined;
   readonly isDisabled?: boolean | undefined;
+  readonly isAdministrator?: boolean | undefined;
   readonly policies?: readonly string[] | undefined;
   readonly attach?: readonly string[] | undefined;
   readonly detach?: readonly string[] | undefined;
@@ -127,6 +128,7 @@ export const userCommandLayouts = {
       ifRights: { number: 11, level, ...rightsField },
       ifPolicies: { number: 12, ...policyNames },
       endsSessions: { number: 13, ...flag, level: featureLevels.accounts },
+      isAdministrator: { number: 14, level: featureLevels.administrators, ...bool },
     },
   },
   "set-policy": {

@@ -196,6 +196,8 @@ export const featureLevels = {
   crcDigests: 7,
   /** An edit of a bucket's subscriptions may demand that they are still those that its author read. */
   seenSubscriptions: 7,
+  /** A user or a person can be an administrator. */
+  administrators: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -74,6 +74,8 @@ export interface AccessKey extends TokenOrigin {
   readonly sessionEpoch?: number | undefined;
   readonly linkEpoch?: number | undefined;
   readonly isUser?: true | undefined;
+  /** Set for a user who was made an administrator. `administers` says whether that is in force. */
+  readonly isAdministrator?: true | undefined;
   /** A user's own rights, or the limit of a service account that has a policy of its own. */
   readonly rights?: Rights | undefined;
   /** The names of a user's policies, sorted. */
@@ -100,7 +102,7 @@ export interface AccessKey extends TokenOrigin {
   readonly isExternal?: true | undefined;
 }
 
-/** Whether the key has all of the client's permissions, including the permission to create keys. */
+/** Whether a plain key has all of the client's permissions, including the permission to create keys. */
 export function isFullAccess(key: Pick<AccessKey, "can" | "folder" | "endsAt" | "isNotAdmin">): boolean {
   return key.can === "write" && key.folder === "" && key.endsAt === undefined && key.isNotAdmin === undefined;
 }
@@ -149,6 +151,7 @@ export const userKeyFields = {
   parent: { number: 11, level: featureLevels.users, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },
   description: { number: 12, level: featureLevels.users, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
   policyDocument: { number: 13, level: featureLevels.users, ...policyDocumentField },
+  isAdministrator: { number: 24, ...flag, level: featureLevels.administrators },
   isPolicyExact: { number: 18, ...flag, level: featureLevels.exactPolicies },
 } as const;
 

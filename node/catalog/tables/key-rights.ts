@@ -36,7 +36,17 @@ export function readUserRights(view: CatalogView, user: AccessKey): Rights {
   const policies = attachedPolicies(view, user);
   if (policies === undefined) return noRights;
   const attached = policies.map(({ name }) => readPolicyRights(view, user.clientId, name) ?? noRights);
-  return cached(user, attached, () => normalizeRights([user.rights ?? noRights, ...attached].flat()));
+  const own = administers(view, user) ? allRights : (user.rights ?? noRights);
+  return cached(user, attached, () => normalizeRights([own, ...attached].flat()));
+}
+
+/**
+ * Whether the user acts as an administrator while enabled. Whatever suspends a user's rights suspends this too: a
+ * published password, a disabled group, or a provider that no longer names any policy for the person.
+ */
+export function administers(view: CatalogView, user: AccessKey): boolean {
+  const policies = user.isUser && user.isAdministrator && attachedPolicies(view, user);
+  return policies !== undefined && (user.person === undefined || policies.length > 0);
 }
 
 export interface AttachedPolicy {

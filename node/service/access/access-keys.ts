@@ -279,7 +279,8 @@ function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, ...given 
   requireManagesKeys(grant);
   const key = { ...given, ...normalizeFolders(given) };
   if (isAdmin === true) requireFullAccess(grant, "create an administrator's key");
-  if (!grant.hasFullAccess) {
+  // An administrator's keys are service accounts too, so that a demotion also takes their rights.
+  if (grant.key?.isUser && isAdmin !== true) {
     const rights = checkRights(foldersOf(key).map((prefix) => ({ prefix, actions: presetActions[key.can] })));
     return { ...key, ...usesRightsOnly, otherFolders: undefined, parent: grant.keyId, rights };
   }

@@ -31,6 +31,7 @@ import {
   requireRoomForKey,
   usesRightsOnly,
 } from "./access-keys.ts";
+import { requireManagesAdministrators } from "./administrators.ts";
 import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
@@ -49,6 +50,7 @@ export interface User {
   readonly effectiveRights: Rights;
   readonly exceptions?: RightExceptions;
   readonly isDisabled: boolean;
+  readonly isAdministrator?: true | undefined;
   /** Everybody knows the password, so the user has no rights until a key with full access sets another. */
   readonly hasPublishedPassword: boolean;
   readonly createdAt: WallMs;
@@ -68,7 +70,7 @@ export interface UserPage {
 
 type UserEdit = UserChange & { readonly password?: string | undefined };
 
-export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled"> {
+export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled" | "isAdministrator"> {
   readonly name: string;
   readonly password: string;
 }
@@ -124,7 +126,9 @@ export function userOperations(options: Options) {
     add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
     async set(grant: Grant, name: string, change: UserEdit, context: SettingContext = {}): Promise<User> {
       requireFullAccess(grant, "manage users");
-      await editUser(options, grant, requireUser(catalog, grant, name), change, context);
+      const user = requireUser(catalog, grant, name);
+      if (user.isAdministrator || change.isAdministrator !== undefined) requireManagesAdministrators(catalog, grant);
+      await editUser(options, grant, user, change, context);
       return describeUser(options, grant, requireUser(catalog, grant, name));
     },
     /** Removes the user's service accounts too. */
@@ -132,6 +136,7 @@ export function userOperations(options: Options) {
       requireFullAccess(grant, "manage users");
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
+      if (user.isAdministrator) requireManagesAdministrators(catalog, grant);
       await removeWithAccounts(options, grant, user, context);
     },
     /**
@@ -203,6 +208,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
   const { replication, clock, random } = options;
   const { catalog } = replication;
   requireUserLevel(catalog);
+  if (user.isAdministrator) requireManagesAdministrators(catalog, grant);
   const name = checkUserName(user.name);
   if (!(await isRetry(options, grant, user, context))) {
     const { rights = [], policies = [] } = checkChange(user, readLevel(options.replication.catalog));
@@ -216,6 +222,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
       name,
       isUser: true,
       isSecretChosen: true,
+      isAdministrator: user.isAdministrator === true ? true : undefined,
       isDisabled: user.isDisabled === true ? true : undefined,
       rights,
       policies: policies.length === 0 ? undefined : policies,
@@ -256,7 +263,7 @@ async function editUser(
 }
 
 function checkChange(
-  { rights, isDisabled, policies, attach, detach, ifRights, ifPolicies }: UserChange,
+  { rights, isDisabled, isAdministrator, policies, attach, detach, ifRights, ifPolicies }: UserChange,
   level: number,
 ): UserChange {
   const checkNames = (names: readonly string[] | undefined): readonly string[] | undefined => {
@@ -267,6 +274,7 @@ function checkChange(
   return {
     rights: rights && checkRights(rights),
     isDisabled,
+    isAdministrator,
     policies: checkNames(policies),
     attach: checkNames(attach),
     detach: checkNames(detach),
@@ -327,6 +335,7 @@ function storedUser(key: AccessKey): StoredUser {
     hasPublishedPassword,
     createdAt,
     usedAt,
+    ...(key.isAdministrator && { isAdministrator: true }),
     ...(key.person && {
       person: { displayName: key.person.displayName, issuer: key.person.issuer, subject: key.person.subject },
     }),

@@ -41,7 +41,7 @@ export function roomFor(options: ReserveOptions & Pick<ServiceOptions, "limits">
 export function reserveRefusal(): DepositoError {
   return new DepositoError(
     "not-enough-space",
-    "a disk is nearly full, and a restricted key may not evict the undo history: free some space, or use the client's own secret",
+    "a disk is nearly full, and a restricted key may not evict the undo history: free some space, or ask an administrator",
   );
 }
 

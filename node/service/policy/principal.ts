@@ -17,6 +17,8 @@ import type { SessionClaimValues } from "./claims.ts";
 import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
 
 export interface PrincipalParts {
+  /** Set for an administrator, but not for an administrator's service account. */
+  readonly isAdministrator?: boolean;
   /** The first has the caller's own statements. A further one narrows them. */
   readonly sets: readonly (readonly Statement[])[];
   /** The value of `${aws:username}`. */

@@ -15,7 +15,7 @@ import {
   publicIdOf,
   readAccessKey,
 } from "../../catalog/tables/access-keys.ts";
-import { attachedPolicies } from "../../catalog/tables/key-rights.ts";
+import { administers, attachedPolicies } from "../../catalog/tables/key-rights.ts";
 import { builtInRights, readPolicy } from "../../catalog/tables/policies.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { policyActions } from "./actions.ts";
@@ -47,11 +47,15 @@ interface Written {
 export interface Holding {
   /** The key whose rights these are: a service account's parent, and otherwise the key itself. Undefined for the client. */
   readonly holder: AccessKey | undefined;
+  /** Whether the holder acts as an administrator. */
+  readonly isOfAdministrator?: boolean;
   /** Undefined if the key has no rights at all. */
   readonly sets: readonly (readonly Source[])[] | undefined;
 }
 
 const everything = withMetrics(statementOfRights(allRights, "full access", [...allExceptions]));
+
+export const ofAdministrators = withMetrics(statementOfRights(allRights, "the rights of an administrator", [...allExceptions]));
 
 /** Acts for a client whatever its bucket policies say. */
 export const clientPrincipal: Principal = new Principal({ sets: [[everything]] });
@@ -67,9 +71,10 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
       ? []
       : { origin: group === undefined ? name : `${name} of the group ${group}`, written };
   });
-  if (key?.parent === undefined || key.rights === undefined) return { holder, sets: [own] };
+  const isOfAdministrator = holder !== undefined && administers(view, holder);
+  if (key?.parent === undefined || key.rights === undefined) return { holder, isOfAdministrator, sets: [own] };
   const written = { rights: key.rights, document: key.policyDocument, isExact: key.isPolicyExact };
-  return { holder, sets: [own, [{ origin: `of the service account ${publicIdOf(key)}`, written }]] };
+  return { holder, isOfAdministrator, sets: [own, [{ origin: `of the service account ${publicIdOf(key)}`, written }]] };
 }
 
 /** A stored or built-in policy. Undefined if there is none with this name. */
@@ -149,7 +154,7 @@ function withdrawnPrincipal(reason: string): Principal {
 }
 
 function principalOf(
-  { holder, sets }: Holding,
+  { holder, isOfAdministrator = false, sets }: Holding,
   key: AccessKey | undefined,
   clientId: ClientId,
   policies: readonly StoredBucketPolicy[],
@@ -163,18 +168,20 @@ function principalOf(
   const ofBuckets = policies.flatMap((policy) => signedStatements(policy, variables, holder?.isUser === true));
   const hasExact = sets.flat().some(({ written }) => written.isExact && written.document !== undefined);
   const hasDocuments = hasExact || ofBuckets.length > 0 || role !== undefined;
-  const isOwner = key === undefined || isFullAccess(key);
-  const own = [ownStatement(holder), ...attached, ...(isOwner ? ofBuckets.map(exceptPolicyActions) : ofBuckets)];
+  const isAdministrator = isOfAdministrator && key === holder;
+  const isOwner = key === undefined || isFullAccess(key) || isAdministrator;
+  const ofHolder = isOfAdministrator ? ofAdministrators : ownStatement(holder);
+  const own = [ofHolder, ...attached, ...(isOwner ? ofBuckets.map(exceptPolicyActions) : ofBuckets)];
   const limit = canChange || key === undefined ? undefined : limits[key.can];
   if (role !== undefined)
-    narrowing.unshift([...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
+    narrowing.unshift([ofHolder, ...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
   const person: PersonParts | undefined = variables.claims && {
     claims: variables.claims,
     newest: [...attached, ...ofBuckets],
     ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, ...claims }, true)),
   };
-  const madeOf = [holder?.rights, isOwner, sets, variables, role, policies.map(({ document }) => document)];
-  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, limit, hasDocuments, madeOf });
+  const madeOf = [holder?.rights, isOwner, isOfAdministrator, sets, variables, role, policies.map(({ document }) => document)];
+  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, isAdministrator, limit, hasDocuments, madeOf });
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;

@@ -9,7 +9,7 @@ import { type CarriedClaims, claimsOfSession } from "./claims.ts";
 import type { Statement } from "./decide.ts";
 import { allOrNone } from "./patterns.ts";
 import { Principal } from "./principal.ts";
-import { areSameSources, readSources, type Source, statementsOf } from "./read-principal.ts";
+import { areSameSources, ofAdministrators, readSources, type Source, statementsOf } from "./read-principal.ts";
 
 export interface SessionLimits extends CarriedClaims {
   /** An IAM document, which the issuer has checked. */
@@ -49,7 +49,7 @@ export function narrowPrincipal(
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
   const signInStatements = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
-  if (signInStatements !== undefined) sets.push(signInStatements);
+  if (signInStatements !== undefined) sets.push(parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
   const isOutdated = () =>
     person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
   if (policy !== undefined)

@@ -6,7 +6,7 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
-import { actorFor, onlyAdding } from "../../catalog/apply/prechecks.ts";
+import { actorFor, isOperatorKey, onlyAdding } from "../../catalog/apply/prechecks.ts";
 import { isFileCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
 import type { EventRequest } from "../../catalog/events/event.ts";
@@ -277,7 +277,7 @@ export class Grant {
     }
     const row = readSecretRow(catalog, this.publicId, nowMs, this.#identity.openid);
     if (row?.secretHash !== (this.key ?? this.client).secretHash) return undefined;
-    if (this.hasFullAccess && row.key !== undefined && !isFullAccess(row.key)) return undefined;
+    if (this.hasFullAccess && !this.#hasFullAccessAs(row)) return undefined;
     if (this.#session === undefined) return row;
     const { fingerprint, limits } = this.#session;
     return fingerprintOf(row.key ?? row.client, limits) === fingerprint ? narrowed(row, limits) : undefined;
@@ -285,8 +285,20 @@ export class Grant {
 
   /** Whether the grant has all the rights of the client. */
   get hasFullAccess(): boolean {
-    if (this.sessionLimits !== undefined) return false;
-    return this.anonymous === undefined && (this.key === undefined || isFullAccess(this.key));
+    return this.#hasFullAccessAs(this.#identity);
+  }
+
+  #hasFullAccessAs({ key, principal }: Identity): boolean {
+    const limits = this.sessionLimits;
+    // A person's session always has limits, which name the policies of its sign-in.
+    if (principal.parts.isAdministrator) return (this.temporaryKey ?? limits?.policy ?? limits?.link) === undefined;
+    return limits === undefined && this.anonymous === undefined && (key === undefined || isFullAccess(key));
+  }
+
+  /** Whether the grant may manage the cluster: it is root's, or that of an administrator of root's client. */
+  get isOperator(): boolean {
+    const { catalog, key } = this.#identity;
+    return this.hasFullAccess && this.temporaryKey === undefined && isOperatorKey(catalog, key);
   }
 
   /**
@@ -372,7 +384,7 @@ export class Grant {
     return this.mayAlso("list", "");
   }
 
-  /** Whether the grant was authenticated with the root key, which also signs in as operator. Its temporary keys do not. */
+  /** Whether the grant was authenticated with the root key itself, and not with one of its temporary keys. */
   get isRoot(): boolean {
     return this.key?.isRoot === true && this.sessionLimits === undefined && this.temporaryKey === undefined;
   }
@@ -445,7 +457,7 @@ export class Grant {
   actorFor(name: FileName): Actor {
     const isNarrowed = this.anonymous !== undefined || (this.hasDocuments && !this.mayAlso("delete", name));
     const actor = isNarrowed ? onlyAdding : actorFor(this.key, this.#identity.rights, name);
-    return this.sessionLimits === undefined ? actor : { ...actor, isLimited: true };
+    return this.hasFullAccess || actor.isLimited ? actor : { ...actor, isLimited: true };
   }
 }
 

@@ -295,7 +295,7 @@ export function requireConfigure(grant: Grant, folder: string | undefined, attem
     folder === undefined ? grant.mayAnywhere("configure") : grant.may("configure", folder, { action, isPrefix: true })
   )
     return;
-  throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: use the client's own secret`);
+  throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: ask an administrator`);
 }
 
 /**
@@ -316,7 +316,7 @@ export function refusalOf(
 
 /** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */
 export function requireFullAccess(grant: Grant, action: string): void {
-  if (!grant.hasFullAccess) throw forbidden(`not ${action}: use the client's own secret`);
+  if (!grant.hasFullAccess) throw forbidden(`not ${action}: ask an administrator`);
 }
 
 /**

@@ -584,6 +584,7 @@ const userCommands = [
       ifRights: anyRights,
       ifPolicies: anyPolicyNames,
       endsSessions: anyTrue,
+      isAdministrator: fc.boolean(),
     },
   ),
   withOptional(

@@ -10,7 +10,7 @@ test("Keys: the refusal of a restricted key names the action and the credentials
   const { key } = await service.addKey(cluster.grant, settings);
   const grant = grantOf(replication.catalog, key.keyId);
   const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
-    [() => service.addKey(grant, settings), /not manage keys: use the client's own secret/],
+    [() => service.addKey(grant, settings), /not manage keys: ask an administrator/],
     [() => service.rules.list(grant), /not see or change the rules of folders: use/],
     [() => service.rules.set(grant, "", { restorableMs: 0 }), /not see or change the rules of folders: use/],
     [() => service.publications.set(grant, "a/", { name: null }), /not publish folders: use/],

@@ -50,7 +50,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   forbidden: permanent(
     403,
     "These credentials do not allow this request",
-    "Use the admin token for operator routes, and a client's id and secret for files, records and the client's own account. For anything outside a key's permissions, use the client's own secret.",
+    "Use the admin token, root or an administrator for operator routes, and a client's id and secret for files, records and the client's own account. For anything outside a key's permissions, ask an administrator.",
   ),
   "file-not-found": permanent(
     404,

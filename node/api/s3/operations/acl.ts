@@ -162,7 +162,7 @@ async function preparePublicRead(options: S3Options, target: AclTarget): Promise
       grant,
       "configure",
       scope,
-      "not make files public: publish the folder with the client's own secret",
+      "not make files public: ask an administrator to publish the folder",
     );
   }
   requireDeposit(grant, name);

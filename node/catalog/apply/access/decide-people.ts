@@ -39,10 +39,11 @@ export function decideSetPerson(draft: Draft, command: CommandOf<"set-person">):
 
 /**
  * Whether the row of a person, or of a person's key, has expired and may be removed. A disabled person's row never
- * lapses, because the next sign-in would create a new row that is enabled.
+ * lapses, because the next sign-in would create a new row that is enabled. An administrator's row stays too.
  */
-export function hasLapsed({ isExternal, person, isDisabled, endsAt }: AccessKey, at: WallMs): boolean {
-  return isExternal === true && !(person !== undefined && isDisabled) && endsAt !== undefined && endsAt <= at;
+export function hasLapsed({ isExternal, person, isDisabled, isAdministrator, endsAt }: AccessKey, at: WallMs): boolean {
+  const isKept = person !== undefined && (isDisabled ?? isAdministrator);
+  return isExternal === true && !isKept && endsAt !== undefined && endsAt <= at;
 }
 
 /** Removes lapsed rows. Each is checked again, because the person may have signed in since the command was proposed. */

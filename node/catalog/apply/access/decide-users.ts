@@ -37,7 +37,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
       "precondition-failed",
       "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
     );
-  const { rights = user.rights, isDisabled = user.isDisabled } = edit;
+  const { rights = user.rights, isDisabled = user.isDisabled, isAdministrator = user.isAdministrator } = edit;
   const policies = changedPolicies(user.policies, edit);
   if (policies.length > maxAttachedPolicies)
     return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
@@ -51,6 +51,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     rights,
     policies: policies.length === 0 ? undefined : policies,
     isDisabled: isDisabled ? true : undefined,
+    isAdministrator: isAdministrator ? true : undefined,
     // The same password is sealed again too, because the cluster's secret may have changed.
     ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword }),
     ...(endsTokens && nextEpoch(user, "sessionEpoch")),
@@ -72,11 +73,11 @@ function meetsPreconditions({ rights = [], policies = [] }: AccessKey, edit: Edi
 }
 
 /**
- * Whether the user changes its own password, and not its rights, policies or `isDisabled`. A user with a published
+ * Whether the user changes its own password, and nothing that decides its rights. A user with a published
  * password, such as the default of MinIO's Helm chart, may not: anybody could sign in and take the user over.
  */
 export function isOwnPasswordChange(key: AccessKey, edit: EditUserCommand): boolean {
-  const others = [edit.rights, edit.isDisabled, edit.policies, edit.attach, edit.detach];
+  const others = [edit.rights, edit.isDisabled, edit.isAdministrator, edit.policies, edit.attach, edit.detach];
   return edit.keyId === key.keyId && !key.hasPublishedPassword && others.every((value) => value === undefined);
 }
 

@@ -7,7 +7,7 @@ import { allows, type Rights } from "../../model/rights.ts";
 import { secretFingerprint } from "../../model/secret-fingerprint.ts";
 import type { Actor, CatalogView } from "../../model/types.ts";
 import { type AccessKey, hasChangingRights, isFullAccess, readKeyBySecret } from "../../tables/access-keys.ts";
-import { followsDocument, readRights } from "../../tables/key-rights.ts";
+import { administers, followsDocument, readRights } from "../../tables/key-rights.ts";
 import { readClient, readLevel } from "../../tables/read-rows.ts";
 import { isOwnPasswordChange } from "./decide-users.ts";
 import { isOwnAccountChange } from "./service-accounts.ts";
@@ -56,7 +56,7 @@ function resolveKey<C extends Command>(view: CatalogView, command: C): Resolved<
 export function actorFor(key: AccessKey | undefined, rights: Rights, name: string): Actor {
   if (key === undefined) return owner;
   return {
-    isLimited: !isFullAccess(key),
+    isLimited: !isFullAccess(key) && !key.isAdministrator,
     mayOnlyAdd: hasChangingRights(key)
       ? !allows(rights, "delete", originalName(name as FileName) ?? name)
       : key.can !== "write",
@@ -73,7 +73,7 @@ function nameIn(command: Command): string {
 }
 
 function mayPropose(view: CatalogView, key: AccessKey, rights: Rights, command: Command): boolean {
-  if (isFullAccess(key)) return true;
+  if (isFullAccess(key) || administers(view, key)) return true;
   const { type } = command;
   if (type === "set-rules" || type === "set-bucket-rules" || type === "set-publication")
     return allows(rights, "configure", command.folder) || followsDocument(view, key, command.folder);

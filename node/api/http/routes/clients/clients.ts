@@ -116,6 +116,7 @@ export function clientAccountRoute({ service }: ApiOptions): Route {
       const account: ClientAccount = {
         ...accountJson(await service.account(grant, { isAborted })),
         ...(grant.isRoot && { root: true }),
+        ...(grant.isOperator && { operator: true }),
         keyId: grant.publicId,
         ...(grant.key?.isUser && { user: grant.publicId }),
         ...(grant.key?.isUser && grant.key.person && { displayName: grant.key.person.displayName }),

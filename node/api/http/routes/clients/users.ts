@@ -42,7 +42,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .headers(idempotencyHeader)
       .body(newUser, config.limits)
       .json(201, "The new user", user, async ({ exchange, grant, body }) =>
-        userJson(await service.users.add(grant, body, contextOf(exchange, grant, body.name, body))),
+        userJson(await service.users.add(grant, { ...body, isAdministrator: body.admin }, contextOf(exchange, grant, body.name, body))),
       ),
     clientRoute("readUser", "get", `${path}/{name}`, [])
       .describe("Get a user. A user may ask only for itself")
@@ -51,15 +51,15 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .json(200, "The user", user, async ({ grant, name }) => userJson(await service.users.get(grant, name))),
     clientRoute("editUser", "patch", `${path}/{name}`, [])
       .describe(
-        "Change a user's password, rights or policies, disable it, or sign it out. A new password and disabling end its sessions too",
+        "Change a user's password, rights or policies, make it an administrator, disable it, or sign it out. A new password and disabling end its sessions too",
       )
       .problems("invalid-name", "invalid-header", "key-not-found", "precondition-failed")
       .parameter(userParameter)
       .headers(idempotencyHeader)
       .body(userEdit, config.limits)
       .json(200, "The updated user", user, async ({ exchange, grant, name, body }) => {
-        const { disabled: isDisabled, signOut, ...rest } = body;
-        const change = { ...rest, isDisabled, endsSessions: signOut || undefined };
+        const { disabled: isDisabled, admin: isAdministrator, signOut, ...rest } = body;
+        const change = { ...rest, isDisabled, isAdministrator, endsSessions: signOut || undefined };
         return userJson(await service.users.set(grant, name, change, contextOf(exchange, grant, name, change)));
       }),
     clientRoute("removeUser", "delete", `${path}/{name}`, [])
@@ -112,6 +112,7 @@ function userJson(described: User): UserJson {
     rights,
     policies,
     ...(described.groups.length > 0 && { groups: described.groups }),
+    admin: described.isAdministrator,
     person: described.person,
     effectiveRights,
     exceptions: described.exceptions,

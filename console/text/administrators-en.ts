@@ -1,0 +1,13 @@
+/** The English texts about administrators. */
+
+export const administratorsEn = {
+  role: "Administrator",
+  promote: "Make administrator",
+  promoteTitle: (name: string) => `Make ${name} an administrator?`,
+  promoteDetail: (isOperator: boolean) =>
+    `An administrator can read and delete all files, and manages users, keys and settings${isOperator ? ", the cluster, and every other client" : ""}. Their keys reach all files too, unless they have limits of their own.`,
+  demote: "Make ordinary user",
+  demoteTitle: (name: string) => `Make ${name} an ordinary user?`,
+  demoteDetail:
+    "From now on, only their own rights and policies count. The users and administrator keys that they made stay, so check both lists.",
+};

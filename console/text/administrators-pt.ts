@@ -1,0 +1,15 @@
+/** The Portuguese texts about administrators. */
+
+import type { administratorsEn } from "./administrators-en.ts";
+
+export const administratorsPt: typeof administratorsEn = {
+  role: "Administrador",
+  promote: "Tornar administrador",
+  promoteTitle: (name) => `Tornar ${name} administrador?`,
+  promoteDetail: (isOperator) =>
+    `Um administrador pode ler e apagar todos os arquivos, e gerencia usuários, chaves e configurações${isOperator ? ", o cluster e todos os outros clientes" : ""}. Suas chaves também alcançam todos os arquivos, a menos que tenham limites próprios.`,
+  demote: "Tornar usuário comum",
+  demoteTitle: (name) => `Tornar ${name} um usuário comum?`,
+  demoteDetail:
+    "A partir de agora, só valem seus próprios direitos e políticas. Os usuários e as chaves de administrador que a pessoa criou ficam, então confira as duas listas.",
+};

@@ -1,0 +1,38 @@
+/**
+ * Only an operator may make, change or remove an operator. The log decides this, because a password reset that was
+ * checked just before the user's promotion would otherwise take over an operator.
+ */
+
+import type { ClientId } from "../../../base/ids.ts";
+import type { Command } from "../../commands/command-types.ts";
+import { refuse } from "../../model/preconditions.ts";
+import type { CatalogView, Outcome } from "../../model/types.ts";
+import { type AccessKey, readAccessKey, readRootKey } from "../../tables/access-keys.ts";
+import { administers } from "../../tables/key-rights.ts";
+import { isOwnPasswordChange } from "./decide-users.ts";
+
+export const operatorsOnly =
+  "only root or an administrator may make, change or remove an administrator: sign in as one, not with an access key";
+
+/** Whether the client's administrators are operators. Those of other clients administer only their own client. */
+export function hasOperators(view: CatalogView, clientId: ClientId): boolean {
+  return readRootKey(view)?.clientId === clientId;
+}
+
+export function isOperatorKey(view: CatalogView, key: AccessKey | undefined): boolean {
+  return key !== undefined && (key.isRoot ?? (administers(view, key) && hasOperators(view, key.clientId)));
+}
+
+/** `sender` is undefined for the client's own secret. A command without `provenBy` is the node's own, as in an import. */
+export function refuseNonOperator(
+  view: CatalogView,
+  command: Command,
+  sender: AccessKey | undefined,
+): Outcome | undefined {
+  if (command.type !== "add-key" && command.type !== "edit-user" && command.type !== "remove-key") return undefined;
+  const promotes = command.type !== "remove-key" && command.isAdministrator === true;
+  if (!promotes && !readAccessKey(view, command.keyId)?.isAdministrator) return undefined;
+  if (command.provenBy === undefined || !hasOperators(view, command.clientId)) return undefined;
+  if (command.type === "edit-user" && sender !== undefined && isOwnPasswordChange(sender, command)) return undefined;
+  return isOperatorKey(view, sender) ? undefined : refuse("forbidden", operatorsOnly);
+}
