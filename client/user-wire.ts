@@ -73,7 +73,13 @@ export type UserList = z.infer<typeof userList>;
 
 /** The body of `POST /v1/users`. */
 export const newUser = z
-  .strictObject({ name, password, rights: givenRights.optional(), policies: givenPolicies.optional(), admin: admin.optional() })
+  .strictObject({
+    name,
+    password,
+    rights: givenRights.optional(),
+    policies: givenPolicies.optional(),
+    admin: admin.optional(),
+  })
   .meta({ id: "NewUser" });
 export type NewUser = z.infer<typeof newUser>;
 

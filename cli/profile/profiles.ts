@@ -24,7 +24,7 @@ export interface Profile {
   readonly ca?: string | undefined;
   /** For operators. */
   readonly adminToken?: string | undefined;
-  /** Whether `clientId` and `secret` were the root key at the login. */
+  /** Whether `clientId` and `secret` were an operator's at the login. */
   readonly isRoot?: boolean | undefined;
   /** The idempotency key of an unconfirmed secret rotation, which may already have replaced `secret`. */
   readonly rotationKey?: string | undefined;

@@ -19,12 +19,13 @@ export const englishUsers = {
   noRights: (name: string) => `${name} has no rights yet. To give some: deposito user set ${name} --write FOLDER`,
   none: "There are no users. To add one: deposito user add NAME --write FOLDER",
   nothingToChange: "no setting to change was given",
-  nothingToChangeHint: "add a right such as --read FOLDER, or --revoke, --admin, --password, --sign-out, --disable or --enable",
+  nothingToChangeHint:
+    "add a right such as --read FOLDER, or --revoke, --admin, --password, --sign-out, --disable or --enable",
   nothingToRevoke: (name: string, folder: string) =>
     `${name} has no right of their own on ${folder} or inside it, so nothing was changed`,
   listHint: "deposito user ls shows the users and their rights",
   stillAllowed: (name: string, folder: string, actions: string) =>
-    `in ${folder}, a right on a parent folder or a policy still allows ${name} this: ${actions}. See deposito user ls`,
+    `in ${folder}, a right on a parent folder, a policy or --admin still allows ${name} this: ${actions}. See deposito user ls`,
   narrowed: (name: string, folder: string) =>
     `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
@@ -32,8 +33,7 @@ export const englishUsers = {
   administrator: "administrator",
   demoted: "The users and --admin keys that they made stay: check deposito user ls and deposito key ls.",
   takenHint: "choose another name, or change that user with deposito user set",
-  forbiddenHint:
-    "managing users needs root or an administrator; deposito user password changes your own",
+  forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
   confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
   confirmPersonRemoval: (name: string) =>
     `Remove ${name} with their keys? The files stay. They can sign in again through the provider: --disable prevents that.`,
@@ -75,7 +75,7 @@ export const portugueseUsers: typeof englishUsers = {
     `${name} não tem direito próprio em ${folder} nem dentro dela, então nada foi alterado`,
   listHint: "deposito user ls mostra os usuários e seus direitos",
   stillAllowed: (name, folder, actions) =>
-    `em ${folder}, um direito em uma pasta acima ou uma política ainda permite a ${name}: ${actions}. Veja deposito user ls`,
+    `em ${folder}, um direito em uma pasta acima, uma política ou --admin ainda permite a ${name}: ${actions}. Veja deposito user ls`,
   narrowed: (name, folder) =>
     `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
@@ -83,8 +83,7 @@ export const portugueseUsers: typeof englishUsers = {
   administrator: "administrador",
   demoted: "Os usuários e as chaves --admin que a pessoa criou ficam: confira deposito user ls e deposito key ls.",
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
-  forbiddenHint:
-    "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
+  forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
   confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,
   confirmPersonRemoval: (name) =>
     `Remover ${name} com suas chaves? Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,

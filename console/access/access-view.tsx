@@ -48,7 +48,7 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
       {hasFullAccess.value && <Users {...lists} />}
       {hasFullAccess.value && <Groups {...lists} />}
       {hasFullAccess.value && <Policies {...lists} />}
-      {isUser && <OwnRights />}
+      {isUser && !hasFullAccess.value && <OwnRights />}
       <Keys {...lists} />
       {mayAnywhere("configure") && <PublicFolders changes={changes} />}
     </>

@@ -30,7 +30,7 @@ export function Keys({ client, changes, onChange }: KeysProps) {
   const [created, setCreated] = useState<CreatedKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
   const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
-  const isUser = account.value?.user !== undefined;
+  const isUser = account.value?.user !== undefined && !hasFullAccess.value;
   const isLimited = !hasFullAccess.value && !isUser;
   return (
     <section>

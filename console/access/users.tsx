@@ -82,7 +82,9 @@ export function Users({ client, changes, onChange }: UsersProps) {
       {task?.type === "rights" && <EditRightsDialog {...dialog} user={task.user} onSaved={onChange} />}
       {task?.type === "check" && <CheckAccessDialog {...dialog} name={task.user.name} />}
       {task?.type === "password" && <NewPasswordDialog {...dialog} user={task.user} onSaved={handOver} />}
-      {task?.type === "admin" && <AdministratorDialog {...dialog} user={task.user} name={nameOf(task.user)} onSaved={onChange} />}
+      {task?.type === "admin" && (
+        <AdministratorDialog {...dialog} user={task.user} name={nameOf(task.user)} onSaved={onChange} />
+      )}
       {task?.type === "sign-out" && (
         <Confirm
           title={strings.signOutUser(nameOf(task.user))}
@@ -131,7 +133,10 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
     [
       { label: strings.check.open, run: () => onTask({ type: "check", user }) },
       ...(person === undefined ? [{ label: strings.newPassword, run: () => onTask({ type: "password", user }) }] : []),
-      { label: user.admin ? access.administrators.demote : access.administrators.promote, run: () => onTask({ type: "admin", user }) },
+      {
+        label: user.admin ? access.administrators.demote : access.administrators.promote,
+        run: () => onTask({ type: "admin", user }),
+      },
       { label: strings.signOut, run: () => onTask({ type: "sign-out", user }) },
       { label: user.disabled ? access.enable : access.disable, run: onToggleDisabled },
     ],

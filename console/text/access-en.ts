@@ -1,6 +1,7 @@
 /** English UI strings for users, access keys, clients and the "what if" panel. Part of `en.ts`. */
 
 import { bytes, count, percent } from "../format.ts";
+import { administratorsEn } from "./administrators-en.ts";
 import { groupsEn } from "./groups-en.ts";
 import { policiesEn } from "./policies-en.ts";
 import { publishingEn } from "./publish-en.ts";
@@ -8,6 +9,7 @@ import { usersEn } from "./users-en.ts";
 
 export const accessEn = {
   publishing: publishingEn,
+  administrators: administratorsEn,
   users: usersEn,
   groups: groupsEn,
   policies: policiesEn,

@@ -2,6 +2,7 @@
 
 import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
+import { administratorsPt } from "./administrators-pt.ts";
 import { groupsPt } from "./groups-pt.ts";
 import { policiesPt } from "./policies-pt.ts";
 import { publishingPt } from "./publish-pt.ts";
@@ -9,6 +10,7 @@ import { usersPt } from "./users-pt.ts";
 
 export const accessPt: AccessText = {
   publishing: publishingPt,
+  administrators: administratorsPt,
   users: usersPt,
   groups: groupsPt,
   policies: policiesPt,

@@ -125,7 +125,7 @@ export const filesEn = {
     indexPage: "Index page",
     errorPage: "Error page",
     websiteHelp: "Optional, for hosting a website. For example, index.html and 404.html.",
-    limited: "This key cannot publish folders. Sign in with the client ID and secret instead.",
+    limited: "This key cannot publish folders. Sign in as an administrator.",
     all: "Public folders",
     none: "No public folders. To make a folder public, open it and select Publish.",
     folder: "Folder",

@@ -63,11 +63,13 @@ export class ClientAccess {
       response.once("close", response.locals.access.watch());
   }
 
-  /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */
+  /** Admits root or an administrator as operator. That takes none of the client's slots, which its files may fill. */
   admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
+    // A demotion also ends a request that is under way.
+    if (grant.canChange) response.once("close", response.locals.access.watch());
   }
 
   /** Returns a guard that aborts a long request when its secret is replaced, or its rights no longer allow it. */

@@ -71,7 +71,8 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
 export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
   draft.index = context.index;
   const { command, actor, key } = resolveActor(draft, context.command);
-  if (!isFileCommand(command)) return refuseNonOperator(draft, command, key) ?? dispatch(draft, context, command, actor);
+  if (!isFileCommand(command))
+    return refuseNonOperator(draft, command, key) ?? dispatch(draft, context, command, actor);
   const change: DecidedChange = { command, key, records: [], markers: [] };
   draft.change = change;
   const outcome = dispatch(draft, context, command, actor);

@@ -23,6 +23,7 @@ export interface Group {
 export interface Attachments {
   readonly policies: readonly string[];
   readonly groups: readonly string[];
+  readonly isAdministrator?: true;
 }
 
 export interface Policies {
@@ -87,6 +88,14 @@ export async function readPolicies(
     const restriction = names.find((name) => denying.has(name) && !inForce.includes(name));
     return restriction && `${restriction} has a Deny and is left out`;
   };
+  /** What limits a user with `consoleAdmin`. An administrator could lift that, and so would have more than in MinIO. */
+  const limitOfAdministrator = (names: readonly string[], kept: Attachments): string | undefined => {
+    if (documents.files.has("consoleAdmin")) return "that policy was redefined";
+    const disabled = kept.groups.find((name) => keptGroups.get(name)?.isDisabled !== false);
+    if (disabled !== undefined) return `its group ${disabled} is disabled`;
+    const denial = names.find((name) => denying.has(name));
+    return denial && `its policy ${denial} has a Deny`;
+  };
   const attachmentsOf = (user: string, isShutOut: boolean): Attachments => {
     const lose = (reason: string) => report({ kind: "user-rights", subject: `policies of user ${user}`, reason });
     const ownGroups = [...new Set(memberships.get(user)?.map(({ name }) => name))];
@@ -105,11 +114,16 @@ export async function readPolicies(
       surplus.push(...kept.groups.splice(maxGroupsOfUser));
     }
     if (names.includes("diagnostics") && !documents.files.has("diagnostics"))
-      lose("diagnostics is left out: only the root key may run mc admin");
+      lose("diagnostics is left out: only an administrator may run mc admin");
     if (surplus.length > 0)
       lose(
         `a user can have at most ${maxAttachedPolicies} policies and ${maxGroupsOfUser} groups, so these are left out: ${surplus.join(", ")}`,
       );
+    if (!names.includes("consoleAdmin")) return kept;
+    const limit = limitOfAdministrator(names, kept);
+    if (limit === undefined) return { ...kept, isAdministrator: true };
+    const reason = `it has consoleAdmin, but is no administrator here, because ${limit}. To make it one, run deposito user set ${user} --admin`;
+    report({ kind: "warning", subject: `user ${user}`, reason });
     return kept;
   };
   return { policies, groups: [...keptGroups.values()], externalNames, attachmentsOf };

@@ -102,9 +102,9 @@ export async function readIdentities(
     await attempt(report, "local-user", `user ${name}`, () => {
       const { secretKey: password } = identity;
       checkKey(name, password);
-      const attached = attachmentsOf(name, shutOutBy !== undefined);
-      users.set(name, { name, password, isDisabled: isOff(identity), policies: attached.policies });
-      for (const group of attached.groups) members.set(group, [...(members.get(group) ?? []), name]);
+      const { groups: ownGroups, ...attached } = attachmentsOf(name, shutOutBy !== undefined);
+      users.set(name, { name, password, isDisabled: isOff(identity), ...attached });
+      for (const group of ownGroups) members.set(group, [...(members.get(group) ?? []), name]);
       if (shutOutBy !== undefined) report(shutOutProblem(name, shutOutBy));
     });
   }

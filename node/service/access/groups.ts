@@ -13,6 +13,7 @@ import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { type ListingOptions, readKeys } from "./access-keys.ts";
+import { requireManagesAdministrators } from "./administrators.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
@@ -100,6 +101,7 @@ async function setGroup(
     throw new DepositoError("limit-reached", `the client has ${maxGroups} groups, the limit: remove some first`);
   refuseBoth(change.addMembers, change.removeMembers, "added and removed");
   refuseBoth(change.attach, change.detach, "attached and detached");
+  if (await maySuspendAdministrator(options, grant, name, change)) requireManagesAdministrators(catalog, grant);
   const idsOf = (users: readonly string[] | undefined) =>
     users && [...new Set(users)].map((user) => requireUser(catalog, grant, user).keyId);
   const command = {
@@ -116,6 +118,20 @@ async function setGroup(
     removeMembers: idsOf(change.removeMembers),
   } as const;
   requireDone(await proposeOnce(replication, command, context, grant));
+}
+
+/** A disabled group suspends its administrators, so such a change can end or bring back their rights. */
+async function maySuspendAdministrator(
+  options: Options,
+  grant: Grant,
+  name: string,
+  change: GroupChange,
+): Promise<boolean> {
+  const { isDisabled, addMembers = [], removeMembers = [] } = change;
+  const { catalog } = options.replication;
+  if ([...addMembers, ...removeMembers].some((user) => requireUser(catalog, grant, user).isAdministrator)) return true;
+  if (isDisabled === undefined) return false;
+  return (await readKeys(options, grant.clientId)).some((key) => key.isAdministrator && key.groups?.includes(name));
 }
 
 /** @throws {DepositoError} `invalid-body` */

@@ -186,7 +186,7 @@ function matchesAmong(actions: readonly S3Action[], pattern: string): readonly S
 
 /** Users make keys without any `Allow`, so a `Deny` that is removed can give them more. */
 function adviceOnUnsupported(pattern: string, effect: Written["Effect"]): string {
-  if (effect === "Allow") return "Remove it, and use the root key for administration";
+  if (effect === "Allow") return "Remove it, and make an administrator with deposito user set NAME --admin";
   const covered = /[*?]/.test(pattern) ? matchesAmong(adminActions, pattern) : [];
   if (covered.length > 0) return `Write ${covered.join(" and ")} in its place. ${doNotRemove}`;
   return "Remove it only if nothing relies on it, because deposito cannot deny it here";

@@ -55,7 +55,9 @@ export interface Holding {
 
 const everything = withMetrics(statementOfRights(allRights, "full access", [...allExceptions]));
 
-export const ofAdministrators = withMetrics(statementOfRights(allRights, "the rights of an administrator", [...allExceptions]));
+export const ofAdministrators = withMetrics(
+  statementOfRights(allRights, "the rights of an administrator", [...allExceptions]),
+);
 
 /** Acts for a client whatever its bucket policies say. */
 export const clientPrincipal: Principal = new Principal({ sets: [[everything]] });
@@ -180,8 +182,25 @@ function principalOf(
     newest: [...attached, ...ofBuckets],
     ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, ...claims }, true)),
   };
-  const madeOf = [holder?.rights, isOwner, isOfAdministrator, sets, variables, role, policies.map(({ document }) => document)];
-  return new Principal({ sets: [own, ...narrowing], userName, person, canChange, isAdministrator, limit, hasDocuments, madeOf });
+  const madeOf = [
+    holder?.rights,
+    isOwner,
+    isOfAdministrator,
+    sets,
+    variables,
+    role,
+    policies.map(({ document }) => document),
+  ];
+  return new Principal({
+    sets: [own, ...narrowing],
+    userName,
+    person,
+    canChange,
+    isAdministrator,
+    limit,
+    hasDocuments,
+    madeOf,
+  });
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;

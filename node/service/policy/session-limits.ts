@@ -49,7 +49,8 @@ export function narrowPrincipal(
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
   const signInStatements = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
-  if (signInStatements !== undefined) sets.push(parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
+  if (signInStatements !== undefined)
+    sets.push(parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
   const isOutdated = () =>
     person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
   if (policy !== undefined)

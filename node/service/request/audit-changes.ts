@@ -27,6 +27,8 @@ export interface AuditChange {
     | "edit-key"
     | "remove-key"
     | "edit-user"
+    | "promote-user"
+    | "demote-user"
     | "set-policy"
     | "remove-policy"
     | "set-group"
@@ -69,6 +71,15 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     const results = outcome?.type === "batch" ? outcome.results : [];
     return command.commands.flatMap((inner, at) => changesOf(inner, results[at]?.outcome));
   }
+  return [...ownChanges(command, outcome), ...administratorChanges(command)];
+}
+
+function administratorChanges(command: Command): readonly AuditChange[] {
+  if ((command.type !== "add-key" && command.type !== "edit-user") || command.isAdministrator === undefined) return [];
+  return [{ change: command.isAdministrator ? "promote-user" : "demote-user", keyId: publicIdOf(command) }];
+}
+
+function ownChanges(command: Command, outcome: Outcome | undefined): readonly AuditChange[] {
   if (command.type === "remove-entry")
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
   if (command.type === "add-key" || command.type === "set-root-key")

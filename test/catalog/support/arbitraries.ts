@@ -651,6 +651,7 @@ const userKey = {
   description: anyText,
   policyDocument: anyText,
   isPolicyExact: anyTrue,
+  isAdministrator: anyTrue,
 };
 
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(

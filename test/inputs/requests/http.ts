@@ -437,7 +437,10 @@ const clients = [
   route("POST /v1/users", ({ bucket }) => withJson({ name: `new-${bucket}`, password, ...userRights(bucket) })),
   route("GET /v1/users/{name}", userParams),
   route("PATCH /v1/users/{name}", async (account) =>
-    withJson({ password, disabled: true, signOut: true, ...userRights(account.bucket) }, await userParams(account)),
+    withJson(
+      { password, disabled: true, signOut: true, admin: false, ...userRights(account.bucket) },
+      await userParams(account),
+    ),
   ),
   route(
     "PATCH /v1/users/{name}",

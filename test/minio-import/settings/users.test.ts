@@ -105,10 +105,34 @@ test("Import: a refused policy still decides who reads the metrics and who makes
     (await service.authenticate({ clientId, secret })).access.reach("any", "", { action: "admin:Prometheus" });
   assert.deepEqual(
     [await scrapes("anna"), await scrapes("bob"), reported],
-    ["none", "all", ["user-policy: policy monitor", "user-policy: policy no-admin"]],
+    ["none", "all", ["user-policy: policy monitor", "user-policy: policy no-admin", "warning: user anna"]],
   );
   const anna = await service.authenticate({ clientId: "anna", secret });
   await assert.rejects(service.users.addServiceAccount(anna, { parent: "anna" }), /denies admin:CreateServiceAccount/);
+});
+
+test("Import: consoleAdmin makes an administrator, unless something limits the user, which is then reported", async (t) => {
+  const { service, reported } = await importSettings(
+    t,
+    volumeOf(
+      policy("deny", "docs/*", { Effect: "Deny" }),
+      user("anna", "consoleAdmin"),
+      user("bob"),
+      group("admins", "consoleAdmin", ["bob"]),
+      user("cleo", "consoleAdmin,deny"),
+      user("dora", "readwrite"),
+      account("app", "anna"),
+    ),
+  );
+  const operates = async (clientId: string) => (await service.authenticate({ clientId, secret })).isOperator;
+  assert.deepEqual(await Promise.all(["anna", "bob", "cleo", "dora", "app"].map(operates)), [
+    true,
+    true,
+    false,
+    false,
+    false,
+  ]);
+  assert.deepEqual(reported, ["warning: user cleo"]);
 });
 
 test("Import: what stands in for a refused statement lets nobody read the metrics", async (t) => {

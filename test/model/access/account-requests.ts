@@ -30,6 +30,8 @@ export async function accountRequest(
       return edit({ rights: step.rights });
     case "setPassword":
       return edit({ password: secret });
+    case "setAdmin":
+      return edit({ admin: step.admin });
     case "disable":
     case "enable":
       return edit({ disabled: step.account === "disable" });

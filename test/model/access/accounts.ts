@@ -52,6 +52,8 @@ interface Operations {
   addUser: { user: UserName; rights: Rights };
   setRights: { user: UserName; rights: Rights };
   setPassword: { user: UserName };
+  /** The model knows what this gives on files. An administrator itself must not try the operations of the owner. */
+  setAdmin: { user: UserName; admin: boolean };
   disable: { user: UserName };
   enable: { user: UserName };
   removeUser: { user: UserName };
@@ -94,6 +96,7 @@ interface Account {
   policies: readonly PolicyName[];
   isDisabled: boolean;
   isMember?: boolean;
+  isAdmin?: boolean;
   locksUploads?: boolean;
   readonly addedIn: number;
   /** Changes whenever the sessions end. */
@@ -236,11 +239,13 @@ export class Accounts {
     return [holder, parentOf(holder) ?? []].flat().flatMap((each): Rights[] => {
       if (each === person)
         return [this.#newestToken ?? [], token ?? []].flat().map((one) => given(each, one.policies, one.groups));
-      const { rights, policies: own = [], isMember } = this.#accounts.get(each) ?? {};
+      const { rights, policies: own = [], isMember, isAdmin } = this.#accounts.get(each) ?? {};
       if (rights === undefined) return [];
       if (parentOf(each) !== undefined) return [rights];
       const group = isMember ? this.#group : undefined;
-      return [[...rights, ...given(each, [...own, ...(group?.policies ?? [])])]];
+      return [
+        [...(isAdmin ? builtInPolicies.readwrite : rights), ...given(each, [...own, ...(group?.policies ?? [])])],
+      ];
     });
   }
 
@@ -326,6 +331,8 @@ export class Accounts {
         return change({ rights: step.rights });
       case "setPassword":
         return change({ secret, ...ended });
+      case "setAdmin":
+        return change({ isAdmin: step.admin });
       case "disable":
         return change({ isDisabled: true, ...ended });
       case "enable":

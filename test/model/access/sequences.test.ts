@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { actions } from "./accounts.ts";
+import { httpOperations } from "./http-operations.ts";
+import { operations } from "./operations.ts";
 import { routesForKeys } from "./routes.ts";
 import { assertPasses, Coverage, stepsOfSeed } from "./run.ts";
 import { type Step, tour } from "./steps.ts";
@@ -39,6 +41,8 @@ test("Access: links, event streams, sessions, temporary keys and service account
   const name = "bilberry/emerald";
   const reader = [{ prefix: "bil", actions: ["list", "get"] }] as const;
   const changes: readonly Step[] = [
+    { account: "setAdmin", user: "ann", admin: true },
+    { account: "setAdmin", user: "ann", admin: false },
     { account: "attach", user: "ann", policy: "first" },
     { account: "setPolicy", policy: "first", rights: [{ prefix: "apricots/", actions: ["get"] }] },
     { account: "join", user: "ann" },
@@ -83,6 +87,28 @@ test("Access: links, event streams, sessions, temporary keys and service account
     "with a temporary key: ended",
   ])
     assert.ok(coverage.outcomes.has(outcome), outcome);
+});
+
+test("Access: an administrator's service account and temporary key manage nothing, nor does a demoted user", () => {
+  const name = "apricots/drawing";
+  const tries = [...operations].flatMap(([operation, { isForOwner }]) =>
+    isForOwner ? ({ operation, name } as const) : [],
+  );
+  return assertPasses("the steps", [
+    { operation: "put", name },
+    { account: "addUser", user: "ann", rights: [] },
+    { account: "addUser", user: "bob", rights: [] },
+    { account: "setAdmin", user: "ann", admin: true },
+    { account: "addServiceAccount", user: "ann" },
+    { account: "assumeRole", user: "ann" },
+    { account: "signIn", user: "ann" },
+    ...tries.map((step): Step => ({ ...step, by: "ann-bot" })),
+    ...tries
+      .filter(({ operation }) => !(operation in httpOperations))
+      .map((step): Step => ({ ...step, by: "ann", via: "temporary key" })),
+    { account: "setAdmin", user: "ann", admin: false },
+    ...tries.map((step): Step => ({ ...step, by: "ann", via: "session" })),
+  ]);
 });
 
 test("Access: an ignored public ACL needs no right, and a disabled group's member gets nothing from a bucket policy", async () => {

@@ -93,8 +93,8 @@ const keyFields = {
 };
 
 type Fields = Record<string, fc.Arbitrary<unknown>>;
-/** The model would not know if another step replaced a bucket's policy, so these sequences set none. */
-type RandomKind = Exclude<AccountStep["account"], "setBucketPolicy">;
+/** The model would not know if another step replaced a bucket's policy, or if an administrator changed the accounts. */
+type RandomKind = Exclude<AccountStep["account"], "setBucketPolicy" | "setAdmin">;
 const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]> = {
   addUser: [3, { user, rights }],
   setRights: [8, { user, rights }],

@@ -158,12 +158,7 @@ async function preparePublicRead(options: S3Options, target: AclTarget): Promise
     // public only as long as the owner wants.
     const isAlreadyPublic = access !== undefined && matchesPublicReads(access, key);
     if (isAlreadyPublic) return "ignore-acl";
-    throw refusalOf(
-      grant,
-      "configure",
-      scope,
-      "not make files public: ask an administrator to publish the folder",
-    );
+    throw refusalOf(grant, "configure", scope, "not make files public: ask an administrator to publish the folder");
   }
   requireDeposit(grant, name);
   if (!servesPublicAcls) await changePublication(options, target, { readsMarked: true });

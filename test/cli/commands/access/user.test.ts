@@ -44,6 +44,16 @@ test("user add: gives rights for each folder, and never prints a password that w
   assert.match((await run("user add ana")).stderr, /hint: .*deposito user set/);
 });
 
+test("user add --admin, set --no-admin: an administrator manages users until demoted", async () => {
+  const { addAna, ana, rights, run } = await startOwner();
+  await addAna("--admin");
+  await run("user set ana --read docs");
+  assert.equal(await rights(), "administrator, read docs/");
+  await ana().addUser({ name: "bob", password });
+  assert.equal((await run("user set ana --no-admin")).code, 0);
+  await assert.rejects(ana().removeUser("bob"), { slug: "forbidden" });
+});
+
 test("user add: without a terminal, generates a password and shows it once", async () => {
   const { ana, run } = await startOwner();
   const { stdout, stderr } = await run("user add ana");

@@ -42,7 +42,13 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .headers(idempotencyHeader)
       .body(newUser, config.limits)
       .json(201, "The new user", user, async ({ exchange, grant, body }) =>
-        userJson(await service.users.add(grant, { ...body, isAdministrator: body.admin }, contextOf(exchange, grant, body.name, body))),
+        userJson(
+          await service.users.add(
+            grant,
+            { ...body, isAdministrator: body.admin },
+            contextOf(exchange, grant, body.name, body),
+          ),
+        ),
       ),
     clientRoute("readUser", "get", `${path}/{name}`, [])
       .describe("Get a user. A user may ask only for itself")

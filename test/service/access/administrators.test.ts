@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hasLapsed } from "../../../node/catalog/apply/access/decide-people.ts";
+import { type Grant, hashSecret, type SessionClaims } from "../../../node/service/request/grant.ts";
+import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+useCheapKeyDerivation();
+
+const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+const { service, replication } = cluster.node(0);
+const { users, groups } = service;
+const password = "a long password";
+const forbidden = { code: "forbidden" };
+const allFiles = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+const temporaryKey = { accessKeyId: "temporary", expiresAtMs: Number.MAX_SAFE_INTEGER };
+const signIn = (clientId: string, secret = password) => service.authenticate({ clientId, secret });
+await service.ensureRootKey({ id: "root", secret: password });
+const root = await signIn("root");
+
+const resume = (grant: Grant, claims: Omit<SessionClaims, "fingerprint"> = {}) =>
+  service.authenticate({ clientId: grant.publicId, fingerprint: grant.fingerprintFor(claims.limits), ...claims });
+const powersOf = (grant: Grant) =>
+  [grant.mayAlso("delete", "a/b") && "files", grant.hasFullAccess && "client", grant.isOperator && "cluster"].filter(
+    Boolean,
+  );
+const everything = ["files", "client", "cluster"];
+
+async function addAdministrator(name: string, by = root): Promise<Grant> {
+  await users.add(by, { name, password, isAdministrator: true });
+  return await signIn(name);
+}
+
+async function addKey(by: Grant): Promise<Grant> {
+  const { key, secret } = await service.addKey(by, allFiles);
+  return await signIn(key.keyId, secret);
+}
+
+test("Administrators: only those of root's client are operators, and consoleAdmin makes none", async () => {
+  assert.deepEqual(powersOf(await addAdministrator("second", await addAdministrator("first"))), everything);
+  assert.deepEqual(powersOf(await addAdministrator("tenant", cluster.grant)), ["files", "client"]);
+  await users.add(root, { name: "named", password, policies: ["consoleAdmin"] });
+  const named = await signIn("named");
+  assert.deepEqual(powersOf(named), ["files"]);
+  await assert.rejects(users.set(named, "named", { isAdministrator: true }), forbidden);
+});
+
+test("Administrators: full access is not enough to make, take over, suspend or remove an operator", async () => {
+  await addAdministrator("target");
+  await users.add(root, { name: "ordinary", password });
+  await groups.set(root, "staff", { addMembers: ["target"] });
+  const ownSecret = await signIn(root.clientId, (await service.resetSecret(root.clientId)).secret);
+  for (const grant of [await addKey(root), ownSecret, await resume(root, { temporaryKey })]) {
+    assert.deepEqual(powersOf(grant), ["files", "client"]);
+    for (const attempt of [
+      () => addAdministrator("made", grant),
+      () => users.set(grant, "ordinary", { isAdministrator: true }),
+      () => users.set(grant, "target", { password: "another password" }),
+      () => users.set(grant, "target", { isDisabled: true }),
+      () => users.remove(grant, "target"),
+      () => groups.set(grant, "staff", { isDisabled: true }),
+      () => groups.set(grant, "staff", { removeMembers: ["target"] }),
+    ])
+      await assert.rejects(attempt, /only root or an administrator/);
+  }
+});
+
+test("Administrators: the log refuses a reset that a promotion overtook, and a promotion that a demotion overtook", async () => {
+  const { clientId, keyId, provenBy } = await addAdministrator("raced");
+  const edit = { type: "edit-user", clientId, keyId } as const;
+  const reset = { ...edit, secretHash: hashSecret("known"), provenBy: (await addKey(root)).provenBy };
+  assert.equal((await replication.propose(reset)).type, "refused");
+  await users.set(root, "raced", { isAdministrator: false });
+  assert.equal((await replication.propose({ ...edit, isAdministrator: true, provenBy })).type, "refused");
+});
+
+test("Administrators: keys and links administer nothing, and a demotion takes everything at once", async () => {
+  const ana = await addAdministrator("ana");
+  const key = await addKey(ana);
+  const link = { limits: { link: { name: "a/b" } } };
+  const powers = async () =>
+    (await Promise.all([resume(ana), resume(key), resume(ana, { temporaryKey }), resume(ana, link)])).map(powersOf);
+  assert.deepEqual(await powers(), [everything, ["files"], ["files"], []]);
+  await users.set(root, "ana", { isAdministrator: false });
+  assert.deepEqual([await powers(), service.isValid(ana)], [[[], [], [], []], false]);
+});
+
+test("Administrators: disabling, a disabled group and a published password each suspend one", async () => {
+  const disabled = await addAdministrator("disabled");
+  await users.set(root, "disabled", { isDisabled: true });
+  assert.equal(service.isValid(disabled), false);
+  await addAdministrator("member");
+  await groups.set(root, "away", { addMembers: ["member"], isDisabled: true });
+  await users.add(root, { name: "console", password: "console123", isAdministrator: true });
+  assert.deepEqual([await signIn("member"), await signIn("console", "console123")].map(powersOf), [[], []]);
+});
+
+test("Administrators: none can lock out root", async () => {
+  const rival = await addAdministrator("rival");
+  await assert.rejects(users.set(rival, "root", { isDisabled: true }), { code: "key-not-found" });
+  await assert.rejects(service.removeKey(rival, "root"), forbidden);
+  await assert.rejects(service.editClient(root.clientId, { isDisabled: true }), forbidden);
+});
+
+test("Administrators: a person stays one over sign-ins, as long as the provider names a policy", async () => {
+  const vouched = { issuer: "https://id.example", subject: "cleo", claims: {}, policyNames: ["readonly"] };
+  const untilMs = cluster.clock.wallMs() + 3_600_000;
+  await users.set(root, (await users.signInExternal({ ...vouched, untilMs })).publicId, { isAdministrator: true });
+  const cleo = await users.signInExternal({ ...vouched, claims: { name: "Cleo" }, untilMs });
+  const limits = users.limitsOfSignIn(cleo, vouched);
+  assert.deepEqual(powersOf(await resume(cleo, { limits })), everything);
+  assert.deepEqual(powersOf(await resume(cleo, { limits, temporaryKey })), ["files"]);
+  await addAdministrator("of-cleo", await resume(cleo, { limits }));
+  assert.equal(cleo.key && hasLapsed(cleo.key, Number.MAX_SAFE_INTEGER), false);
+  await assert.rejects(users.signInExternal({ ...vouched, policyNames: [], untilMs }), forbidden);
+  assert.deepEqual(powersOf(await resume(cleo, { limits })), []);
+});
