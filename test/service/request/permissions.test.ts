@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-test("Keys: the refusal of a restricted key names the action and the credentials that allow it", async () => {
+test("Keys: the refusal of a restricted key names the action and whom to ask", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
@@ -11,9 +11,9 @@ test("Keys: the refusal of a restricted key names the action and the credentials
   const grant = grantOf(replication.catalog, key.keyId);
   const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
     [() => service.addKey(grant, settings), /not manage keys: ask an administrator/],
-    [() => service.rules.list(grant), /not see or change the rules of folders: use/],
-    [() => service.rules.set(grant, "", { restorableMs: 0 }), /not see or change the rules of folders: use/],
-    [() => service.publications.set(grant, "a/", { name: null }), /not publish folders: use/],
+    [() => service.rules.list(grant), /not see or change the rules of folders: ask/],
+    [() => service.rules.set(grant, "", { restorableMs: 0 }), /not see or change the rules of folders: ask/],
+    [() => service.publications.set(grant, "a/", { name: null }), /not publish folders: ask/],
   ];
   for (const [call, message] of refused) await assert.rejects(call(), { code: "forbidden", message });
 });
