@@ -26,21 +26,21 @@ export class BucketConfig {
   }
 
   versioning(bucket: string, options: Abortable = {}): Promise<BucketVersioning> {
-    return this.#request(read("versioning", bucket, options), { status: "string" });
+    return this.#request<BucketVersioning>(read("versioning", bucket, options), { status: "string" });
   }
 
   /** Deletes nothing. @throws {DepositoProblem} `precondition-failed` if Object Lock forbids suspending */
   setVersioning(bucket: string, status: VersioningEdit["status"], options: Abortable = {}): Promise<BucketVersioning> {
-    return this.#request(write("versioning", bucket, { status }, options), { status: "string" });
+    return this.#request<BucketVersioning>(write("versioning", bucket, { status }, options), { status: "string" });
   }
 
   lifecycle(bucket: string, options: Abortable = {}): Promise<BucketLifecycle> {
-    return this.#request(read("lifecycle", bucket, options), { rules: "list" });
+    return this.#request<BucketLifecycle>(read("lifecycle", bucket, options), { rules: "list" });
   }
 
   /** Replaces the lifecycle rules. They also apply to existing files and versions. */
   setLifecycle(bucket: string, edit: BucketLifecycle, options: Abortable = {}): Promise<BucketLifecycle> {
-    return this.#request(write("lifecycle", bucket, edit, options), { rules: "list" });
+    return this.#request<BucketLifecycle>(write("lifecycle", bucket, edit, options), { rules: "list" });
   }
 
   /** A dry run of `setLifecycle`: reports the effect that the rules would have now. */
@@ -50,7 +50,7 @@ export class BucketConfig {
   }
 
   subscriptions(bucket: string, options: Abortable = {}): Promise<BucketSubscriptions> {
-    return this.#request(read("subscriptions", bucket, options), { subscriptions: "list" });
+    return this.#request<BucketSubscriptions>(read("subscriptions", bucket, options), { subscriptions: "list" });
   }
 
   setSubscriptions(
@@ -58,7 +58,7 @@ export class BucketConfig {
     { subscriptions, revision }: SubscriptionsEdit,
     options: Abortable = {},
   ): Promise<BucketSubscriptions> {
-    return this.#request(write("subscriptions", bucket, { subscriptions, revision }, options), {
+    return this.#request<BucketSubscriptions>(write("subscriptions", bucket, { subscriptions, revision }, options), {
       subscriptions: "list",
     });
   }
