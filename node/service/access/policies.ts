@@ -23,7 +23,7 @@ import { bindStatement } from "../policy/bind-statement.ts";
 import { foldersOfDocument } from "../policy/folder-policy.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { Principal } from "../policy/principal.ts";
-import { exceptionsOf } from "../policy/right-exceptions.ts";
+import { findExceptions } from "../policy/right-exceptions.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
@@ -143,13 +143,17 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
         if (refusal?.type === "refused") throw refusalError(refusal);
       }
     },
-    /** What the policy gives to a user who has nothing else. */
+    /** What the policy gives, and what it denies even if another policy gives it. */
     async summarize({ document, rights, isTranslated }: Policy) {
       if (isTranslated) return { rights };
       await ticks.acquire();
       const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
       const principal = new Principal({ sets, hasDocuments: true });
-      return { rights: principal.rights, exceptions: exceptionsOf(principal), folders: foldersOfDocument(document) };
+      return {
+        rights: principal.rights,
+        exceptions: findExceptions(principal, allRights),
+        folders: foldersOfDocument(document),
+      };
     },
     /** The rows of the buckets that have settings, such as a policy. */
     async bucketRows(grant: Grant): Promise<readonly Folder[]> {

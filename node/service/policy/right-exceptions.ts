@@ -26,17 +26,17 @@ export interface RightExceptions {
   readonly limited: Rights;
 }
 
-const known = new WeakMap<Principal, RightExceptions>();
+const known = new WeakMap<Principal, RightExceptions | undefined>();
 
 /** Undefined if there are none. */
 export function exceptionsOf(principal: Principal): RightExceptions | undefined {
   if (!principal.hasDocuments) return undefined;
-  const found = known.get(principal) ?? findExceptions(principal);
-  known.set(principal, found);
-  return found.denied.length + found.limited.length > 0 ? found : undefined;
+  if (!known.has(principal)) known.set(principal, findExceptions(principal, principal.rights));
+  return known.get(principal);
 }
 
-function findExceptions(principal: Principal): RightExceptions {
+/** Reports the denials inside `scope`. */
+export function findExceptions(principal: Principal, scope: Rights): RightExceptions | undefined {
   const denied: Right[] = [];
   const limited: Right[] = [];
   const denials = principal.parts.sets.flat().filter(({ effect }) => effect === "Deny");
@@ -47,7 +47,7 @@ function findExceptions(principal: Principal): RightExceptions {
     for (const denial of denials) {
       const action = actionsAnswering(right).find((each) => denial.concerns(each, right));
       if (action === undefined) continue;
-      for (const place of intersectRights(granted, normalizeRights(denial.prefixes(action, right).map(on)))) {
+      for (const place of intersectRights(scope, normalizeRights(denial.prefixes(action, right).map(on)))) {
         const question = questionAboutAll(action, right, place.prefix);
         if (denial.applies(question) === "none") continue;
         (takesAway(principal, denial, right, question) ? denied : limited).push(place);
@@ -56,7 +56,7 @@ function findExceptions(principal: Principal): RightExceptions {
   }
   const gone = normalizeRights(denied);
   const left = limited.filter((each) => !each.actions.every((right) => allows(gone, right, each.prefix)));
-  return { denied: gone, limited: normalizeRights(left) };
+  return gone.length + left.length === 0 ? undefined : { denied: gone, limited: normalizeRights(left) };
 }
 
 /** The actions that the right needs, and then those that it only includes, such as `DeleteObjectVersion`. */

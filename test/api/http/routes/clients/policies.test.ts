@@ -97,6 +97,11 @@ test("Policies: the summaries of a user, its key and its policy name what is den
   }
 });
 
+test("Policies: one that only denies is summed up by its denials", async () => {
+  await give({ document: documentOf(statement("Deny", "s3:*", "taxes/*")) });
+  assert.deepEqual((await read("policies/family")).exceptions.denied, [{ prefix: "taxes/", actions }]);
+});
+
 test("Policies: a dry run gives the position of a mistake", async () => {
   const good = statement("Allow", "s3:GetObject", "docs/*");
   for (const [document, expected] of [
