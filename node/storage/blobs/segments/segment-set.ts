@@ -17,6 +17,8 @@ export class SegmentSet {
   readonly #db: LevelDbStore;
   readonly #keyPrefix: number;
   readonly #segments: Set<number>;
+  /** The members whose write is under way or has failed. */
+  readonly #unsynced = new Set<number>();
 
   private constructor(db: LevelDbStore, keyPrefix: number, segments: readonly number[]) {
     this.#db = db;
@@ -42,14 +44,16 @@ export class SegmentSet {
 
   /** Durable when it resolves. */
   async add(segment: number): Promise<void> {
-    if (this.#segments.has(segment)) return;
+    if (this.#segments.has(segment) && !this.#unsynced.has(segment)) return;
     this.#segments.add(segment);
+    this.#unsynced.add(segment);
     const key = this.#keyOf(segment);
     const value = Buffer.alloc(4);
     value.writeUInt32BE(crc32(key));
     await this.#db.write([{ key, value }], { sync: false });
     // A synced write is not enough: `repairLevelDb` drops it if an earlier one is lost.
     await this.#db.sync();
+    this.#unsynced.delete(segment);
   }
 
   /** Not synced: a power failure may undo the deletion. */
