@@ -129,7 +129,7 @@ function parseQuota(json: string): number | undefined {
 /** The earliest of all matching rules acts, so leaving one out never makes anything expire earlier. */
 async function parseLifecycle(xml: string, bucket: string, report: ReportProblem): Promise<Bucket["lifecycle"]> {
   const parse = (Rule: readonly RuleElement[]) =>
-    parseLifecycleRules({ Rule }, prefixOf(bucket), { domains: [], storageClasses: {} });
+    parseLifecycleRules({ Rule }, prefixOf(bucket), { storageClasses: {} });
   const accepted: RuleElement[] = [];
   const stored = parseXml(xml, lifecycleDocument).Rule ?? [];
   for (const [index, rule] of stored.entries()) {
