@@ -18,6 +18,7 @@ export function EncryptionJob({ operator }: { readonly operator: OperatorClient 
   const {
     data: plain,
     error,
+    isLoading,
     reload,
   } = usePolled(
     (signal) => operator.plainFiles({ signal }),
@@ -35,7 +36,8 @@ export function EncryptionJob({ operator }: { readonly operator: OperatorClient 
   };
   const summary =
     plain && (left === 0 ? strings.plain.none : strings.plain.some(plain.files, plain.versions, bytes(plain.bytes)));
-  const isIdle = plain?.encrypting === false;
+  // After a start, the previous result says that the job is idle until the files are counted again.
+  const isIdle = plain?.encrypting === false && !isLoading;
   return (
     <>
       <h3>{strings.existing}</h3>

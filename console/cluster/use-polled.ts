@@ -19,11 +19,12 @@ export function usePolled<Data>(
     return load(signal);
   });
   const reload = () => setRound((previous) => previous + 1);
-  const isDue = key === String(round) && (error !== undefined || (data !== undefined && mayChange(data)));
+  const isLoading = key !== String(round);
+  const isDue = !isLoading && (error !== undefined || (data !== undefined && mayChange(data)));
   useEffect(() => {
     if (!isDue) return undefined;
     const timer = setTimeout(reload, Math.max(minPauseMs, pauseFactor * (performance.now() - startedAt.current)));
     return () => clearTimeout(timer);
   }, [isDue, round]);
-  return { data, error, reload };
+  return { data, error, isLoading, reload };
 }
