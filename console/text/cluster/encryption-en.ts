@@ -1,7 +1,7 @@
 /** The English UI strings of the Cluster page's section on encryption. */
 
-import { encryptionKeyTexts } from "../../client/display/encryption-keys.ts";
-import { plainFilesTexts } from "../../client/display/plain-files.ts";
+import { encryptionKeyTexts } from "../../../client/display/encryption-keys.ts";
+import { plainFilesTexts } from "../../../client/display/plain-files.ts";
 
 export const encryptionEn = {
   title: "Encryption",

@@ -1,7 +1,7 @@
 /** The Brazilian Portuguese UI strings for managing webhooks. Translates `webhooks-en.ts`. */
 
-import { webhookTexts } from "../../client/display/problems/webhooks.ts";
-import { count, milliseconds } from "../format.ts";
+import { webhookTexts } from "../../../client/display/problems/webhooks.ts";
+import { count, milliseconds } from "../../format.ts";
 import type { webhooksEn } from "./webhooks-en.ts";
 
 export const webhooksPt: typeof webhooksEn = {

@@ -1,7 +1,7 @@
 /** The Brazilian Portuguese UI strings of the section on encryption. Translates `encryption-en.ts`. */
 
-import { encryptionKeyTexts } from "../../client/display/encryption-keys.ts";
-import { plainFilesTexts } from "../../client/display/plain-files.ts";
+import { encryptionKeyTexts } from "../../../client/display/encryption-keys.ts";
+import { plainFilesTexts } from "../../../client/display/plain-files.ts";
 import type { encryptionEn } from "./encryption-en.ts";
 
 export const encryptionPt: typeof encryptionEn = {

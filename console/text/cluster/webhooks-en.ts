@@ -1,7 +1,7 @@
 /** The English UI strings for managing webhooks. */
 
-import { webhookTexts } from "../../client/display/problems/webhooks.ts";
-import { count, milliseconds } from "../format.ts";
+import { webhookTexts } from "../../../client/display/problems/webhooks.ts";
+import { count, milliseconds } from "../../format.ts";
 
 export const webhooksEn = {
   help: "A webhook tells a program when files change. It gets the events of the buckets that subscribe to it in their settings.",
