@@ -7,7 +7,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
-import { clusterEn } from "./cluster-en.ts";
+import { clusterEn } from "./cluster/cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
 import { historyEn } from "./history-en.ts";

@@ -4,7 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
-import { clusterPt } from "./cluster-pt.ts";
+import { clusterPt } from "./cluster/cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";

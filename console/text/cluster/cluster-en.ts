@@ -1,8 +1,8 @@
 /** The English UI strings of the Cluster page. */
 
-import { count } from "../format.ts";
-import { encryptionEn } from "./cluster/encryption-en.ts";
-import { webhooksEn } from "./cluster/webhooks-en.ts";
+import { count } from "../../format.ts";
+import { encryptionEn } from "./encryption-en.ts";
+import { webhooksEn } from "./webhooks-en.ts";
 
 export const clusterEn = {
   webhooks: webhooksEn,

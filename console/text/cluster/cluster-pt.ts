@@ -1,9 +1,9 @@
 /** The Brazilian Portuguese UI strings of the Cluster page. Translates `cluster-en.ts`. */
 
-import { count } from "../format.ts";
-import { encryptionPt } from "./cluster/encryption-pt.ts";
-import { webhooksPt } from "./cluster/webhooks-pt.ts";
+import { count } from "../../format.ts";
 import type { clusterEn } from "./cluster-en.ts";
+import { encryptionPt } from "./encryption-pt.ts";
+import { webhooksPt } from "./webhooks-pt.ts";
 
 export const clusterPt: typeof clusterEn = {
   webhooks: webhooksPt,
