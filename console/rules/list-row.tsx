@@ -59,7 +59,8 @@ export function ListRow<Item>(props: ListRowProps<Item>) {
       value={strings.count(items.length)}
       notes={canChange ? [obstacle] : []}
       entries={entries}
-      action={canChange && obstacle === undefined ? config.add : undefined}
+      // Above an open form, "Add" would look like the button that saves it.
+      action={isOpen ? text.value.close : canChange && obstacle === undefined ? config.add : undefined}
       isOpen={isOpen}
       onToggle={(opens) => (opens ? open(items.length) : onToggle(false))}
     >

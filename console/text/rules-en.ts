@@ -88,7 +88,7 @@ export const rulesEn = {
     },
     endUploadsAfterDays: {
       title: "Unfinished uploads",
-      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded. The bucket's period for idle uploads may discard them earlier.",
+      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded. The bucket's period for idle uploads, under More settings, may discard them earlier.",
       set: "Discard them after",
     },
     encryption: {

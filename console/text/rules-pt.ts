@@ -90,7 +90,7 @@ export const rulesPt: RulesText = {
     },
     endUploadsAfterDays: {
       title: "Envios inacabados",
-      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas. O prazo do bucket para envios parados pode descartá-las antes.",
+      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas. O prazo do bucket para envios parados, em Mais configurações, pode descartá-las antes.",
       set: "Descartá-los após",
     },
     encryption: {
