@@ -321,10 +321,16 @@ const settings = [
     const { params } = await bucketToConfigure(account, "versioning");
     return withJson({ status: "enabled" }, { params });
   }),
-  route("PUT /v1/bucket-lifecycle/{name}", async (account) => {
-    const { params, revision } = await bucketToConfigure(account, "lifecycle");
-    return withJson({ rules: lifecycleRules, revision }, { params, query: { dryRun: optional("false") } });
-  }),
+  ...lifecycleRules.map((rule) =>
+    route(
+      "PUT /v1/bucket-lifecycle/{name}",
+      async (account) => {
+        const { params, revision } = await bucketToConfigure(account, "lifecycle");
+        return withJson({ rules: [rule], revision }, { params, query: { dryRun: optional("false") } });
+      },
+      { name: rule.id },
+    ),
+  ),
   route(
     "PUT /v1/bucket-subscriptions/{name}",
     async (account) => {
