@@ -444,7 +444,15 @@ const clients = [
   route("GET /v1/users/{name}", userParams),
   route("PATCH /v1/users/{name}", async (account) =>
     withJson(
-      { password, disabled: true, signOut: true, admin: false, ...userRights(account.bucket) },
+      {
+        password,
+        disabled: true,
+        signOut: true,
+        admin: false,
+        attach: ["readonly"],
+        detach: ["writeonly"],
+        ...userRights(account.bucket),
+      },
       await userParams(account),
     ),
   ),
@@ -476,6 +484,11 @@ const clients = [
   route("GET /v1/policies"),
   route("GET /v1/policies/{name}", () => ({ params: { name: "readwrite" } })),
   route("PUT /v1/policies/{name}", () => withJson({ folders: policyFolders }, { params: { name: "family" } })),
+  route(
+    "PUT /v1/policies/{name}",
+    ({ bucket }) => withJson({ document: policyOf(bucket) }, { params: { name: "family" } }),
+    { name: "document" },
+  ),
   route("DELETE /v1/policies/{name}", () => ({ params: { name: "family" } })),
   route("GET /v1/bucket-policies"),
   route("GET /v1/bucket-policies/{name}", ({ bucket }) => ({ params: { name: bucket } })),
@@ -483,6 +496,7 @@ const clients = [
     withJson({ document: policyOf(bucket) }, { params: { name: bucket } }),
   ),
   route("DELETE /v1/bucket-policies/{name}", ({ bucket }) => ({ params: { name: bucket } })),
+  route("POST /v1/policy-preview", () => withJson({ name: "family", folders: policyFolders }), { name: "folders" }),
   route("POST /v1/policy-preview", ({ bucket }) => withJson({ bucket, document: policyOf(bucket) })),
   route("PUT /v1/password", () => withJson({ current: password, password: "another password" }), { key: "user" }),
   route("DELETE /v1/sessions"),
