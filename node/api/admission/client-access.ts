@@ -67,6 +67,7 @@ export class ClientAccess {
   admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
+    if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
     // A demotion also ends a request that is under way.
     if (grant.canChange) response.once("close", response.locals.access.watch());

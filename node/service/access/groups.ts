@@ -2,6 +2,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
+import { changesAdministrator } from "../../catalog/apply/prechecks.ts";
 import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
 import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
@@ -101,7 +102,6 @@ async function setGroup(
     throw new DepositoError("limit-reached", `the client has ${maxGroups} groups, the limit: remove some first`);
   refuseBoth(change.addMembers, change.removeMembers, "added and removed");
   refuseBoth(change.attach, change.detach, "attached and detached");
-  if (await maySuspendAdministrator(options, grant, name, change)) requireManagesAdministrators(catalog, grant);
   const idsOf = (users: readonly string[] | undefined) =>
     users && [...new Set(users)].map((user) => requireUser(catalog, grant, user).keyId);
   const command = {
@@ -117,21 +117,16 @@ async function setGroup(
     addMembers: idsOf(change.addMembers),
     removeMembers: idsOf(change.removeMembers),
   } as const;
+  if (await maySuspendAdministrator(options, command)) requireManagesAdministrators(catalog, grant);
   requireDone(await proposeOnce(replication, command, context, grant));
 }
 
 /** A disabled group suspends its administrators, so such a change can end or bring back their rights. */
-async function maySuspendAdministrator(
-  options: Options,
-  grant: Grant,
-  name: string,
-  change: GroupChange,
-): Promise<boolean> {
-  const { isDisabled, addMembers = [], removeMembers = [] } = change;
-  const { catalog } = options.replication;
-  if ([...addMembers, ...removeMembers].some((user) => requireUser(catalog, grant, user).isAdministrator)) return true;
+async function maySuspendAdministrator(options: Options, command: SetGroupCommand): Promise<boolean> {
+  const { clientId, group, isDisabled } = command;
+  if (changesAdministrator(options.replication.catalog, command)) return true;
   if (isDisabled === undefined) return false;
-  return (await readKeys(options, grant.clientId)).some((key) => key.isAdministrator && key.groups?.includes(name));
+  return (await readKeys(options, clientId)).some((key) => key.isAdministrator && key.groups?.includes(group));
 }
 
 /** @throws {DepositoError} `invalid-body` */

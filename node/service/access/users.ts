@@ -127,8 +127,10 @@ export function userOperations(options: Options) {
     async set(grant: Grant, name: string, change: UserEdit, context: SettingContext = {}): Promise<User> {
       requireFullAccess(grant, "manage users");
       const user = requireUser(catalog, grant, name);
-      if (user.isAdministrator || change.isAdministrator !== undefined) requireManagesAdministrators(catalog, grant);
-      await editUser(options, grant, user, change, context);
+      const isOrdinary = !user.isAdministrator && !change.isAdministrator;
+      if (!isOrdinary) requireManagesAdministrators(catalog, grant);
+      // To leave a user ordinary is no demotion, so it needs no level and is not audited as one.
+      await editUser(options, grant, user, isOrdinary ? { ...change, isAdministrator: undefined } : change, context);
       return describeUser(options, grant, requireUser(catalog, grant, name));
     },
     /** Removes the user's service accounts too. */

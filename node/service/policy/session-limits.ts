@@ -49,8 +49,9 @@ export function narrowPrincipal(
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
   const signInStatements = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
+  // A person's names are those of the sign-in, to which a promotion adds. A user's are a role, chosen to narrow the key.
   if (signInStatements !== undefined)
-    sets.push(parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
+    sets.push(person && parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
   const isOutdated = () =>
     person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
   if (policy !== undefined)

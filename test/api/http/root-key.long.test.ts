@@ -3,7 +3,10 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../../client/index.ts";
+import { unsafeFilePage } from "../../../client/wire.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { readFile } from "../../../node/catalog/tables/read-rows.ts";
 import { basicOf, startApi } from "../support/running-api.ts";
 
 const root = { clientId: "minioadmin", secret: "root password" };
@@ -78,4 +81,36 @@ test("Root key: its event stream ends when the password changes", async () => {
   const ended = once(stream.resume(), "end");
   await service.ensureRootKey({ id: root.clientId, secret: "another password" });
   await ended;
+});
+
+test("Administrators: an operator's route hides the names that a Deny hides", async () => {
+  const { http, service, cluster, asClient } = await start();
+  const grant = await service.authenticate(root);
+  const Condition = { StringLike: { "s3:prefix": "pay/*" } };
+  const Statement = [{ Effect: "Deny", Action: "s3:ListBucket", Resource: "arn:aws:s3:::docs", Condition }];
+  await service.policies.set(grant, { name: "no-pay", document: JSON.stringify({ Statement }) });
+  await service.users.add(grant, { name: "ana", password: root.secret, isAdministrator: true, policies: ["no-pay"] });
+  for (const name of ["docs/menu", "docs/pay/bob"]) {
+    await asClient.put(name, name);
+    const record = readFile(cluster.node(0).replication.catalog, grant.clientId, parseFileName(name));
+    await cluster.loseReplicas(record ?? assert.fail(name));
+  }
+  const headers = { authorization: basicOf("ana", root.secret) };
+  const { files } = unsafeFilePage.parse((await http.get("/v1/cluster/unsafe-files").set(headers)).body);
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ["docs/menu", undefined],
+  );
+});
+
+test("Administrators: a demotion ends an operator's event stream", async () => {
+  const { port, asClient } = await start();
+  await asClient.addUser({ name: "ana", password: root.secret, rights: [], admin: true });
+  const headers = { authorization: basicOf("ana", root.secret) };
+  const request = get({ host: "127.0.0.1", port, path: "/v1/cluster/events", headers, agent: false });
+  const [stream] = (await once(request, "response")) as [IncomingMessage];
+  assert.equal(stream.statusCode, 200);
+  const closed = new Promise((resolve) => stream.resume().once("close", resolve));
+  await asClient.setUser("ana", { admin: false });
+  await closed;
 });

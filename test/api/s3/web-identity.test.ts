@@ -161,3 +161,10 @@ test("Web identity: a store starts while its provider fails, and says so, as doe
   );
   assert.match(await (await startStore(t, undefined)).assume({}), /InvalidAction.*DEPOSITO_OPENID_CONFIG_URL/);
 });
+
+test("Administrators: a web identity's role that names a policy is refused, because the key would have all files", async (t) => {
+  const { server, assume } = await startStore(t, provider.settings);
+  const asReader = () => assume({ policy: "readonly" }, { RoleArn: "arn:aws:iam:::role/readonly" });
+  await server.client().setUser(field(await asReader(), "AssumedRoleId"), { admin: true });
+  assert.equal(field(await asReader(), "Code"), "InvalidParameterValue");
+});

@@ -115,3 +115,45 @@ test("Administrators: a person stays one over sign-ins, as long as the provider 
   await assert.rejects(users.signInExternal({ ...vouched, policyNames: [], untilMs }), forbidden);
   assert.deepEqual(powersOf(await resume(cleo, { limits })), []);
 });
+
+test("Administrators: a role narrows a temporary key of theirs", async () => {
+  const key = await resume(await addAdministrator("issuer"), { temporaryKey, limits: { policyNames: ["readonly"] } });
+  assert.deepEqual([key.mayAlso("get", "a/b"), powersOf(key)], [true, []]);
+});
+
+test("Administrators: a Deny holds for them and their keys, and one of administration is refused", async () => {
+  const deny = (Action: string) => {
+    const document = JSON.stringify({ Statement: [{ Effect: "Deny", Action, Resource: "arn:aws:s3:::a/*" }] });
+    return service.policies.set(root, { name: "denial", document });
+  };
+  for (const action of ["admin:*", "admin:CreateUser"]) await assert.rejects(deny(action), { code: "invalid-body" });
+  await deny("s3:*");
+  await users.add(root, { name: "denied", password, isAdministrator: true, policies: ["denial"] });
+  const denied = await signIn("denied");
+  assert.deepEqual([denied, await addKey(denied)].map(powersOf), [["client", "cluster"], []]);
+});
+
+test("Administrators: a set-up job's key can list a group's members again after one was promoted", async () => {
+  const job = await addKey(root);
+  for (const name of ["old-hand", "newcomer"]) await users.add(job, { name, password });
+  await groups.set(job, "team", { addMembers: ["old-hand"] });
+  await users.set(root, "old-hand", { isAdministrator: true });
+  await groups.set(job, "team", { addMembers: ["old-hand", "newcomer"] });
+  assert.deepEqual((await groups.get(job, "team")).members, ["newcomer", "old-hand"]);
+});
+
+test("Administrators: the log refuses a change of groups that a promotion overtook", async () => {
+  const { clientId, keyId } = await addAdministrator("joiner");
+  const { provenBy } = await addKey(root);
+  const command = { type: "set-group", clientId, group: "late", at: 1, addMembers: [keyId], provenBy } as const;
+  assert.equal((await replication.propose(command)).type, "refused");
+});
+
+test("Administrators: level 6 refuses a promotion, but not an edit that leaves a user ordinary", async () => {
+  const old = await InProcessCluster.start({ nodes: 1, level: 6, clusterSecret: "the secret of the cluster" });
+  const { add, set } = old.node(0).service.users;
+  await assert.rejects(add(old.grant, { name: "ana", password, isAdministrator: true }), /are upgraded/);
+  await add(old.grant, { name: "ana", password, isAdministrator: false });
+  await assert.rejects(set(old.grant, "ana", { isAdministrator: true }), /are upgraded/);
+  assert.equal((await set(old.grant, "ana", { isAdministrator: false, isDisabled: true })).isDisabled, true);
+});

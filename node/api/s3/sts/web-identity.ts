@@ -26,14 +26,11 @@ export const assumeRoleWithWebIdentity: StsAction = {
     const grant = await service.users.signInExternal({ ...identity, untilMs: expiresAtMs });
     const limits = service.users.limitsOfSignIn(grant, identity);
     // SDKs insist on a role, so programs send any. One that names a policy must not get more than that policy.
-    if (
-      rolePolicy === undefined &&
-      service.policies.exists(grant, role) &&
-      limits.policyNames.some((name) => name !== role)
-    )
+    const getsMore = grant.hasFullAccess || limits.policyNames.some((name) => name !== role);
+    if (rolePolicy === undefined && service.policies.exists(grant, role) && getsMore)
       throw new StsError(
         "InvalidParameterValue",
-        `RoleArn names the policy ${role}, but the token's claim decides the policies: send another role, and narrow the key with Policy`,
+        `RoleArn names the policy ${role}, but the key would have all the rights of the token's person: send another role, and narrow the key with Policy`,
       );
     return {
       Credentials: await issueCredentials(call, grant, expiresAtMs, limits),

@@ -4,10 +4,10 @@
  */
 
 import type { ClientId } from "../../../base/ids.ts";
-import type { Command } from "../../commands/command-types.ts";
+import type { Command, CommandOf } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import type { CatalogView, Outcome } from "../../model/types.ts";
-import { type AccessKey, readAccessKey, readRootKey } from "../../tables/access-keys.ts";
+import { type AccessKey, type KeyId, readAccessKey, readRootKey } from "../../tables/access-keys.ts";
 import { administers } from "../../tables/key-rights.ts";
 import { isOwnPasswordChange } from "./decide-users.ts";
 
@@ -23,15 +23,32 @@ export function isOperatorKey(view: CatalogView, key: AccessKey | undefined): bo
   return key !== undefined && (key.isRoot ?? (administers(view, key) && hasOperators(view, key.clientId)));
 }
 
+/** Set-up jobs list a group's members at every run, so only an administrator who joins or leaves counts. */
+export function changesAdministrator(
+  view: CatalogView,
+  command: CommandOf<"add-key" | "edit-user" | "remove-key" | "set-group">,
+): boolean {
+  if (command.type !== "set-group") {
+    const promotes = command.type !== "remove-key" && command.isAdministrator === true;
+    return promotes || readAccessKey(view, command.keyId)?.isAdministrator === true;
+  }
+  const { group, addMembers = [], removeMembers = [] } = command;
+  const moves = (keyId: KeyId, joins: boolean) => {
+    const user = readAccessKey(view, keyId);
+    return user?.isAdministrator === true && (user.groups ?? []).includes(group) !== joins;
+  };
+  return addMembers.some((keyId) => moves(keyId, true)) || removeMembers.some((keyId) => moves(keyId, false));
+}
+
 /** `sender` is undefined for the client's own secret. A command without `provenBy` is the node's own, as in an import. */
 export function refuseNonOperator(
   view: CatalogView,
   command: Command,
   sender: AccessKey | undefined,
 ): Outcome | undefined {
-  if (command.type !== "add-key" && command.type !== "edit-user" && command.type !== "remove-key") return undefined;
-  const promotes = command.type !== "remove-key" && command.isAdministrator === true;
-  if (!promotes && !readAccessKey(view, command.keyId)?.isAdministrator) return undefined;
+  const { type } = command;
+  if (type !== "add-key" && type !== "edit-user" && type !== "remove-key" && type !== "set-group") return undefined;
+  if (!changesAdministrator(view, command)) return undefined;
   if (command.provenBy === undefined || !hasOperators(view, command.clientId)) return undefined;
   if (command.type === "edit-user" && sender !== undefined && isOwnPasswordChange(sender, command)) return undefined;
   return isOperatorKey(view, sender) ? undefined : refuse("forbidden", operatorsOnly);

@@ -5,9 +5,11 @@
 
 import { heldFilesQuery, type UnsafeFileJson, unsafeFilePage, unsafeFilesQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
+import { filterPaced } from "../../../../base/flow/pacer.ts";
 import { parseBlobId } from "../../../../base/ids.ts";
 import { isHidden, originalName } from "../../../../catalog/model/names.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
 import type { UnsafeFile } from "../../../../service/types.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -19,6 +21,12 @@ import { nodeParameter, nodePath } from "./nodes.ts";
 
 /** Concurrency is low because scanning the records competes with repair. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
+
+/** An operator gets every file, but a `Deny` can hide its name from an administrator. */
+function showsName(grant: Grant | undefined, { record: { clientId, name } }: UnsafeFile): boolean {
+  if (grant?.clientId !== clientId || isHidden(name)) return false;
+  return grant.isRoot || grant.mayAlso("list", originalName(name) ?? name, { isPrefix: false });
+}
 
 export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
   const queue = new RequestQueue(queueLimits);
@@ -36,11 +44,12 @@ export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
         const isAborted = () => exchange.response.destroyed;
         if (grant !== undefined) await queue.acquire(grant.share, exchange.response);
         const { files, next } = await service.unsafeFiles({ grant, state, after, limit, isAborted });
+        const named = new Set(
+          await filterPaced((grant ?? root)?.pacer, files, (file) => showsName(grant ?? root, file)),
+        );
         return {
           files: files.map((file) =>
-            file.record.clientId === (grant ?? root)?.clientId && !isHidden(file.record.name)
-              ? { name: file.record.name, ...fileJson(file) }
-              : fileJson(file),
+            named.has(file) ? { name: file.record.name, ...fileJson(file) } : fileJson(file),
           ),
           next: next === undefined ? null : await cursors.seal(next),
           ...(grant && partialMark(grant, "")),
