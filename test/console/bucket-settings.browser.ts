@@ -6,6 +6,7 @@ import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
 import { S3Port } from "../minio-import/support/s3-port.ts";
+import { until } from "../server/in-process-server.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
@@ -66,7 +67,8 @@ test("Console: a bucket is configured in its settings", async (t) => {
     await lifecycle.getByLabel("Earlier versions to keep").fill("3");
     await shows(lifecycle, "2 earlier versions (2 B) will be deleted for good.");
     assert.ok(await lifecycle.getByRole("button", { name: "Apply" }).isDisabled());
-    assert.equal((await s3("GET", "/photos?versions=")).match(/<Version>/g)?.length, 6);
+    const versions = async () => (await s3("GET", "/photos?versions=")).match(/<Version>/g)?.length;
+    assert.equal(await versions(), 6);
     await inspect(user, "lifecycle", lifecycle);
     await lifecycle.getByLabel("I understand").check();
     await apply(lifecycle);
@@ -74,6 +76,7 @@ test("Console: a bucket is configured in its settings", async (t) => {
     await shows(setting("History"), "Kept for 100 years, unless another rule deletes earlier");
     await shows(setting("History"), "except the newest 3");
     assert.match(await s3("GET", "/photos?lifecycle="), /<NewerNoncurrentVersions>3</);
+    await until("the current file and three versions are left", async () => (await versions()) === 4);
   });
 
   await t.test("a webhook hears of new .jpg files only", async () => {
