@@ -50,13 +50,10 @@ export const webhookEntry = z
       .optional()
       .meta({ description: "`stopped`: paused, but not by an operator. Older nodes omit it" }),
     pausedFor: z.enum(["operator", "restored", "copied"]).nullable().meta({ description: "Null unless it is paused" }),
-    isSwitchedOff: z
-      .literal(true)
-      .optional()
-      .meta({
-        type: "boolean",
-        description: "Its variables are off or were refused, which counts as an operator's pause",
-      }),
+    isSwitchedOff: z.literal(true).optional().meta({
+      type: "boolean",
+      description: "Its variables are off or were refused, which counts as an operator's pause",
+    }),
     backlog: count.meta({ description: "Events that wait" }),
     oldestAgeMs: count.nullable().meta({ description: "How long the oldest of them has waited" }),
     dropped: count.meta({ description: "Events that were lost because the backlog was at its limit" }),

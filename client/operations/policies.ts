@@ -1,7 +1,15 @@
 /** Implements `client.policies`: the policies of users, groups and buckets. */
 
 import type { Abortable, Connection, RequestOptions } from "../connection/connection.ts";
-import type { BucketPolicy, BucketPolicyList, Policy, PolicyContent, PolicyDraft, PolicyList, PolicyPreview } from "../policy-wire.ts";
+import type {
+  BucketPolicy,
+  BucketPolicyList,
+  Policy,
+  PolicyContent,
+  PolicyDraft,
+  PolicyList,
+  PolicyPreview,
+} from "../policy-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
 
 const ability = "manage policies through the HTTP API";
