@@ -1,12 +1,14 @@
 /** `deposito policy ls|show|set|attach|detach|remove`: manages the policies of users, groups and buckets. */
 
-import { readFile } from "node:fs/promises";
-import { text as readAll } from "node:stream/consumers";
+import { isUtf8 } from "node:buffer";
+import { addAbortSignal } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { actions } from "../../../client/base/rights.ts";
 import type { PolicyContent, PolicyPreview, RightExceptions } from "../../../client/index.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
+import { openReadStream } from "../../fs/local-files.ts";
 import {
   describeRight,
   givenRights,
@@ -132,10 +134,15 @@ async function set(session: Session, name: string, options: Options): Promise<vo
   const hasFolders = rights.length + denied.length > 0;
   if (hasFolders === (file !== undefined)) throw new CommandError("usage", session.output.texts.policies.needsContent);
   const content =
-    file === undefined
-      ? { folders: { rights, denied } }
-      : { document: await (file === "-" ? readAll(process.stdin) : readFile(file, "utf8")) };
+    file === undefined ? { folders: { rights, denied } } : { document: await readDocument(session, file) };
   await change(session, name, content, options);
+}
+
+/** Decoding another encoding as UTF-8 would change the names with accents, and a `Deny` on them would match nothing. */
+async function readDocument({ output, signal }: Session, file: string): Promise<string> {
+  const bytes = await buffer(addAbortSignal(signal, openReadStream(file)));
+  if (!isUtf8(bytes)) throw new CommandError("usage", output.texts.policies.notUtf8);
+  return bytes.toString();
 }
 
 /** Without `content`, removes the policy. */
@@ -199,4 +206,8 @@ async function changeHolder(
     user === undefined ? client.setGroup(holder, edit, { signal }) : client.setUser(holder, edit, { signal }),
   );
   output.result({ name, user, group, attached: verb === "attach" }, texts[`${verb}ed`](name, holder));
+  if (verb === "attach" || user === undefined) return;
+  const { groups: joined = [] } = await client.user(user, { signal });
+  for (const through of joined.filter((each) => groups.includes(each)))
+    output.warning({ warning: "still-attached", user, group: through }, texts.keptThrough(user, through));
 }
