@@ -4,6 +4,7 @@ import { isBucketName } from "../../client/base/bucket-names.ts";
 import type { ClientId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/model/types.ts";
 import type { BucketUsage } from "../service/folders/bucket-usage.ts";
+import { s3Actions } from "../service/policy/actions.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 
@@ -37,7 +38,8 @@ export async function listBucketPage(
   if (grant.folders.length === 0) return { buckets, next: undefined };
   const names = grant.ofBucketNames();
   // A wildcard in a policy can match fewer buckets than its prefix does.
-  const isShown = (folder: string) => names.hasFullAccess || grant.access.reach("any", folder) !== "none";
+  const isShown = (folder: string) =>
+    names.hasFullAccess || (grant.access.reach("any", folder) !== "none" && !isWhollyDenied(grant, folder));
   let after = afterName && `${afterName}/`;
   do {
     const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
@@ -52,6 +54,15 @@ export async function listBucketPage(
     after = page.next;
   } while (after !== undefined);
   return { buckets, next: undefined };
+}
+
+/** A question without an action ignores every `Deny`, so this asks about each action on the bucket. */
+function isWhollyDenied({ access }: Grant, folder: string): boolean {
+  return s3Actions.every((action) => {
+    if (action === "s3:ListAllMyBuckets") return true;
+    const { allows, statement } = access.decide("any", folder, { action, isPrefix: true });
+    return allows === "none" && statement?.effect === "Deny";
+  });
 }
 
 /**

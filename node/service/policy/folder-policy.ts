@@ -2,7 +2,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { type Action, actions, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
+import { type Action, actions, allows, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
 import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "./actions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { isSameDocument } from "./same-document.ts";
@@ -22,6 +22,14 @@ const probes: readonly S3Action[] = [
   "s3:GetBucketObjectLockConfiguration",
 ];
 
+/** These act on all files of a bucket: a policy publishes them, and a lifecycle rule deletes them. */
+const bucketWideChanges: readonly S3Action[] = [
+  ...actionsOfRight.configure,
+  "s3:PutBucketAcl",
+  "s3:PutBucketPublicAccessBlock",
+  "s3:PutBucketOwnershipControls",
+];
+
 /** `rights` must be normalized. @throws {DepositoError} `invalid-body` for what no document can say */
 export function documentOfFolders({ rights, denied }: PolicyFolders): string {
   const unfit = [...rights.map(({ prefix }) => prefix), ...denied].find((prefix) => /[*?]|\$\{|[^/]$/.test(prefix));
@@ -29,6 +37,14 @@ export function documentOfFolders({ rights, denied }: PolicyFolders): string {
     throw new DepositoError(
       "invalid-body",
       `a policy cannot name the folder ${unfit}: it must end in /, and have no *, ? or \${`,
+    );
+  const configured = rights.find(
+    (right) => right.actions.includes("configure") && !allows(rights, "configure", bucketOf(right.prefix)),
+  );
+  if (configured !== undefined)
+    throw new DepositoError(
+      "invalid-body",
+      `a policy cannot allow publishing and changing rules in the subfolder ${configured.prefix}: allow only writing there, or give the right to the user directly`,
     );
   const buckets = [...new Set(rights.map(({ prefix }) => bucketOf(prefix)))];
   const levels = Map.groupBy(rights, (right) => right.actions.join());
@@ -43,6 +59,7 @@ export function documentOfFolders({ rights, denied }: PolicyFolders): string {
     }),
     ...(buckets.length > 0 ? [onFiles("Allow", probes, buckets)] : []),
     ...(denied.length > 0 ? [onFiles("Deny", ["s3:*"], denied), ...onListings("Deny", denied)] : []),
+    ...denialsAround(denied),
   ];
   if (Statement.length === 0) throw new DepositoError("invalid-body", "the policy is empty: name at least one folder");
   return JSON.stringify({ Version: "2012-10-17", Statement }, undefined, 2);
@@ -79,11 +96,18 @@ function onListings(Effect: string, prefixes: readonly string[]): readonly objec
   }));
 }
 
+/** A `Deny` on a subfolder does not name its bucket, whose settings would still reach the files. */
+function denialsAround(denied: readonly string[]): readonly object[] {
+  const subfolders = denied.filter((prefix) => prefix !== bucketOf(prefix));
+  const Resource = [...new Set(subfolders.map((prefix) => arn + bucketOf(prefix).slice(0, -1)))];
+  return Resource.length === 0 ? [] : [{ Effect: "Deny", Action: bucketWideChanges, Resource }];
+}
+
 /** Undefined unless `documentOfFolders` gives the same document again, so that editing the folders loses nothing. */
 export function foldersOfDocument(document: string): PolicyFolders | undefined {
   try {
     const found = parsePolicy(JSON.parse(document), "user")
-      .filter(({ conditions }) => conditions.length === 0)
+      .filter(({ conditions, resources }) => conditions.length === 0 && resources.every((each) => each.endsWith("*")))
       .flatMap(({ effect, resources, actions: named }) => {
         const given = actions.filter((right) => actionsOfRight[right].every((action) => named.has(action)));
         return resources.map((pattern) => ({ effect, right: { prefix: pattern.slice(0, -1), actions: given } }));

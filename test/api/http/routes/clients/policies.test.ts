@@ -61,10 +61,38 @@ test("Policies: one made from folders is enforced, and is read back as those fol
   assert.deepEqual((await read("users/alice")).exceptions.limited, [{ prefix: "photos/gifts/", actions: ["list"] }]);
 });
 
+test("Policies: a folder without access cannot be opened or emptied through its bucket's settings", async () => {
+  await give({ folders: { rights: [{ prefix: "", actions }], denied: ["photos/gifts/"] } });
+  const { revision } = await read("bucket-lifecycle/photos");
+  const rules = [{ id: "all", enabled: true, deleteAfterDays: 1 }];
+  const open = documentOf(statement("Allow", "s3:GetObject", "photos/*", everyone));
+  const responses = [
+    await user("PUT /photos?policy", { body: open }),
+    await user("PUT /v1/public-folders/photos/gifts/", { body: {} }),
+    await user("PUT /photos?acl", { headers: { "x-amz-acl": "public-read" } }),
+    await user("PUT /v1/bucket-lifecycle/photos", { body: { revision, rules } }),
+    await user("PUT /v1/bucket-lifecycle/docs", { body: { revision, rules } }),
+  ];
+  assert.deepEqual(
+    responses.map(({ status }) => status),
+    [403, 403, 403, 403, 200],
+  );
+});
+
+test("Policies: a bucket without access is not in the list of buckets", async () => {
+  for (const prefixes of [[""], ["photos/", "taxes/"]]) {
+    const rights = prefixes.map((prefix) => ({ prefix, actions }));
+    await give({ folders: { rights, denied: ["photos/gifts/", "taxes/"] } });
+    for (const line of ["GET /", "GET /v1/buckets"])
+      assert.deepEqual((await user(line)).text.match(/photos|taxes/g), ["photos"], line);
+  }
+});
+
 test("Policies: folders and documents are never converted inexactly", async () => {
   for (const right of [
     { prefix: "a*/", actions },
     { prefix: "photos", actions },
+    { prefix: "docs/school/", actions },
     { prefix: "photos/", actions: ["add"] },
   ])
     assert.match(
