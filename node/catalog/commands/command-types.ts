@@ -144,6 +144,7 @@ export type Command =
         | "linkEpoch"
         | "groups"
         | "madeKeys"
+        | "promotedWith"
         | "person"
         | "isExternal"
         | "issuedAt"

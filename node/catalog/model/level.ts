@@ -198,6 +198,8 @@ export const featureLevels = {
   seenSubscriptions: 7,
   /** A user or a person can be an administrator. */
   administrators: 7,
+  /** A person can be edited even if a policy of the last sign-in has been removed, or there are very many. */
+  personEdits: 7,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -76,6 +76,8 @@ export interface AccessKey extends TokenOrigin {
   readonly isUser?: true | undefined;
   /** Set for a user who was made an administrator. `administers` says whether that is in force. */
   readonly isAdministrator?: true | undefined;
+  /** For such a person from an identity provider: the person's policies at the time of the promotion. */
+  readonly promotedWith?: readonly string[] | undefined;
   /** A user's own rights, or the limit of a service account that has a policy of its own. */
   readonly rights?: Rights | undefined;
   /** The names of a user's policies, sorted. */
@@ -162,6 +164,7 @@ type ExtraName =
   | "linkEpoch"
   | "groups"
   | "madeKeys"
+  | "promotedWith"
   | "person"
   | "isExternal"
   | keyof TokenOrigin
@@ -178,6 +181,7 @@ const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
   madeKeys: { number: 17, level: featureLevels.accounts, ...repeated<KeyId>({ write: uuidField, read: idOf }) },
   person: { number: 19, level: featureLevels.people, ...personField },
   isExternal: { number: 20, ...flag, level: featureLevels.people },
+  promotedWith: { number: 25, level: featureLevels.administrators, ...repeated(policyNameField) },
   ...tokenOriginFields,
 });
 const decodeCache = new DecodeCache<AccessKey>();

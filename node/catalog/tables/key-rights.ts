@@ -42,11 +42,13 @@ export function readUserRights(view: CatalogView, user: AccessKey): Rights {
 
 /**
  * Whether the user acts as an administrator while enabled. Whatever suspends a user's rights suspends this too: a
- * published password, a disabled group, or a provider that no longer names any policy for the person.
+ * published password, or a disabled group. A person also needs one of the policies of the promotion. Others do not
+ * count, because a key that is no operator can create a policy for any name in the person's claim.
  */
 export function administers(view: CatalogView, user: AccessKey): boolean {
   const policies = user.isUser && user.isAdministrator && attachedPolicies(view, user);
-  return policies !== undefined && (user.person === undefined || policies.length > 0);
+  if (policies === undefined) return false;
+  return user.person === undefined || policies.some(({ name }) => user.promotedWith?.includes(name));
 }
 
 export interface AttachedPolicy {

@@ -19,6 +19,8 @@ export interface SessionLimits extends CarriedClaims {
    * nothing.
    */
   readonly policyNames?: readonly string[] | undefined;
+  /** Set if a person asked for `policyNames` as a role. A user's names are always a role. */
+  readonly isRole?: true | undefined;
   /** Allows only reading this file, whose name includes its bucket. */
   readonly link?: { readonly name: string } | undefined;
 }
@@ -49,9 +51,11 @@ export function narrowPrincipal(
   const setOf = (sources: readonly Source[]) => sources.flatMap((source) => statementsOf(source, variables));
   const sets = [...parts.sets];
   const signInStatements = policyNames && [...setOf(named), ...((claims && person?.ofBuckets(claims)) ?? [])];
-  // A person's names are those of the sign-in, to which a promotion adds. A user's are a role, chosen to narrow the key.
+  // A promotion adds to the policies of a sign-in, but not to a role, which was chosen to narrow the key.
   if (signInStatements !== undefined)
-    sets.push(person && parts.isAdministrator ? [ofAdministrators, ...signInStatements] : signInStatements);
+    sets.push(
+      person && parts.isAdministrator && !limits.isRole ? [ofAdministrators, ...signInStatements] : signInStatements,
+    );
   const isOutdated = () =>
     person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
   if (policy !== undefined)

@@ -162,9 +162,12 @@ test("Web identity: a store starts while its provider fails, and says so, as doe
   assert.match(await (await startStore(t, undefined)).assume({}), /InvalidAction.*DEPOSITO_OPENID_CONFIG_URL/);
 });
 
-test("Administrators: a web identity's role that names a policy is refused, because the key would have all files", async (t) => {
-  const { server, assume } = await startStore(t, provider.settings);
+test("Administrators: a web identity's role that names a policy limits the key, before and after the promotion", async (t) => {
+  const { server, assume, use } = await startStore(t, provider.settings);
   const asReader = () => assume({ policy: "readonly" }, { RoleArn: "arn:aws:iam:::role/readonly" });
-  await server.client().setUser(field(await asReader(), "AssumedRoleId"), { admin: true });
-  assert.equal(field(await asReader(), "Code"), "InvalidParameterValue");
+  const [earlier, withoutRole] = [await asReader(), await assume({ policy: "readonly" })];
+  await server.client().setUser(field(earlier, "AssumedRoleId"), { admin: true });
+  assert.deepEqual(await use(earlier), [200, 403]);
+  assert.deepEqual(await use(await asReader()), [200, 403]);
+  assert.deepEqual(await use(withoutRole), [200, 200]);
 });

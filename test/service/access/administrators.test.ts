@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hasLapsed } from "../../../node/catalog/apply/access/decide-people.ts";
+import { maxAttachedPolicies } from "../../../node/catalog/tables/policies.ts";
+import { documentAllowing } from "../../../node/service/access/policies.ts";
 import { type Grant, hashSecret, type SessionClaims } from "../../../node/service/request/grant.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -29,6 +31,11 @@ const everything = ["files", "client", "cluster"];
 async function addAdministrator(name: string, by = root): Promise<Grant> {
   await users.add(by, { name, password, isAdministrator: true });
   return await signIn(name);
+}
+
+function signInPerson(subject: string, policyNames: readonly string[]): Promise<Grant> {
+  const untilMs = cluster.clock.wallMs() + 3_600_000;
+  return users.signInExternal({ issuer: "https://id.example", subject, claims: {}, policyNames, untilMs });
 }
 
 async function addKey(by: Grant): Promise<Grant> {
@@ -114,6 +121,45 @@ test("Administrators: a person stays one over sign-ins, as long as the provider 
   assert.equal(cleo.key && hasLapsed(cleo.key, Number.MAX_SAFE_INTEGER), false);
   await assert.rejects(users.signInExternal({ ...vouched, policyNames: [], untilMs }), forbidden);
   assert.deepEqual(powersOf(await resume(cleo, { limits })), []);
+});
+
+test("Administrators: a policy that a person did not have when promoted does not keep the promotion in force", async () => {
+  const signInWith = (...policyNames: string[]) => signInPerson("dora", policyNames);
+  const { publicId } = await signInWith("readonly", "writeonly", "everyone");
+  await users.set(root, publicId, { isAdministrator: true });
+  await assert.rejects(signInWith("everyone"), forbidden);
+  await service.policies.set(await addKey(root), { name: "everyone", document: documentAllowing(["s3:GetObject"]) });
+  assert.deepEqual(powersOf(await signInWith("everyone")), []);
+  assert.deepEqual(powersOf(await signInWith("everyone", "readonly")), everything);
+  await users.set(root, publicId, { endsSessions: true });
+  assert.deepEqual(powersOf(await signInWith("everyone")), []);
+  await users.set(root, publicId, { isAdministrator: true });
+  assert.deepEqual(powersOf(await signInWith("everyone")), everything);
+});
+
+test("Administrators: a person without a policy cannot be promoted", async () => {
+  const { publicId } = await signInPerson("emil", ["readonly"]);
+  await assert.rejects(signInPerson("emil", []), forbidden);
+  await assert.rejects(users.set(root, publicId, { isAdministrator: true }), /names no policy/);
+});
+
+test("Administrators: a person whose policy was removed can be disabled and demoted", async () => {
+  await service.policies.set(root, { name: "gone", document: documentAllowing(["s3:GetObject"]) });
+  const { publicId } = await signInPerson("finn", ["gone"]);
+  await users.set(root, publicId, { isAdministrator: true });
+  await service.policies.remove(await addKey(root), "gone");
+  assert.equal((await users.set(root, publicId, { isDisabled: true })).isDisabled, true);
+  assert.equal((await users.set(root, publicId, { isAdministrator: false })).isAdministrator, undefined);
+});
+
+test("Administrators: a person with more policies than a user may have can be disabled and demoted", async () => {
+  const names = Array.from({ length: maxAttachedPolicies + 1 }, (_, index) => `team-${index}`);
+  for (const name of names) await service.policies.set(root, { name, document: documentAllowing(["s3:GetObject"]) });
+  const { publicId } = await signInPerson("gus", ["team-0"]);
+  await users.set(root, publicId, { isAdministrator: true });
+  await signInPerson("gus", names);
+  const edited = await users.set(root, publicId, { isDisabled: true, isAdministrator: false });
+  assert.deepEqual([edited.isDisabled, edited.isAdministrator], [true, undefined]);
 });
 
 test("Administrators: a role narrows a temporary key of theirs", async () => {

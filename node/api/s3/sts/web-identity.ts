@@ -26,14 +26,14 @@ export const assumeRoleWithWebIdentity: StsAction = {
     const grant = await service.users.signInExternal({ ...identity, untilMs: expiresAtMs });
     const limits = service.users.limitsOfSignIn(grant, identity);
     // SDKs insist on a role, so programs send any. One that names a policy must not get more than that policy.
-    const getsMore = grant.hasFullAccess || limits.policyNames.some((name) => name !== role);
-    if (rolePolicy === undefined && service.policies.exists(grant, role) && getsMore)
+    const isRole = rolePolicy === undefined && service.policies.exists(grant, role);
+    if (isRole && limits.policyNames.some((name) => name !== role))
       throw new StsError(
         "InvalidParameterValue",
-        `RoleArn names the policy ${role}, but the key would have all the rights of the token's person: send another role, and narrow the key with Policy`,
+        `RoleArn names the policy ${role}, but the token's claim decides the policies: send another role, and narrow the key with Policy`,
       );
     return {
-      Credentials: await issueCredentials(call, grant, expiresAtMs, limits),
+      Credentials: await issueCredentials(call, grant, expiresAtMs, isRole ? { ...limits, isRole } : limits),
       SubjectFromWebIdentityToken: identity.subject,
       AssumedRoleUser: { Arn: arnOf(grant), AssumedRoleId: grant.publicId },
       Provider: identity.issuer,

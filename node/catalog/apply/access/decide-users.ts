@@ -39,10 +39,8 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     );
   const { rights = user.rights, isDisabled = user.isDisabled, isAdministrator = user.isAdministrator } = edit;
   const policies = changedPolicies(user.policies, edit);
-  if (policies.length > maxAttachedPolicies)
-    return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
-  const missing = refuseMissingPolicy(draft, clientId, policies);
-  if (missing !== undefined) return missing;
+  const unfit = refusePolicies(draft, user, edit, policies);
+  if (unfit !== undefined) return unfit;
   const isNewPassword = secretHash !== undefined && secretHash !== user.secretHash;
   const { sealedSecret, hasPublishedPassword } = edit;
   const endsTokens = isNewPassword || edit.isDisabled === true || edit.endsSessions === true;
@@ -52,6 +50,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     policies: policies.length === 0 ? undefined : policies,
     isDisabled: isDisabled ? true : undefined,
     isAdministrator: isAdministrator ? true : undefined,
+    ...(user.person && edit.isAdministrator !== undefined && { promotedWith: isAdministrator ? policies : undefined }),
     // The same password is sealed again too, because the cluster's secret may have changed.
     ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword }),
     ...(endsTokens && nextEpoch(user, "sessionEpoch")),
@@ -59,6 +58,25 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   });
   countAttachments(draft, clientId, { before: user.policies, after: policies });
   return { type: "done" };
+}
+
+/** Nobody can detach a person's policies, so they must not stand in the way of disabling or demoting the person. */
+function refusePolicies(
+  draft: Draft,
+  user: AccessKey,
+  edit: UserChange,
+  policies: readonly string[],
+): Outcome | undefined {
+  if (user.person !== undefined && hasFeature(draft.cluster.level, "personEdits")) {
+    if (edit.isAdministrator !== true || policies.length > 0) return undefined;
+    return refuse(
+      "precondition-failed",
+      "the provider names no policy for this person: have them sign in with one first",
+    );
+  }
+  if (policies.length > maxAttachedPolicies)
+    return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
+  return refuseMissingPolicy(draft, user.clientId, policies);
 }
 
 /** The sorted policies of a user or a group after a change. */
