@@ -152,7 +152,8 @@ export const rulesEn = {
     "delete-files": (files: number, size: number) => `${counted(files, "file")} (${bytes(size)}) will be deleted now.`,
     "delete-versions": (versions: number, size: number) =>
       `${counted(versions, "earlier version")} (${bytes(size)}) will be deleted for good. This cannot be undone.`,
-    "shorten-versions": (versions: number) => `${counted(versions, "earlier version")} will be deleted sooner.`,
+    "shorten-versions": (versions: number) =>
+      `${counted(versions, "earlier version")} will stay for now, but not as long as before.`,
     "abort-uploads": (uploads: number) =>
       `${counted(uploads, "unfinished upload")} will be discarded. This cannot be undone.`,
     "earlier-expiry": "An enclosing folder's rule will take over, and delete files or unfinished uploads earlier.",
