@@ -60,6 +60,7 @@ export const headerSamples: Readonly<Record<string, string>> = {
   range: "bytes=0-1",
   "repr-digest": `sha-256=:${sha256}:`,
   "sec-fetch-dest": "document",
+  "sec-fetch-mode": "cors",
   "sec-fetch-site": "same-origin",
   "service-worker": "script",
   "transfer-encoding": "chunked",
