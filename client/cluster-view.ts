@@ -5,7 +5,7 @@
 
 import type { Abortable, Connection } from "./connection/connection.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
-import { type ClusterEvent, followCluster } from "./operations/cluster-events.ts";
+import { type ClusterEvent, type FollowOptions, followCluster } from "./operations/cluster-events.ts";
 import type { SessionJson, SessionRequest } from "./session-wire.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson } from "./wire.ts";
@@ -64,8 +64,8 @@ export class ClusterView {
    * Yields cluster events until `signal` aborts. A client also gets the replication progress of its files. An operator
    * also gets the progress of repairs and drains.
    */
-  events({ signal }: Abortable = {}): AsyncGenerator<ClusterEvent> {
-    return followCluster(this.connection, signal);
+  events(options: FollowOptions = {}): AsyncGenerator<ClusterEvent> {
+    return followCluster(this.connection, options);
   }
 }
 

@@ -31,7 +31,7 @@ import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
 import { BucketConfig } from "./operations/bucket-config.ts";
-import { followCluster, type WatchEvent } from "./operations/cluster-events.ts";
+import { type FollowOptions, followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
 import { withHealth } from "./operations/legacy-records.ts";
@@ -518,9 +518,9 @@ export class DepositoClient extends ClusterView {
   /** Like `events`, and also yields each change of a file under `prefix` that this key may list. */
   watch({
     prefix = "",
-    signal,
-  }: { readonly prefix?: string | undefined } & Abortable = {}): AsyncGenerator<WatchEvent> {
-    return followCluster(this.connection, signal, prefix);
+    ...options
+  }: { readonly prefix?: string | undefined } & FollowOptions = {}): AsyncGenerator<WatchEvent> {
+    return followCluster(this.connection, options, prefix);
   }
 
   /** Yields every record in name order. With a delimiter, yields each folder once, as `{ prefix }`. */

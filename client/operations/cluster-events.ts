@@ -37,21 +37,27 @@ export type ClusterEvent =
 /** A cluster event, or a change of a file. Changes between `disconnected` and `connected` are missed. */
 export type WatchEvent = ClusterEvent | ({ readonly type: "change" } & FileChange);
 
+export interface FollowOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Called when the caller's rights change while a stream is open. */
+  readonly onRightsChange?: (() => void) | undefined;
+}
+
 /** Nodes send data at least every 15 s. */
 const idleTimeoutMs = 40_000;
 /** If a stream lasted less than this, wait this long before reconnecting. */
 const reconnectDelayMs = 1000;
 
 /** Yields events from one node after another, until the signal aborts or the caller stops iterating. */
-export function followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent>;
+export function followCluster(connection: Connection, options: FollowOptions): AsyncGenerator<ClusterEvent>;
 export function followCluster(
   connection: Connection,
-  signal: AbortSignal | undefined,
+  options: FollowOptions,
   changesUnder: string,
 ): AsyncGenerator<WatchEvent>;
 export async function* followCluster(
   connection: Connection,
-  signal?: AbortSignal,
+  { signal, onRightsChange }: FollowOptions,
   changesUnder?: string,
 ): AsyncGenerator<WatchEvent> {
   const query = changesUnder === undefined ? "" : `?${new URLSearchParams({ changes: changesUnder }).toString()}`;
@@ -66,7 +72,7 @@ export async function* followCluster(
       const body = new BodyReader(response, () => new IdleTimer({ limitMs: idleTimeoutMs }), signal);
       try {
         yield { type: "connected", endpoint };
-        yield* readEvents(body);
+        yield* readEvents(body, onRightsChange);
       } finally {
         body.cancel(); // also runs if the caller stops after the first event
       }
@@ -88,13 +94,14 @@ function requireEvents({ response, endpoint }: OpenResponse): void {
 }
 
 /** Yields events until the connection closes or breaks. */
-async function* readEvents(body: BodyReader): AsyncGenerator<WatchEvent> {
+async function* readEvents(body: BodyReader, onRightsChange?: () => void): AsyncGenerator<WatchEvent> {
   const parser = new EventStreamParser();
   const decoder = new TextDecoder();
   for (;;) {
     const chunk = await body.next().catch(() => undefined); // broken or idle: the caller tries another node
     if (chunk === undefined) return;
     for (const sent of parser.push(decoder.decode(chunk, { stream: true }))) {
+      if (sent.event === "rights") onRightsChange?.();
       const event = parseEvent(sent);
       if (event !== undefined) yield event;
     }

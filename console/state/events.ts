@@ -90,8 +90,8 @@ export function followEvents(onChange: () => void): () => void {
     if (event.type === "file") for (const listener of fileListeners) listener(event);
     if (event.type === "connected") {
       connectedTo.value = event.endpoint;
-      // A node closes the stream when the user's rights change.
-      void refreshAccount().catch(() => undefined); // the header reports connection errors
+      // The rights may have changed between two streams.
+      onRightsChange();
     }
     if (event.type === "node" && event.state === "down" && !lastEventByKey.has(keyOf(event))) downAtStart.add(event.id);
     if (!isChange(event)) return;
@@ -105,13 +105,17 @@ export function followEvents(onChange: () => void): () => void {
   return () => controller.abort();
 }
 
+function onRightsChange(): void {
+  void refreshAccount().catch(() => undefined); // the header reports connection errors
+}
+
 /** A key that may list nothing gets no changes of files, and an older node reports none. */
 async function* clientEvents(api: DepositoClient, signal: AbortSignal): AsyncGenerator<WatchEvent> {
   try {
-    yield* api.watch({ signal });
+    yield* api.watch({ signal, onRightsChange });
   } catch (error) {
     if (!(error instanceof DepositoProblem && ["forbidden", "invalid-query"].includes(error.slug))) throw error;
-    yield* api.events({ signal });
+    yield* api.events({ signal, onRightsChange });
   }
 }
 

@@ -4,6 +4,7 @@
  * nodes that are being emptied.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { eventsQuery, type FileChange, fileChange } from "../../../../../client/change-wire.ts";
 import {
@@ -20,9 +21,11 @@ import {
   type RepairProgress,
   repairProgress,
 } from "../../../../../client/wire.ts";
+import { type Clock, repeatEvery } from "../../../../base/clock.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { FileEvent } from "../../../../catalog/events/event.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
 import type { ClusterEvent, ReplicaEvent } from "../../../../service/types.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -37,6 +40,7 @@ const format = {
   keepAlive: { text: ": keep-alive\n\n", everyMs: 15_000 },
   breaksAtEnd: false,
 };
+const rightsCheckMs = 1000;
 
 /** `GET /v1/cluster/events`. */
 export function clusterEventsRoute({ service }: ApiOptions, streams: EventStreams): Route {
@@ -48,7 +52,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
       {
         200: {
           description:
-            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated. The header `Deposito-Partial: true` says that the caller may not list every name under `changes`",
+            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted, and a `rights` event without fields when its rights change. A caller that stops reading is disconnected. With `changes`, the stream also ends if this node loses the leader or would skip a change; changes between two streams are not repeated. The header `Deposito-Partial: true` says that the caller may not list every name under `changes`",
           content: {
             "text/event-stream": {
               schema: z.union([
@@ -81,6 +85,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
           const unsubscribers = [
             service.clusterEvents((event) => (client !== undefined && isForOperators(event) ? undefined : emit(event))),
             grant && service.replicaEvents(grant, emit),
+            grant && onRightsChange(grant, exchange.clock, () => send(textOf({ event: "rights", data: {} }))),
             changes?.({ onEvents: (events) => send(events.map(changeText).join("")), onLost: end }),
           ];
           return () => {
@@ -89,6 +94,17 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
         });
       },
     );
+}
+
+/** The stream's own check of the credentials keeps the grant current. Returns a function that unsubscribes. */
+function onRightsChange(grant: Grant, clock: Clock, listener: () => void): () => void {
+  const summarize = () => [grant.rights, grant.exceptions, grant.hasFullAccess];
+  let known = summarize();
+  return repeatEvery(clock, rightsCheckMs, () => {
+    const current = summarize();
+    if (!isDeepStrictEqual(current, known)) listener();
+    known = current;
+  });
 }
 
 /** One event of a `text/event-stream` (WHATWG HTML §9.2); `data` is sent as one line of JSON. */
