@@ -4,7 +4,6 @@ import { isBucketName } from "../../client/base/bucket-names.ts";
 import type { ClientId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/model/types.ts";
 import type { BucketUsage } from "../service/folders/bucket-usage.ts";
-import { s3Actions } from "../service/policy/actions.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 
@@ -38,8 +37,8 @@ export async function listBucketPage(
   if (grant.folders.length === 0) return { buckets, next: undefined };
   const names = grant.ofBucketNames();
   // A wildcard in a policy can match fewer buckets than its prefix does.
-  const isShown = (folder: string) =>
-    names.hasFullAccess || (grant.access.reach("any", folder) !== "none" && !isWhollyDenied(grant, folder));
+  // A `Deny` hides no bucket: S3 cannot mark a list as partial, so a mirror would delete its copy of that bucket.
+  const isShown = (folder: string) => names.hasFullAccess || grant.access.reach("any", folder) !== "none";
   let after = afterName && `${afterName}/`;
   do {
     const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
@@ -54,15 +53,6 @@ export async function listBucketPage(
     after = page.next;
   } while (after !== undefined);
   return { buckets, next: undefined };
-}
-
-/** A question without an action ignores every `Deny`, so this asks about each action on the bucket. */
-function isWhollyDenied({ access }: Grant, folder: string): boolean {
-  return s3Actions.every((action) => {
-    if (action === "s3:ListAllMyBuckets") return true;
-    const { allows, statement } = access.decide("any", folder, { action, isPrefix: true });
-    return allows === "none" && statement?.effect === "Deny";
-  });
 }
 
 /**

@@ -358,7 +358,7 @@ class Sequence {
   /** What a response may repeat from the holder's own rights and policies. It tells nothing about files. */
   #namedFor(by: Holder, what: string, { status }: Response, token?: Token): readonly string[] {
     if (status === 403) return this.#accounts.allowedPrefixes(by, token);
-    // A `Deny` hides a bucket's name only if it covers every action.
+    // As at Amazon, a `Deny` does not hide a bucket's name.
     if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
     return what === "users" || what === "get policy" ? this.#accounts.prefixesNamedFor(by) : [];
   }

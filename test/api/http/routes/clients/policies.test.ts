@@ -79,12 +79,13 @@ test("Policies: a folder without access cannot be opened or emptied through its 
   );
 });
 
-test("Policies: a bucket without access is not in the list of buckets", async () => {
+test("Policies: a denied bucket stays in the list of buckets, so that a mirror does not take it for deleted", async () => {
   for (const prefixes of [[""], ["photos/", "taxes/"]]) {
     const rights = prefixes.map((prefix) => ({ prefix, actions }));
     await give({ folders: { rights, denied: ["photos/gifts/", "taxes/"] } });
     for (const line of ["GET /", "GET /v1/buckets"])
-      assert.deepEqual((await user(line)).text.match(/photos|taxes/g), ["photos"], line);
+      assert.deepEqual((await user(line)).text.match(/photos|taxes/g), ["photos", "taxes"], line);
+    assert.equal((await user("GET /taxes")).status, 403);
   }
 });
 
