@@ -22,6 +22,7 @@ const plainField = { required: true, autocomplete: "off", spellcheck: false, aut
 
 export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
   const { check: strings, actions: actionNames } = text.value.access.users;
+  const labels = new Map<string, string>(actions.map((each) => [each, actionNames[each]]));
   const [result, setResult] = useState<AccessAnswer>();
   const { isBusy, error, submit } = useAction();
   const [action, setAction] = useState("get");
@@ -38,7 +39,7 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
         <Select
           label={strings.action}
           value={action}
-          options={[...actions.map((each) => [each, actionNames[each]] as const), ["", strings.other]]}
+          options={[...labels, ["", strings.other]]}
           onChange={({ currentTarget }) => setAction(currentTarget.value)}
         />
         {action === "" && (
@@ -48,7 +49,7 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
         <div role="status">
           {result !== undefined && (
             <p>
-              <strong>{strings.answers[result.answer]}</strong>: {result.action}{" "}
+              <strong>{strings.answers[result.answer]}</strong>: {labels.get(result.action) ?? result.action}{" "}
               <bdi>{escapeUnprintable(result.path)}</bdi>
               <br />
               {escapeUnprintable(describeReason(result, strings.reasons))}

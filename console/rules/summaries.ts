@@ -36,7 +36,10 @@ export function describeSetting(
     kind === "keepVersionsDays" ? summary?.history : kind === "deleteAfterDays" ? summary?.expiry : undefined;
   if (part === undefined) return { value: describeValue(effective, kind), earlier: [] };
   const filtered = part.filtered.map((rule) => describeFilteredRule(rule, locale.value));
-  return qualified(ofDays(part.days), [...filtered, ...shorter(part, ofDays)]);
+  const value = ofDays(part.days);
+  const earlier = [...filtered, ...shorter(part, ofDays)];
+  // No rule can shorten a history that is not kept.
+  return kind === "keepVersionsDays" && part.days === 0 ? { value, earlier } : qualified(value, earlier);
 }
 
 function shorter({ shorterIn }: RulesSummary["uploads"]["age"], describe: (days: number) => string): readonly string[] {

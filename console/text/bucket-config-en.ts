@@ -41,7 +41,7 @@ export const bucketConfigEn = {
   lifecycle: {
     title: "Lifecycle rules",
     count: (rules: number) => counted(rules, "rule"),
-    help: "Fill in at least one thing for the rule to do, and leave the rest empty. The current file does not count as an earlier version.",
+    help: "Fill in at least one thing for the rule to do, and leave the rest empty. The current file does not count as an earlier version. Rules run about once an hour, so extra versions can stay until then.",
     more: "More filters and actions",
     disabled: "Disabled",
     fields: {

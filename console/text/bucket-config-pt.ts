@@ -42,7 +42,7 @@ export const bucketConfigPt: BucketConfigText = {
   lifecycle: {
     title: "Ciclo de vida",
     count: (rules) => counted(rules, "regra", "regras"),
-    help: "Preencha ao menos uma ação para a regra, e deixe o resto vazio. O arquivo atual não conta como versão anterior.",
+    help: "Preencha ao menos uma ação para a regra, e deixe o resto vazio. O arquivo atual não conta como versão anterior. As regras são aplicadas cerca de uma vez por hora, e versões a mais podem ficar até lá.",
     more: "Mais filtros e ações",
     disabled: "Desativada",
     fields: {

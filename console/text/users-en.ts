@@ -41,7 +41,8 @@ export const usersEn = {
     configure: "set rules and publish",
   },
   policies: "Attached policies",
-  policiesHelp: "What they allow adds to the rights above. What they deny overrides those rights.",
+  policiesHelp:
+    "What they allow adds to the rights above. What they deny overrides those rights. No policy makes an administrator, not even consoleAdmin: use the user's menu for that.",
   withPolicies: (names: string) => `Attached policies: ${names}`,
 
   check: {

@@ -42,7 +42,8 @@ export const usersPt: typeof usersEn = {
     configure: "definir regras e publicar",
   },
   policies: "Políticas anexadas",
-  policiesHelp: "O que elas permitem se soma aos direitos acima. O que elas negam prevalece sobre eles.",
+  policiesHelp:
+    "O que elas permitem se soma aos direitos acima. O que elas negam prevalece sobre eles. Nenhuma política torna alguém administrador, nem consoleAdmin: para isso, use o menu do usuário.",
   withPolicies: (names) => `Políticas anexadas: ${names}`,
 
   check: {

@@ -136,5 +136,6 @@ test("Console: a bucket is configured in its settings", async (t) => {
   await t.test("the Rules page qualifies the history too", async () => {
     await user.goTo("Rules");
     await shows(page.getByRole("row", { name: "photos/" }), "Kept for 100 years, unless another rule deletes earlier");
+    await page.getByRole("row", { name: "All files" }).getByText("Not kept", { exact: true }).waitFor();
   });
 });

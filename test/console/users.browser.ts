@@ -48,7 +48,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     await dialog.getByRole("button", { name: "Check" }).click();
     await dialog
       .getByRole("status")
-      .getByText(/Allowed.*the rights of the user ana/)
+      .getByText(/Allowed: download .*the rights of the user ana/)
       .waitFor();
     await owner.assertAccessible();
     await owner.screenshot("check-access");
