@@ -101,12 +101,7 @@ export function followEvents(onChange: () => void): () => void {
   // The root key's stream carries both kinds of event.
   const [asOperator, asClient] = [session.peek().isRoot === true ? undefined : operator.value, client.value];
   if (asOperator !== undefined) void follow((signal) => asOperator.events({ signal }), onEvent, controller.signal);
-  const onClientEvent = (event: WatchEvent) => {
-    // A stream reports no change of rights from before it was opened.
-    if (event.type === "connected") onRightsChange();
-    onEvent(event);
-  };
-  if (asClient !== undefined) void follow((signal) => clientEvents(asClient, signal), onClientEvent, controller.signal);
+  if (asClient !== undefined) void follow((signal) => clientEvents(asClient, signal), onEvent, controller.signal);
   return () => controller.abort();
 }
 

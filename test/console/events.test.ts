@@ -4,9 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage, until } from "./support/fake-page.ts";
 
-const page = await FakePage.open();
-
 test("Console: consecutive file events share one log entry, so that a node failure stays visible", async () => {
+  const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
   const { followEvents, eventLog } = await import("../../console/state/events.ts");
   await signInClient({ clientId: "ann", secret: page.secret });
@@ -27,13 +26,4 @@ test("Console: consecutive file events share one log entry, so that a node failu
     [1, "up", 500, "down"],
   );
   end();
-});
-
-test("Console: a new stream reads the account again, since its rights may have changed meanwhile", async (t) => {
-  const { account, signInClient } = await import("../../console/state/session.ts");
-  const { followEvents } = await import("../../console/state/events.ts");
-  await signInClient({ clientId: "ann", secret: page.secret });
-  account.value = undefined;
-  t.after(followEvents(() => undefined));
-  await t.waitFor(() => assert.notEqual(account.value, undefined), { timeout: 10_000 });
 });
