@@ -203,3 +203,13 @@ test("Administrators: level 6 refuses a promotion, but not an edit that leaves a
   await assert.rejects(set(old.grant, "ana", { isAdministrator: true }), /are upgraded/);
   assert.equal((await set(old.grant, "ana", { isAdministrator: false, isDisabled: true })).isDisabled, true);
 });
+
+test("Administrators: detaching consoleAdmin demotes a user, and attaching it again does not promote", async () => {
+  await users.add(root, { name: "imported", password, policies: ["consoleAdmin", "readonly"], isAdministrator: true });
+  await users.set(root, "imported", { detach: ["readonly"] });
+  assert.deepEqual(powersOf(await signIn("imported")), everything);
+  await users.set(root, "imported", { detach: ["consoleAdmin"] });
+  assert.deepEqual(powersOf(await signIn("imported")), []);
+  await users.set(root, "imported", { attach: ["consoleAdmin"] });
+  assert.deepEqual(powersOf(await signIn("imported")), ["files"]);
+});

@@ -37,8 +37,11 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
       "precondition-failed",
       "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
     );
-  const { rights = user.rights, isDisabled = user.isDisabled, isAdministrator = user.isAdministrator } = edit;
+  const { rights = user.rights, isDisabled = user.isDisabled } = edit;
   const policies = changedPolicies(user.policies, edit);
+  // A script that was written for MinIO ends an administrator's rights by detaching this policy.
+  const losesConsoleAdmin = user.policies?.includes("consoleAdmin") === true && !policies.includes("consoleAdmin");
+  const isAdministrator = edit.isAdministrator ?? (user.isAdministrator && !losesConsoleAdmin);
   const unfit = refusePolicies(draft, user, edit, policies);
   if (unfit !== undefined) return unfit;
   const isNewPassword = secretHash !== undefined && secretHash !== user.secretHash;
