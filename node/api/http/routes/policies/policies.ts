@@ -17,7 +17,10 @@ import type { Route } from "../../route.ts";
 import { documentIn } from "./documents.ts";
 
 const path = "/v1/policies";
-const policyParameter = restOfPath(policy.shape.name, (name) => ({ name }));
+const policyParameter = restOfPath(policy.shape.name, (name) => {
+  if (name === "") throw new DepositoError("invalid-name", "the policy's name is empty");
+  return { name };
+});
 
 export function policyRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
