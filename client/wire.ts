@@ -94,10 +94,10 @@ export const clientAccount = z
     }),
     createdAt: time,
     root: rootFlag,
-    operator: z
-      .literal(true)
-      .optional()
-      .meta({ description: "Set if the caller may use the operator routes. Older nodes set only `root`" }),
+    operator: z.literal(true).optional().meta({
+      type: "boolean",
+      description: "Set if the caller may use the operator routes. Older nodes set only `root`",
+    }),
     keyId: z.string().optional().meta({ description: "The id that the caller signed in with. Omitted by older nodes" }),
     user: z.string().optional().meta({ description: "The caller's name, if the caller is a user" }),
     displayName: z.string().optional().meta({ description: "For a person from the OpenID provider: their name there" }),
