@@ -443,18 +443,17 @@ const clients = [
   route("POST /v1/users", ({ bucket }) => withJson({ name: `new-${bucket}`, password, ...userRights(bucket) })),
   route("GET /v1/users/{name}", userParams),
   route("PATCH /v1/users/{name}", async (account) =>
-    withJson(
-      {
-        password,
-        disabled: true,
-        signOut: true,
-        admin: false,
-        attach: ["readonly"],
-        detach: ["writeonly"],
-        ...userRights(account.bucket),
-      },
-      await userParams(account),
-    ),
+    withJson({ password, disabled: true, signOut: true, ...userRights(account.bucket) }, await userParams(account)),
+  ),
+  // Newer fields have their own requests, so that the ones above can still be compared with earlier releases.
+  route("POST /v1/users", ({ bucket }) => withJson({ name: `admin-${bucket}`, password, admin: true }), {
+    name: "administrator",
+  }),
+  route(
+    "PATCH /v1/users/{name}",
+    async (account) =>
+      withJson({ admin: false, attach: ["readonly"], detach: ["writeonly"] }, await userParams(account)),
+    { name: "attachments" },
   ),
   route(
     "PATCH /v1/users/{name}",

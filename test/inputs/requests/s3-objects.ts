@@ -107,7 +107,10 @@ const replacing = { "x-amz-metadata-directive": "REPLACE", "x-amz-tagging-direct
 
 const withCustomerKey = { ...customerKey("x-amz-server-side-encryption"), "x-forwarded-proto": "https" };
 
+const fromPage = { origin: allowedOrigin, "sec-fetch-mode": "cors", "sec-fetch-site": "cross-site" };
+
 const writes = [
+  operation(`PUT ${object}`, () => ({ ...newKey, headers: fromPage, body: content }), { name: "from a web page" }),
   operation(`PUT ${object}`, () => ({ ...newKey, headers: withCustomerKey, body: content }), {
     name: "customer's key",
   }),
