@@ -20,12 +20,14 @@ export const right = z
 /** Rights only add up. */
 export const rights = z.array(right).readonly();
 
-export const rightExceptions = z
+const exceptions = z
   .object({
     denied: rights.meta({ description: "What a `Deny` takes away altogether" }),
     limited: rights.meta({ description: "What is allowed only for some names or some requests" }),
   })
-  .meta({ id: "RightExceptions" })
+  .meta({ id: "RightExceptions" });
+export type RightExceptions = z.infer<typeof exceptions>;
+
+export const rightExceptions = exceptions
   .optional()
   .meta({ description: "Where the reported rights do not hold in full. Omitted if they do, and by older nodes" });
-export type RightExceptions = NonNullable<z.infer<typeof rightExceptions>>;
