@@ -178,8 +178,8 @@ async function measureUpload(): Promise<void> {
     if (stored.files !== uploads) throw new Error(`the console stored ${stored.files} of ${uploads} files`);
   }
   const rowOf = (title: string, timesMs: readonly number[]) => {
-    const ratios = timesMs.map((ms, round) => ms / (commandMs[round] ?? 0));
-    return [title, milliseconds(median(timesMs)), median(ratios).toFixed(2)];
+    const ms = median(timesMs);
+    return [title, milliseconds(ms), (ms / median(commandMs)).toFixed(2)];
   };
   const [uploadMs, withPickerMs] = [inPage.map((each) => each.uploadMs), inPage.map((each) => each.withPickerMs)];
   printTable(

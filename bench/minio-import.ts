@@ -217,12 +217,12 @@ async function compareWithCopy(title: string, shape: Shape): Promise<void> {
   ];
   for (let round = 0; round < rounds; round++)
     for (const step of round % 2 === 0 ? steps : steps.toReversed()) await step();
-  const ratios = imports.map(({ seconds }, round) => (copies[round] ?? 0) / seconds);
+  const importSeconds = median(imports.map(({ seconds }) => seconds));
   printRow(
     title,
-    secondsText(median(imports.map(({ seconds }) => seconds))),
+    secondsText(importSeconds),
     secondsText(median(copies)),
-    `${median(ratios).toFixed(2)} (${ratios.map((ratio) => ratio.toFixed(2)).join(", ")})`,
+    (median(copies) / importSeconds).toFixed(2),
     mibText(median(imports.map(({ peakBytes }) => peakBytes))),
   );
   if (keptIn === undefined) remove(volume);
@@ -248,13 +248,7 @@ process.stdout.write(
 );
 if (values.only !== "small") {
   const shape = { count: largeCount, sizeBytes: largeMib * mib };
-  printHead(
-    `${largeCount} objects of ${largeMib} MiB`,
-    "import",
-    "`cp -r` and `sync`",
-    "ratio (rounds)",
-    "peak memory",
-  );
+  printHead(`${largeCount} objects of ${largeMib} MiB`, "import", "`cp -r` and `sync`", "ratio", "peak memory");
   await compareWithCopy("in one part", shape);
   await compareWithCopy(`in parts of ${partMib} MiB`, { ...shape, partBytes: partMib * mib });
 }

@@ -25,20 +25,14 @@ type Metric = Exclude<keyof Round, "failures">;
 const head =
   "| | system | a second | ratio | p50 | ratio | p99 | processor time | ratio | peak memory | ratio | failed |";
 
-/**
- * Renders the medians of the rounds. A ratio is the first system's value divided by this system's in the same round.
- */
+/** Renders the medians of the rounds. A ratio is the first system's median divided by this system's. */
 export function tableOf(results: readonly Result[]): string {
   const lines = results.map(({ title, system, rounds }) => {
     const first = results.find((each) => each.title === title)?.rounds ?? [];
     const metricCell = (metric: Metric, unit = "", scale = 1) =>
-      cell(median(rounds.map((round) => round[metric] / scale)), (value) => `${digits(value)}${unit}`);
+      cell(median(rounds, metric) / scale, (value) => `${digits(value)}${unit}`);
     const ratio = (metric: Metric) =>
-      first === rounds
-        ? ""
-        : cell(median(rounds.map((round, at) => (first[at]?.[metric] ?? 0) / round[metric])), (value) =>
-            value.toFixed(2),
-          );
+      first === rounds ? "" : cell(median(first, metric) / median(rounds, metric), (value) => value.toFixed(2));
     return [
       first === rounds ? title : "",
       system.name,
@@ -71,11 +65,12 @@ function cell(value: number, format: (value: number) => string): string {
 }
 
 /** Ignores rounds that lack the metric. */
-function median(values: readonly number[]): number {
+function median(rounds: readonly Round[], metric: Metric): number {
+  const values = rounds.map((round) => round[metric]);
   return percentile(Float64Array.from(values.filter((value) => Number.isFinite(value))).sort(), 0.5);
 }
 
-/** Rounds to two significant digits below 10, and to an integer otherwise. */
+/** Rounds to three significant digits below 100, and to an integer otherwise. */
 function digits(value: number): string {
-  return value < 10 ? `${Number(value.toPrecision(2))}` : Math.round(value).toLocaleString("en-US");
+  return value < 100 ? `${Number(value.toPrecision(3))}` : Math.round(value).toLocaleString("en-US");
 }
