@@ -199,9 +199,9 @@ export const english = {
   lockedNotRemoved: (what: string, lock: string) => `${what} was not removed: it is ${lock}`,
   versionOf: (name: string, version: number) => `version ${version} of ${name}`,
   replicasAfterAge: (replicas: number, age: string) => `${replicas} after ${age}`,
-  wouldDelete: (files: number, size: string) => `would delete ${files} files, ${size}`,
+  wouldDelete: (files: number, size: string) => `would delete ${files === 1 ? "1 file" : `${files} files`}, ${size}`,
   wouldChangeReplicas: (files: number, copied: string, freed: string) =>
-    `would change the replica count of ${files} files: ${copied} to copy, ${freed} to free`,
+    `would change the replica count of ${files === 1 ? "1 file" : `${files} files`}: ${copied} to copy, ${freed} to free`,
   replicaChangeSummary: (files: number, copied: string, freed: string) =>
     `changing the replica count of ${files === 1 ? "1 file" : `${files} files`}: ${copied} to copy, ${freed} to free`,
   plainFiles: englishPlainFiles,

@@ -201,9 +201,9 @@ export const portuguese: Texts = {
   lockedNotRemoved: (what, lock) => `não foi possível remover ${what}: a versão está ${lock}`,
   versionOf: (name, version) => `a versão ${version} de ${name}`,
   replicasAfterAge: (replicas, age) => `${replicas} após ${age}`,
-  wouldDelete: (files, size) => `excluiria ${files} arquivos, ${size}`,
+  wouldDelete: (files, size) => `excluiria ${files === 1 ? "1 arquivo" : `${files} arquivos`}, ${size}`,
   wouldChangeReplicas: (files, copied, freed) =>
-    `alteraria o número de réplicas de ${files} arquivos: ${copied} a copiar, ${freed} a liberar`,
+    `alteraria o número de réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`}: ${copied} a copiar, ${freed} a liberar`,
   replicaChangeSummary: (files, copied, freed) =>
     `alterando o número de réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`}: ${copied} a copiar, ${freed} a liberar`,
   plainFiles: portuguesePlainFiles,

@@ -30,7 +30,7 @@ export function addWebhook(program: Command): void {
     )
       .option("--token-file <file>", "read the bearer token from this file, or with - from standard input")
       .option("--client <id>", "the client whose buckets may subscribe (default: as before, or that of the root key)")
-      .option("--limit <events>", "drop new events while this many wait (default: 100000)", integerParser(1, 1e9)),
+      .option("--limit <events>", "lose events once more than this many wait (default: 100000)", integerParser(1, 1e9)),
     { "--token-file": "always", "--client": "always", "--limit": "always" },
   ).action((name: string, url: string, options: Options) => inSession(options, (run) => add(run, name, url, options)));
   withCommonOptions(
