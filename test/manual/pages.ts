@@ -80,13 +80,22 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/encryption.md": {
     startsServer: true,
     before: {
-      "deposito rule": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}`,
+      "deposito encryption status": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}`,
       "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote
         export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; deposito remote add offsite https://s3.example.com/bucket`,
     },
+    after: {
+      "deposito rule": "[[ $(deposito stat vault/note.txt) == *sse-s3* ]]",
+      "deposito encryption existing":
+        "is_encrypted() { [[ $(deposito stat photos/cat.jpg) == *sse-s3* ]]; }; eventually is_encrypted",
+    },
   },
   "docs/events.md": {
-    before: { "deposito webhook": `echo a-token > token.txt; ${alias("store")}; mc mb store/photos` },
+    before: { "deposito webhook add": `${cat}; echo a-token > token.txt; ${alias("store")}; mc mb store/photos` },
+    after: {
+      "mc event add": "[[ $(mc event ls store/photos) == *thumbs* ]]",
+      "mc event rm": "[[ $(mc event ls store/photos) != *thumbs* ]]",
+    },
   },
   "docs/from-minio.md": {
     startsServer: true,
@@ -103,10 +112,21 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/kubernetes.md": { cannotRun: { helm: "it needs Kubernetes; test/helm/ installs the chart" } },
   "docs/nodes.md": { placeholders: { n4: '"$(node_id /data)"' } },
+  "docs/periods.md": {
+    before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },
+    after: { "mc version": '[[ $(deposito rule ls) == *"90 d (trash: 30 d)"* ]]' },
+  },
   "docs/programs.md": { runBy: { "send()": "test/cluster/manual-examples.test.ts" } },
   "docs/public-files.md": {
-    before: { "deposito publish": storedCat },
-    after: { "deposito publish": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]' },
+    before: {
+      "deposito publish photos/\n": storedCat,
+      "deposito publish site/": "echo welcome | deposito put - --name site/index.html",
+    },
+    after: {
+      "deposito unpublish": "[[ $(curl -s --no-fail http://127.0.0.1:9000/photos/cat.jpg) == *AccessDenied* ]]",
+      "deposito publish site/": '[ "$(curl -s -H Accept:text/html http://127.0.0.1:9000/site/)" = welcome ]',
+      "deposito publish photos/ --as": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]',
+    },
   },
   "docs/recovery.md": {
     placeholders: { "mv /data/": "mv /mnt/other/" },
@@ -132,6 +152,18 @@ export const pages: Readonly<Record<string, Page>> = {
         deposito remote backup offsite; stop 0; rm -r /data`,
     },
     after: { "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito restore": "deposito stat photos/cat.jpg" },
+  },
+  "docs/rules.md": {
+    startsServer: true,
+    before: {
+      "deposito rule set photos/": `deposito server /data /mnt/b /mnt/c
+        eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'; ${storedCat}`,
+    },
+    after: {
+      "deposito rm": "holds photos/cat.jpg miaow",
+      "deposito rule set backups/": '[[ $(echo new | deposito put - --name backups/new) == *"3 replicas"* ]]',
+      "deposito rule remove": "[[ $(deposito rule ls) != *logs/* ]]",
+    },
   },
   "docs/s3.md": {
     before: { restic: "export RESTIC_PASSWORD=of-the-repository" },
