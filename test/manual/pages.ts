@@ -28,6 +28,13 @@ const rclone = "test/cluster/rclone-backup.test.ts";
 const rcloneSection = (name: string, server: number) =>
   `export RCLONE_CONFIG_${name}_{TYPE=s3,PROVIDER=Other,ENV_AUTH=true,ENDPOINT=http://127.0.0.1:$(port ${server} 0)}`;
 const peers = [0, 1, 2].map((each) => `"http://127.0.0.1:$(port ${each} 0)$HOME/mnt/${each}"`).join(" ");
+/** `s3` and `api` send a request as Ana. They take the expected status first, and keep the body in the file `answer`. */
+const asAna = `exits() { local code=0; "\${@:2}" || code=$?; [ $code = $1 ]; }
+  ask() { [ "$(curl -q -so answer -w '%{http_code}' -u 'ana:her password' "\${@:2}")" = $1 ]; }
+  signed=(--aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD)
+  s3() { ask $1 "http://127.0.0.1:9000/$2" "\${signed[@]}" "\${@:3}"; [ $1 != 403 ] || shows AccessDenied; }
+  api() { ask $1 "http://127.0.0.1:9001/v1/$2" "\${@:3}"; }
+  shows() { [[ $(<answer) == *$1* ]]; }`;
 
 export const pages: Readonly<Record<string, Page>> = {
   "README.md": {
@@ -46,6 +53,50 @@ export const pages: Readonly<Record<string, Page>> = {
         export DEPOSITO_CLIENT_ID=$(printed "Root user") DEPOSITO_CLIENT_SECRET=$(printed "Root password")`,
     },
     after: { "deposito login": "holds photos/cat.jpg miaow" },
+  },
+  "docs/access.md": {
+    placeholders: {
+      "deposito user can ana get docs/taxes/": "exits 5 deposito user can ana get docs/taxes/",
+      "deposito cat": "exits 4 deposito cat",
+    },
+    before: {
+      // With `readwrite`, only the page's Deny can be the cause of a refusal.
+      "deposito policy set no-taxes --deny docs/taxes\n": `${asAna}
+        mkdir -p docs/taxes; echo plan > docs/plan.txt; echo private > docs/taxes/2025.pdf; deposito put docs/
+        echo her password | deposito user add ana --write docs --password-file -
+        deposito policy attach readwrite --user ana
+        versioning=(bucket-versioning/docs -X PUT -H content-type:application/json -d '{"status":"enabled"}')
+        api 200 "\${versioning[@]}"
+        s3 200 docs/taxes/2025.pdf; api 200 files/docs/taxes/2025.pdf
+        link=$(DEPOSITO_CLIENT_ID=ana DEPOSITO_CLIENT_SECRET='her password' json= deposito share docs/taxes/2025.pdf)
+        curl -s "$link"`,
+      "deposito policy set home": "deposito policy detach readwrite --user ana",
+    },
+    after: {
+      "deposito policy set no-taxes --deny docs/taxes\n": `
+        for method in GET PUT DELETE; do
+          s3 403 docs/taxes/2025.pdf -X $method -d ''; api 403 files/docs/taxes/2025.pdf -X $method -d ''
+        done
+        s3 403 docs/taxes/new -T docs/plan.txt; api 403 files/docs/taxes/new -T docs/plan.txt
+        s3 403 'docs/taxes/new?uploads=' -X POST; s3 403 'docs/taxes/2025.pdf?versionId=null'
+        s3 403 docs/copy -X PUT -H x-amz-copy-source:docs/taxes/2025.pdf
+        api 403 "\${versioning[@]}"; exits 22 curl -s "$link"
+        for command in 'mv docs/taxes/2025.pdf docs/moved' 'publish docs/'; do
+          DEPOSITO_CLIENT_ID=ana DEPOSITO_CLIENT_SECRET='her password' exits 4 deposito $command
+        done
+        s3 200 docs/plan.txt; s3 200 docs/new -T docs/plan.txt; holds docs/taxes/2025.pdf private
+        s3 403 'docs?prefix=taxes%2F'; api 403 'records?prefix=docs/taxes/'
+        api 200 'records?prefix=docs/'; shows plan.txt; shows '"isPartial":true'; exits 1 shows taxes
+        s3 200 'docs?delimiter=%2F'; shows taxes/; exits 1 shows 2025.pdf
+        s3 200 docs; shows taxes/2025.pdf`,
+      "deposito policy set no-taxes --deny docs/taxes --deny": `
+        s3 403 taxes; s3 403 'taxes?versions='; s3 403 all-files; api 403 'records?prefix=taxes/'
+        s3 403 taxes/2025.pdf; s3 403 taxes/new -T docs/plan.txt
+        s3 200 docs; exits 1 shows taxes; s3 200 'docs?versions='; shows taxes/2025.pdf`,
+      "deposito rm": "s3 200 'docs?versions='; exits 1 shows taxes; holds taxes/2025.pdf private",
+      "deposito policy set home": `api 201 files/home/ana/notes.txt -T docs/plan.txt
+        s3 200 'home?prefix=ana%2F'; shows notes.txt; s3 403 home; s3 403 home/ben/notes.txt -T docs/plan.txt`,
+    },
   },
   "docs/backup.md": {
     before: { "export AWS": remote },
