@@ -25,6 +25,7 @@ const alias = (name: string) =>
   `mc alias set ${name} http://127.0.0.1:9000 "$DEPOSITO_ROOT_USER" "$DEPOSITO_ROOT_PASSWORD"`;
 const remote = "DEPOSITO_BUCKETS=bucket start 1 server /mnt/remote";
 const rclone = "test/cluster/rclone-backup.test.ts";
+const kubernetes = "it needs Kubernetes; test/helm/ installs and changes the chart";
 const rcloneSection = (name: string, server: number) =>
   `export RCLONE_CONFIG_${name}_{TYPE=s3,PROVIDER=Other,ENV_AUTH=true,ENDPOINT=http://127.0.0.1:$(port ${server} 0)}`;
 const peers = [0, 1, 2].map((each) => `"http://127.0.0.1:$(port ${each} 0)$HOME/mnt/${each}"`).join(" ");
@@ -150,18 +151,37 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/from-minio.md": {
     startsServer: true,
-    placeholders: { "old:9000": "127.0.0.1:$(port 1 0)", "minio:9000": "127.0.0.1:9000" },
+    placeholders: { "old:9000": "127.0.0.1:9000", "new:9000": "127.0.0.1:$(port 1 0)", " --console-address :9001": "" },
     before: {
-      "mc alias": `export DEPOSITO_ROOT_USER=my-app DEPOSITO_ROOT_PASSWORD=my-password
-        start 1 server /mnt/old; DEPOSITO_SERVER_DIR=/mnt/old; ${storedCat}
-        DEPOSITO_SERVER_DIR=/data; deposito server /data`,
+      "export MINIO": [
+        "unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD",
+        "(export MINIO_ROOT_USER=my-app MINIO_ROOT_PASSWORD=my-password MINIO_UPDATE=off",
+        "minio server /data --address 127.0.0.1:9000 --console-address 127.0.0.1:9001) & real=$!",
+        "eventually mc alias set real http://127.0.0.1:9000 my-app my-password",
+        `${cat}; eventually mc mb real/photos; mc cp photos/cat.jpg real/photos`,
+        "eventually mc admin user add real anna her-password; mc admin service stop real; wait $real",
+      ].join("\n"),
+      "mc alias": "start 1 server /mnt/new",
     },
-    after: { "mc alias": "holds photos/cat.jpg miaow" },
+    after: {
+      "export DEPOSITO": "mc admin user info real anna",
+      "deposito import /data --remove-minio --force": "[ ! -e /data/.minio.sys ]; holds photos/cat.jpg miaow",
+      "mc alias": "DEPOSITO_SERVER_DIR=/mnt/new holds photos/cat.jpg miaow",
+    },
   },
   "docs/http-api.md": {
     after: { "tar -c": "holds backup/photos/cat.jpg miaow; [ -s photos.zip ]" },
   },
-  "docs/kubernetes.md": { cannotRun: { helm: "it needs Kubernetes; test/helm/ installs the chart" } },
+  "docs/kubernetes.md": {
+    cannotRun: {
+      docker: "it needs Docker",
+      "kubectl create": kubernetes,
+      "helm test": kubernetes,
+      "helm upgrade": kubernetes,
+      "kubectl delete": kubernetes,
+      "kubectl exec": kubernetes,
+    },
+  },
   "docs/nodes.md": { placeholders: { n4: '"$(node_id /data)"' } },
   "docs/periods.md": {
     before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },

@@ -16,7 +16,13 @@ import { temporaryFolder } from "../support/serve.ts";
 const prelude = readFileSync(join(import.meta.dirname, "shell.bash"), "utf8");
 const basicPrograms = ["cmp", "curl", "jq", "mkdir", "mv", "openssl", "rm", "sed", "sleep", "tar"];
 /** The programs that a machine may lack, each with arguments that fail for another program of that name. */
-const clients = { aws: ["--version"], mc: ["--json", "--version"], rclone: ["version"], restic: ["version"] };
+const clients = {
+  aws: ["--version"],
+  mc: ["--json", "--version"],
+  minio: ["--version"],
+  rclone: ["version"],
+  restic: ["version"],
+};
 
 /** A program that the script needs and this machine lacks. */
 export function findMissingClient(script: string): string | undefined {

@@ -101,7 +101,7 @@ class Continuation {
       tag: () => this.send(as, "PUT", `${path}?tagging=`, { body: taggingXml({ step: body }) }),
       list: () => this.send(as, "GET", `/${bucket}?${listing}`),
     };
-    // MinIO adds no delete marker for a missing object. docs/s3.md lists that, and it would shift every later listing.
+    // MinIO adds no delete marker for a missing object. That would shift every later listing.
     const addsMarker = operation.startsWith("remove") && versionedBuckets.includes(bucket);
     if (!addsMarker || (await this.#s3.send("HEAD", path)).status === 200) await steps[operation]();
   }
