@@ -49,36 +49,32 @@ import { addInit } from "./commands/machine/init.ts";
 import { addReset } from "./commands/machine/reset.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
-/** The commands under each heading of `--help`, in display order. */
+/** These follow `server` under the first heading of `--help`. */
+const everydayCommands = [addLogin, addPut, addGet, addLs, addRm, addSync, addReplicas, addStatus];
+
+/** The commands under each further heading, in display order. */
 const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
   "Files:": [
-    addPut,
-    addGet,
-    addSync,
     addCat,
-    addLs,
     addDu,
     addWatch,
     addStat,
     addMv,
     addCp,
-    addRm,
     addMb,
     addRb,
     addBucket,
     addHistory,
     addRevert,
     addPurge,
-    addReplicas,
     addRule,
     addShare,
     addPublish,
     addUnpublish,
     addCheck,
   ],
-  "Access:": [addLogin, addProfile, addUser, addGroup, addPolicy, addKey],
+  "Access:": [addProfile, addUser, addGroup, addPolicy, addKey],
   "Cluster:": [
-    addStatus,
     addWhatIf,
     addInvite,
     addNode,
@@ -95,6 +91,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
 
 /** Adds the client and operator commands, and appends the exit codes to the help. */
 export function addClientCommands(program: Command): void {
+  for (const add of everydayCommands) add(program);
   for (const [title, commands] of Object.entries(helpGroups)) {
     program.commandsGroup(title);
     for (const add of commands) add(program);

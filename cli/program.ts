@@ -29,6 +29,10 @@ export async function createProgram(first?: string): Promise<Command> {
     .configureHelp({ styleTitle: (title) => styleText("bold", title) })
     .showHelpAfterError("hint: add --help for usage; put -- before names that start with -")
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
+  program.commandsGroup("Everyday commands:");
+  declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
+    runOrExit(async () => (await import("./node/commands.ts")).server(directories, flags)),
+  );
   if (first === undefined || !nodeCommands.includes(first)) {
     const { addClientCommands } = await import("./client-commands.ts");
     addClientCommands(program);
@@ -45,9 +49,6 @@ export async function createProgram(first?: string): Promise<Command> {
 
 function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
-  declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
-    runOrExit(async () => (await import("./node/commands.ts")).server(directories, flags)),
-  );
   declareLendCommand(program.command("lend")).action((directory: string, flags: LendFlags) =>
     runOrExit(async () => (await import("./node/commands.ts")).lend(directory, flags)),
   );
