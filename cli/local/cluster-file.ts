@@ -23,6 +23,7 @@ export interface ClusterFile {
   readonly registration?: "open" | "admin";
   readonly corsOrigins?: readonly string[];
   readonly keepVersionsDays?: number;
+  readonly repair?: { readonly graceMs?: number };
   readonly nodes: readonly ClusterNode[];
 }
 
@@ -112,6 +113,11 @@ export interface ClusterPlan {
   readonly file: ClusterFile;
 }
 
+/** The file that holds a node's process id while the node runs. */
+export function pidFile(dataDir: string, id: string): string {
+  return join(dataDir, `${id}.pid`);
+}
+
 /**
  * Chooses the configuration file: the one shipped with the project, the one that an earlier start left in the data
  * folder, or a new one.
@@ -137,6 +143,7 @@ export function planCluster(root: string, options: StartOptions): ClusterPlan {
     cluster: `${nodes ?? 3}-nodes`,
     ...(corsOrigins === undefined ? {} : { corsOrigins }),
     keepVersionsDays,
+    repair: { graceMs: 5000 }, // shorter than the default, because somebody kills a node and waits for the repair
     nodes: localNodes({
       count: nodes ?? 3,
       apiPort: (index) => firstPort + index,

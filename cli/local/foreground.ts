@@ -46,7 +46,8 @@ export async function runInForeground(options: ForegroundOptions): Promise<numbe
       pid: cluster.processes.find(({ id }) => id === node.id)?.pid,
     }));
     print(await nodesText(plan.file.cluster, nodes, leader));
-    print(firstSteps({ credentials, isNewClient, nodes, leader, adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN }));
+    const adminToken = cluster.secrets.DEPOSITO_ADMIN_TOKEN;
+    print(firstSteps({ credentials, isNewClient, nodes: cluster.members, dataDir: plan.dataDir, adminToken }));
     for (const { id, peer } of plan.file.nodes) {
       const isRunning = cluster.processes.some((process) => process.id === id && process.isRunning);
       if (isRunning && !cluster.members.some((member) => member.id === id)) print(nonMemberText(id, peer));
@@ -136,7 +137,7 @@ function restartOnRequest(cluster: RunningCluster, watch: (process: NodeProcess)
     if (line.trim() !== "r" || cluster.isStopping) return;
     const exited = cluster.processes.filter(({ isRunning }) => !isRunning);
     for (const child of exited) {
-      child.start();
+      cluster.start(child);
       watch(child);
     }
     print(

@@ -3,7 +3,7 @@
  * them. Used by `foreground.ts`.
  */
 
-import { existsSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, DepositoProblem } from "../../client/index.ts";
@@ -13,7 +13,14 @@ import { memoryLimitVariable, NodeProcess, readMemoryLimit, shareOfMemory } from
 import { apiUrl } from "../profile/api-url.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 import { type Credentials, clusterStatus, readiness, registerClient } from "./cluster-api.ts";
-import { type ClusterNode, type ClusterPlan, loadOrCreateSecrets, portsInUse, type Secrets } from "./cluster-file.ts";
+import {
+  type ClusterNode,
+  type ClusterPlan,
+  loadOrCreateSecrets,
+  pidFile,
+  portsInUse,
+  type Secrets,
+} from "./cluster-file.ts";
 
 /** How long the start may go without any sign of progress. */
 const startTimeoutMs = 60_000;
@@ -72,7 +79,21 @@ export class RunningCluster {
           `or start a second cluster:\n  ${alternativeCommand}`,
       );
     }
-    for (const process of this.processes) process.start();
+    for (const process of this.processes) this.start(process);
+  }
+
+  /** Starts one of `processes`. Its pid file goes when it exits, because the system reuses process ids. */
+  start(process: NodeProcess): void {
+    process.start();
+    const file = pidFile(this.plan.dataDir, process.id);
+    void process.exited.then(() => {
+      if (!process.isRunning) rmSync(file, { force: true });
+    });
+    try {
+      writeFileSync(file, `${process.pid}\n`);
+    } catch {
+      // A node starts on a full disk too, and the table of nodes still shows its process id.
+    }
   }
 
   /**
@@ -172,7 +193,11 @@ export class RunningCluster {
     return this.processes.filter((_, index) => exits[index]?.forced === true).map(({ id }) => id);
   }
 
+  /** For a caller that exits at once, and so cannot wait for the nodes. */
   killAll(): void {
-    for (const process of this.processes) process.signal("SIGKILL");
+    for (const process of this.processes) {
+      if (process.isRunning) rmSync(pidFile(this.plan.dataDir, process.id), { force: true });
+      process.signal("SIGKILL");
+    }
   }
 }

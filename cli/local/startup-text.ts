@@ -13,6 +13,7 @@ import { escapeControls } from "../output/terminal-text.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterNode } from "./cluster-file.ts";
+import { type Step, showFunction, tourSteps } from "./tour.ts";
 
 const bold = (text: string) => styleText("bold", text, { stream: process.stdout });
 const dim = (text: string) => styleText("dim", text, { stream: process.stdout });
@@ -27,8 +28,8 @@ export interface RunningNode {
 export interface StartedCluster {
   readonly credentials: Credentials;
   readonly isNewClient: boolean;
-  readonly nodes: readonly RunningNode[];
-  readonly leader: string;
+  readonly nodes: readonly ClusterNode[];
+  readonly dataDir: string;
   readonly adminToken: string;
 }
 
@@ -53,48 +54,25 @@ export function nonMemberText(id: string, peer: ClusterNode["peer"]): string {
   return `\n${id} is not a member of the cluster. Add it in the console, or with: deposito node add ${id} ${formatAddress(peer)}\n`;
 }
 
-/**
- * Returns the credentials and example commands: deposit a file, retrieve it from another node, change its replica
- * count, list files, show the cluster, kill the leader and retrieve the file again.
- */
-export function firstStepsText({ credentials, nodes, leader, isNewClient, adminToken }: StartedCluster): string {
-  const urls = nodes.map(({ node }) => apiUrl(node));
-  const [firstUrl = ""] = urls;
-  const secondUrl = urls[1] ?? firstUrl;
-  const survivor = nodes.find(({ node }) => node.id !== leader)?.node;
-  const leaderPid = nodes.find(({ node }) => node.id === leader)?.pid;
-  const count = Math.min(3, nodes.length);
-  const retrieve = (url: string) =>
-    `curl -su $C ${url}/v1/files/README.md | cmp - README.md && echo "the same, bit for bit"`;
-  const steps: [string, ...string[]][] = [
-    ["Keep the client's id and secret in a variable", `C=${credentials.clientId}:${credentials.secret}`],
+/** Returns the credentials, the tour for curl, and how other programs reach the same files. */
+export function firstStepsText({ credentials, nodes, dataDir, isNewClient, adminToken }: StartedCluster): string {
+  const steps: Step[] = [
     [
-      `Deposit a file with ${count} ${count === 1 ? "replica" : "replicas"}; any node accepts it`,
-      `curl -u $C -T README.md -H 'Deposito-Replicas: ${count}' ${firstUrl}/v1/files/README.md`,
+      "In another terminal, keep the credentials in C, and define show to print where the replicas are",
+      `C=${credentials.clientId}:${credentials.secret}`,
+      showFunction,
     ],
-    ["Retrieve it from another node", retrieve(secondUrl)],
+    ...tourSteps("curl", nodes, dataDir),
   ];
-  if (count > 1) {
+  // The tour kills the first node, so the remaining steps use the last.
+  const last = nodes.at(-1);
+  if (last !== undefined) {
     steps.push([
-      "Change the number of replicas",
-      `curl -u $C -X PATCH -H 'Content-Type: application/json' -d '{"replicas":${count - 1}}' ${firstUrl}/v1/records/README.md`,
+      "If you have installed the deposito command, log in with the secret as the password",
+      `deposito login ${apiUrl(last)} --user ${credentials.clientId}`,
     ]);
   }
-  steps.push(["List what you deposited", `curl -u $C '${firstUrl}/v1/records'`]);
-  steps.push(["Show the cluster status", `curl -u $C ${firstUrl}/v1/cluster`]);
-  steps.push([
-    "Use the command (npm run build && npm install --global .); the password is the secret",
-    `deposito login ${firstUrl} --user ${credentials.clientId}`,
-  ]);
-  // Two nodes lose their majority if one is killed, and a leader that was not started here has no known process id.
-  if (survivor !== undefined && leaderPid !== undefined && count > 2) {
-    steps.push([
-      `Kill the leader, ${leader}, and get the file again`,
-      `kill -9 ${leaderPid}`,
-      retrieve(apiUrl(survivor)),
-    ]);
-  }
-  const s3 = nodes.find(({ node }) => node.s3 !== undefined)?.node.s3;
+  const s3 = nodes.findLast((node) => node.s3 !== undefined)?.s3;
   if (s3 !== undefined) {
     const keys = `AWS_ACCESS_KEY_ID=${credentials.clientId} AWS_SECRET_ACCESS_KEY=${credentials.secret}`;
     const url = baseUrlOf(s3, { isSecure: false });
@@ -107,10 +85,14 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
   }
   const client = `  client ${isNewClient ? "(registered now, remembered for the next start)" : "(the same as last time)"}`;
   const credentialLines = `    id      ${credentials.clientId}\n    secret  ${credentials.secret}\n\n  operators\n    token   ${adminToken}\n`;
-  const texts = steps.map(
-    ([title, ...lines]) => `${dim(`  # ${title}`)}\n${lines.map((line) => `  ${line}`).join("\n")}\n`,
-  );
-  return `\n${client}\n${credentialLines}\n${texts.join("\n")}`;
+  return `\n${client}\n${credentialLines}\n${stepsText(steps)}`;
+}
+
+/** Returns each step as a comment and its commands, indented. */
+export function stepsText(steps: readonly Step[]): string {
+  return steps
+    .map(([title, ...commands]) => `${dim(`  # ${title}`)}\n${commands.join("\n").replaceAll(/^/gm, "  ")}\n`)
+    .join("\n");
 }
 
 /**

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { buildConsole } from "../../scripts/build-console.ts";
 import { bundled } from "../support/node-bundle.ts";
 import { pages } from "./pages.ts";
 import { findMissingClient, runInNewHome, withStandIns } from "./run-script.ts";
@@ -37,8 +36,6 @@ describe("Manual: the shell examples of each page run in their order", { concurr
       const script = scriptOf(page, blocks, (commands) => commands.replaceAll(" && ", "; "));
       const missing = findMissingClient(script);
       if (missing !== undefined) return t.skip(`NOT RUN: ${missing} is not installed`);
-      // `npm start` would otherwise build the console, and be stopped in the middle.
-      if (script.includes("npm start")) await buildConsole();
       const { code, output } = await runInNewHome(t, script, bundled("main"));
       assert.equal(code, 0, output);
     });

@@ -36,24 +36,23 @@ const asAna = `exits() { local code=0; "\${@:2}" || code=$?; [ $code = $1 ]; }
   s3() { ask $1 "http://127.0.0.1:9000/$2" "\${signed[@]}" "\${@:3}"; [ $1 != 403 ] || shows AccessDenied; }
   api() { ask $1 "http://127.0.0.1:9001/v1/$2" "\${@:3}"; }
   shows() { [[ $(<answer) == *$1* ]]; }`;
+const tour = "test/support/tour.ts";
 
 export const pages: Readonly<Record<string, Page>> = {
   "README.md": {
     startsServer: true,
     placeholders: {
-      ":4001": ":$(port 0 1)",
-      ":4002": ":$(port 1 1)",
       // `npm run packed` builds and installs the package.
       "npm run build && npm install --global .": "",
     },
     before: {
-      "C=$(node": "echo read me > README.md",
-      "npm run build": "stop 0; unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD; export DEPOSITO_SERVER_DIR=",
+      "npm run build": "unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD; export DEPOSITO_SERVER_DIR=",
       "deposito login": `${cat}
         printed() { sed -En "s/^ *$1 +([^ ]+).*/\\1/p" server-0.log; }
         export DEPOSITO_CLIENT_ID=$(printed "Root user") DEPOSITO_CLIENT_SECRET=$(printed "Root password")`,
     },
     after: { "deposito login": "holds photos/cat.jpg miaow" },
+    runBy: { "npm start": tour, "C=$(node": tour, date: tour, curl: tour, kill: tour },
   },
   "docs/access.md": {
     placeholders: {
@@ -105,7 +104,17 @@ export const pages: Readonly<Record<string, Page>> = {
     runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
   },
   "docs/command-line.md": {
-    after: { "deposito rule": "holds photos/cat.jpg miaow" },
+    startsServer: true,
+    before: {
+      "deposito login": `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c
+        eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'
+        export DEPOSITO_CLIENT_ID=admin DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"`,
+    },
+    after: {
+      mkdir: "cmp photos/cat.jpg copy/photos/cat.jpg",
+      "deposito replicas": `deposito stat photos/cat.jpg --json | jq -e '.state == "safe" and .replicas == 3'`,
+      "deposito rule": "holds photos/cat.jpg miaow",
+    },
   },
   "docs/comparison.md": {
     cannotRun: { "node test/": "it needs a checkout of ceph/s3-tests" },

@@ -70,7 +70,6 @@ export async function runInNewHome(
     HOME: home,
     NODE: process.execPath,
     MAIN: main,
-    REPOSITORY: join(import.meta.dirname, "../.."),
     PROGRAMS: [...basicPrograms, ...Object.keys(clients)].join(" "),
     REAL_PATH: process.env["PATH"],
     FIRST_PORT: String(firstPort),

@@ -1,4 +1,4 @@
-# The shell in which a page's examples run. It expects NODE, MAIN, REPOSITORY, PROGRAMS, REAL_PATH and FIRST_PORT.
+# The shell in which a page's examples run. It expects NODE, MAIN, PROGRAMS, REAL_PATH and FIRST_PORT.
 set -eE -o pipefail
 trap 'echo "failed with code $?: $BASH_COMMAND" >&2' ERR
 
@@ -56,22 +56,6 @@ record() {
 }
 
 node() { "$NODE" "$@"; }
-
-# Only `npm start`, with the nodes of its configuration on the ports of machines 0 to 2, and without the install.
-npm() {
-  [ "$*" = start ]
-  mkdir data
-  : >npm.log
-  jq --argjson first "$FIRST_PORT" '.nodes |= [to_entries[] | ($first + 8 * .key) as $port | .value
-    | .s3.port = $port | .api.port = $port + 1 | .peer.port = $port + 2]' \
-    "$REPOSITORY/cluster-config/three-nodes.json" >data/cluster.json
-  "$NODE" "$REPOSITORY/scripts/start.ts" --data data >npm.log 2>&1 &
-  servers[0]=$!
-  until [[ $(<npm.log) == *Ctrl-C* ]]; do
-    kill -0 $!
-    sleep 0.2
-  done
-}
 
 node_id() { jq -r .nodeId "$1/.deposito/server.json"; }
 

@@ -7,6 +7,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Credentials } from "../../local/cluster-api.ts";
 import type { StartedCluster } from "../../local/startup-text.ts";
+import type { Step } from "../../local/tour.ts";
 import { integerParser } from "../../options/common-options.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
 import { apiUrl } from "../../profile/api-url.ts";
@@ -51,6 +52,8 @@ export function addDev(program: Command): void {
 async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<void> {
   const { isExpectedError, runInForeground } = await import("../../local/foreground.ts");
   const { planCluster } = await import("../../local/cluster-file.ts");
+  const { stepsText } = await import("../../local/startup-text.ts");
+  const { tourSteps } = await import("../../local/tour.ts");
   const folder = data ?? join(dataFolder(process.env), `${nodes ?? 3}-nodes-at-${basePort ?? 4001}`);
   const action = async (session: Session) => {
     try {
@@ -60,12 +63,11 @@ async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<v
         savedCredentials: savedCredentials(session.profiles),
         alternativeCommand: `deposito dev --base-port ${(basePort ?? 4001) + 1000}`,
         node: process.execPath,
-        firstSteps: (up) =>
-          firstSteps(
-            up,
-            up.nodes.map(({ node }) => apiUrl(node)),
-            session,
-          ),
+        firstSteps: (up) => {
+          saveProfile(up, session);
+          const steps = [...profileSteps(session.profiles), ...tourSteps("deposito", up.nodes, up.dataDir)];
+          return `\nIn another terminal, using the profile dev:\n\n${stepsText(steps)}`;
+        },
       });
       if (code !== 0) session.setExitReason("failed");
     } catch (error) {
@@ -88,29 +90,15 @@ function savedCredentials(profiles: Profiles): Credentials | undefined {
   return clientId === undefined || secret === undefined ? undefined : { clientId, secret };
 }
 
-/** Saves the cluster's credentials in the `dev` profile, and returns the suggested first commands. */
-function firstSteps(
-  { credentials, adminToken, nodes, leader }: StartedCluster,
-  endpoints: readonly string[],
-  { profiles, output }: Session,
-): string {
+function saveProfile({ credentials, adminToken, nodes }: StartedCluster, { profiles, output }: Session): void {
+  const endpoints = nodes.map((node) => apiUrl(node));
   const renamed = profiles.save(profileName, { endpoints, ...credentials, adminToken }, false);
   if (renamed !== undefined) output.note(output.texts.previousProfileRenamed(renamed.clientId, renamed.name));
-  const steps = [
-    ["Deposit a file", `deposito put --replicas ${Math.min(3, nodes.length)} README.md`],
-    ["See where its replicas are", "deposito stat README.md"],
-    ["Watch the nodes", "deposito status --watch"],
-  ];
-  const pid = nodes.find(({ node }) => node.id === leader)?.pid;
-  if (nodes.length > 2 && pid !== undefined)
-    steps.push([`Kill the leader, ${leader}, and still read the file`, `kill -9 ${pid}; deposito cat README.md`]);
-  const { current = profileName } = profiles;
-  // The current profile stays unchanged, so other terminals and scheduled jobs are not affected.
-  if (current !== profileName)
-    steps.unshift([
-      `Switch that terminal to this cluster; others keep using the profile ${current}`,
-      `export DEPOSITO_PROFILE=${profileName}`,
-    ]);
-  const texts = steps.map(([title, command]) => `  # ${title}\n  ${command}\n`);
-  return `\nIn another terminal, using the profile dev:\n\n${texts.join("\n")}`;
+}
+
+/** The current profile stays unchanged, so other terminals and scheduled jobs are not affected. */
+function profileSteps({ current = profileName }: Profiles): Step[] {
+  if (current === profileName) return [];
+  const title = `Switch that terminal to this cluster, while others keep using the profile ${current}`;
+  return [[title, `export DEPOSITO_PROFILE=${profileName}`]];
 }
