@@ -25,5 +25,6 @@ export function problemLines(
       `  - ${stepText(step, locale)}${step.reversible ? "" : ` ${labels.irreversible}`}`,
       ...(step.command === undefined ? [] : [`      ${output.styled("bold", step.command, stream)}`]),
     ]),
+    `  ${output.styled("dim", labels.manual(code), stream)}`,
   ];
 }

@@ -29,6 +29,7 @@ const en = {
   /** Precedes several steps, which would otherwise read as a sequence. */
   options: "Options:",
   irreversible: "This cannot be undone.",
+  manual: (code: string) => `See docs/problems.md#${code}`,
 };
 
 const pt: typeof en = {
@@ -36,6 +37,7 @@ const pt: typeof en = {
   since: "desde",
   options: "Opções:",
   irreversible: "Isso não pode ser desfeito.",
+  manual: (code) => `Veja docs/problems.md#${code}`,
 };
 
 export const problemListLabels = { en, pt };

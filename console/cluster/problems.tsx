@@ -49,6 +49,7 @@ function Problem({ problem }: { readonly problem: ShownProblem }) {
             {step.command !== undefined && <ShellCommands commands={step.command} label={step.command} />}
           </div>
         ))}
+        <p class="dim">{labels.manual(code)}</p>
       </div>
     </li>
   );

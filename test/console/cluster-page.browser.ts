@@ -86,7 +86,7 @@ test("Console: a page opened after two failures shows a banner, and ranks the pr
 
   const problems = page.getByRole("list", { name: "Problems" }).getByRole("listitem");
   await problems.getByRole("heading", { name: /n3.* is down/ }).waitFor();
-  assert.match(await problems.first().innerText(), /^Critical\s+since .*Writes fail/s);
+  assert.match(await problems.first().innerText(), /^Critical\s+since .*Writes fail.*problems\.md#writes-fail/s);
   await problems.getByRole("button", { name: /^Copy/ }).first().click();
   await problems.getByRole("button", { name: /^Copied/ }).waitFor();
   const command = await problems.locator("pre").first().innerText();
