@@ -68,7 +68,8 @@ function jsonText(value: unknown): string {
  * `cluster.json`.
  */
 export function composeFile(version: string): string {
-  return `# Run on each machine, with the id of its node: DEPOSITO_NODE=n1 docker compose up -d
+  return `# Each machine needs the image. Build it in a checkout: docker build --tag deposito:${version} .
+# Run on each machine, with the id of its node: DEPOSITO_NODE=n1 docker compose up -d
 name: deposito
 services:
   node:

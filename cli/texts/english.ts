@@ -537,7 +537,8 @@ export const english = {
     copy: (where: string) => `Copy the folder to each machine and run these commands in it, ${where}:`,
     where: {
       systemd: (version: string) => `as root, with deposito ${version} installed`,
-      compose: (version: string) => `with the image deposito:${version}`,
+      compose: (version: string) =>
+        `with the image that "docker build --tag deposito:${version} ." makes in a checkout`,
       none: (version: string) => `with deposito ${version} installed, as the account that owns /var/lib/deposito`,
     },
     on: (host: string) => `on ${host}`,

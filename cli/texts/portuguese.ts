@@ -534,7 +534,8 @@ export const portuguese: Texts = {
     copy: (where) => `Copie a pasta para cada máquina e execute nela estes comandos, ${where}:`,
     where: {
       systemd: (version) => `como root, com o deposito ${version} instalado`,
-      compose: (version) => `com a imagem deposito:${version}`,
+      compose: (version) =>
+        `com a imagem que "docker build --tag deposito:${version} ." cria em um clone do repositório`,
       none: (version) => `com o deposito ${version} instalado, como o usuário proprietário de /var/lib/deposito`,
     },
     on: (host) => `em ${host}`,

@@ -3,6 +3,8 @@
 # create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
 #   docker compose --file three-nodes.yaml up --wait
+# Before the first start, build the image in the root of the checkout, with the tag that `image:` names below:
+#   docker build --tag deposito:VERSION .
 # To encrypt files, add the line that `deposito encryption generate` prints to secrets.env, and keep a copy elsewhere.
 name: deposito-cluster
 

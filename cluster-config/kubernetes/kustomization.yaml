@@ -4,6 +4,9 @@
 #   kubectl apply -k .
 # Registering a client needs DEPOSITO_ADMIN_TOKEN from that file. For a root key, add DEPOSITO_ROOT_USER and
 # DEPOSITO_ROOT_PASSWORD to it.
+# Before you apply them, build the image in the root of the checkout, push it to your registry, and add its name as
+# `newName` to `images` below. VERSION is the `newTag` there.
+#   docker build --tag registry.example.org/deposito:VERSION .
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

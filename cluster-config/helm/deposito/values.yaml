@@ -6,6 +6,7 @@
 replicas: 3
 
 image:
+  # Where you have pushed the image that `docker build` makes from a checkout.
   repository: deposito
   # Empty for the chart's own release.
   tag: ""
