@@ -38,6 +38,7 @@ tests:
             exp_annotations:
               summary: Node n2 accepts no new data.
               description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
+              manual: "docs/problems.md#disk-full"
   - name: the cluster has no leader, and then no node can be scraped
     interval: 1m
     input_series:
@@ -54,6 +55,7 @@ tests:
             exp_annotations: &leaderless
               summary: The cluster has no leader, so no file can be deposited or retrieved.
               description: "Run `deposito status` with the admin token to see which voters are down, and start them."
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 30m
         alertname: DepositoNoMajority
         exp_alerts:
@@ -114,6 +116,7 @@ tests:
             exp_annotations:
               summary: Node n3 is unreachable.
               description: Start the node, or replace it if it has failed permanently.
+              manual: "docs/problems.md#node-down"
       - eval_time: 20m
         alertname: DepositoFilesAtRisk
         exp_alerts:
@@ -121,6 +124,7 @@ tests:
             exp_annotations:
               summary: "Files are at risk or unreadable: files-at-risk."
               description: "`deposito status --files` lists the files and a remedy for each."
+              manual: "docs/problems.md#files-at-risk"
   - name: a quorum that depends on one machine raises an alert
     interval: 5m
     input_series:
@@ -133,6 +137,7 @@ tests:
             exp_annotations:
               summary: The loss of one machine would stop the cluster.
               description: "`deposito status` names the machine. Start the voters that are down, or put the voters on different machines."
+              manual: "docs/problems.md#no-spare-machine"
   - name: one repair finishes after two hours, and another never finishes
     interval: 5m
     input_series:
@@ -146,6 +151,7 @@ tests:
             exp_annotations:
               summary: Files have lacked replicas or machines for hours.
               description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
+              manual: "docs/metrics.md#when-an-alert-fires"
   - name: a nearly full disk raises one alert without any trend, and so does the fastest filling of several
     interval: 1m
     input_series:
@@ -168,10 +174,12 @@ tests:
             exp_annotations:
               summary: The disk of n1 will be full within a week.
               description: &space Free some space, or add a node.
+              manual: "docs/problems.md#disk-nearly-full"
           - exp_labels: { severity: warning, job: depot, instance: n2 }
             exp_annotations:
               summary: The disk of n2 will be full within a week.
               description: *space
+              manual: "docs/problems.md#disk-nearly-full"
   - name: a disk fills by 10 % a day, syncs take 200 ms, a certificate expires in a week, and the audit log cannot be written
     interval: 1m
     input_series:
@@ -189,6 +197,7 @@ tests:
             exp_annotations:
               summary: The disk of n1 will be full within a week.
               description: Free some space, or add a node.
+              manual: "docs/problems.md#disk-nearly-full"
       - eval_time: 3h
         alertname: DepositoSlowSyncs
         exp_alerts:
@@ -196,6 +205,7 @@ tests:
             exp_annotations:
               summary: n1 takes 200ms for a synced write.
               description: Every change waits for a synced write on a majority of voters. Check for other load on this disk, or replace it.
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 3h
         alertname: DepositoAuditLinesLost
         exp_alerts:
@@ -203,6 +213,7 @@ tests:
             exp_annotations:
               summary: n1 cannot write its audit log.
               description: The node's log gives the cause. Events from this period are missing from the audit log.
+              manual: "docs/problems.md#audit-log-failing"
       - eval_time: 3h
         alertname: DepositoCertificateEnds
         exp_alerts:
@@ -210,6 +221,7 @@ tests:
             exp_annotations:
               summary: The certificate of n1 expires soon, or has expired.
               description: Replace the file with a renewed certificate; the node reloads it automatically.
+              manual: "docs/metrics.md#when-an-alert-fires"
   - name: the remote attic fails in every way, while cloud is only busy
     interval: 1m
     input_series:
@@ -231,6 +243,7 @@ tests:
             exp_annotations:
               summary: The remote attic is unreachable, refuses access, is full or has another owner.
               description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
+              manual: "docs/problems.md#remote-failing"
       - eval_time: 3h
         alertname: DepositoRemoteBacklog
         exp_alerts:
@@ -238,6 +251,7 @@ tests:
             exp_annotations:
               summary: No upload to the remote attic finishes, although files wait.
               description: Check `deposito status` for errors, and the remote's rate limit. The waiting files are only on the nodes.
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 3h
         alertname: DepositoRemoteDamaged
         exp_alerts:
@@ -245,6 +259,7 @@ tests:
             exp_annotations:
               summary: The remote attic has lost or damaged replicas.
               description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
+              manual: "docs/problems.md#remote-damaged"
       - eval_time: 6h
         alertname: DepositoRemoteBackupLate
         exp_alerts:
@@ -252,6 +267,7 @@ tests:
             exp_annotations:
               summary: The metadata backup on the remote attic has been overdue for hours.
               description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 3h
         alertname: DepositoRemoteBackupFailing
         exp_alerts:
@@ -259,6 +275,7 @@ tests:
             exp_annotations:
               summary: Metadata backups to the remote attic start, but do not finish.
               description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+              manual: "docs/problems.md#remote-backup-failing"
       - eval_time: 7h30m
         alertname: DepositoRemoteFallingBehind
         exp_alerts:
@@ -266,6 +283,7 @@ tests:
             exp_annotations:
               summary: The backlog of the remote slow has been growing for hours.
               description: Files arrive faster than they are uploaded. Check the remote's rate limit and the leader's bandwidth.
+              manual: "docs/metrics.md#when-an-alert-fires"
   - name: webhooks that are behind, paused or losing events, beside a healthy one
     interval: 1m
     input_series:
@@ -283,17 +301,20 @@ tests:
             exp_annotations:
               summary: Events for the webhook dead are piling up.
               description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+              manual: "docs/metrics.md#when-an-alert-fires"
           - exp_labels: { severity: warning, job: depot, webhook: held, subject: held }
             exp_annotations:
               summary: Events for the webhook held are piling up.
               description: Run `deposito webhook ls` for its last error. At the backlog's limit, new events are dropped.
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 70m
         alertname: DepositoWebhookPaused
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, webhook: held, subject: held }
             exp_annotations:
               summary: The webhook held is paused.
-              description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send them.
+              description: Run `deposito webhook ls` for the cause, and `deposito webhook resume` to send the waiting events.
+              manual: "docs/metrics.md#when-an-alert-fires"
       - eval_time: 70m
         alertname: DepositoEventsLost
         exp_alerts:
@@ -301,6 +322,7 @@ tests:
             exp_annotations:
               summary: "The webhook held has lost events: dropped."
               description: Its receiver has missed changes. The leader's log names the events that were given up.
+              manual: "docs/metrics.md#when-an-alert-fires"
   - name: a problem without an alert of its own fires the general one, unless it is only information
     interval: 1m
     input_series:
@@ -317,3 +339,4 @@ tests:
             exp_annotations:
               summary: "cluster: writes-fail"
               description: Run `deposito status` with the admin token for the details and the next step.
+              manual: "docs/problems.md#writes-fail"

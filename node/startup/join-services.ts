@@ -41,7 +41,7 @@ export function createJoinServices(
       audit?.append({ address: peer.host, change: "add-node", member: id, outcome: "done" });
     },
     redeem: async (invitation, request) => {
-      const entry = { address: request.peer.host, change: "use-invitation", invitation: invitation.id };
+      const entry = { address: request.peer.host, change: "use-invitation", invitation: invitation.id } as const;
       const nodeId = await invitations.redeem(invitation, request).catch((error: unknown) => {
         audit?.append({ ...entry, outcome: "refused" });
         throw error;

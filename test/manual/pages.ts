@@ -122,7 +122,10 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/configuration.md": {
     startsServer: true,
     placeholders: { "10.0.0.": "127.0.0." },
-    after: { "deposito init": "[ -s deposito-cluster/deposito@.service ]" },
+    after: {
+      echo: `${storedCat}; eventually jq -es 'any(.name == "photos/cat.jpg")' audit.log`,
+      "deposito init": "[ -s deposito-cluster/deposito@.service ]",
+    },
     cannotRun: { "#!/bin/sh": "certbot runs it, as root", useradd: "it needs root and systemd" },
   },
   "docs/disks.md": {
@@ -191,6 +194,7 @@ export const pages: Readonly<Record<string, Page>> = {
       "kubectl exec": kubernetes,
     },
   },
+  "docs/library.md": { cannotRun: { npm: "it needs a registry; `npm run packed` installs the same file" } },
   "docs/nodes.md": { placeholders: { n4: '"$(node_id /data)"' } },
   "docs/periods.md": {
     before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },

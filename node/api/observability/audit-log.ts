@@ -8,6 +8,7 @@ import type { NodeId } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
+import type { AuditChange } from "../../service/request/audit-changes.ts";
 import { appendText } from "../../storage/system/append-text.ts";
 
 /** A hung disk must not block shutdown. */
@@ -54,7 +55,7 @@ export class AuditLog {
     return this.#lostAtMs === undefined ? undefined : { at: this.#lostAtMs, isFailing: this.#isTorn };
   }
 
-  append(fields: Readonly<Record<string, unknown>>): void {
+  append(fields: Readonly<Record<string, unknown>> & Partial<Pick<AuditChange, "change">>): void {
     const { clock, node } = this.#options;
     const line = `${JSON.stringify({ time: new Date(clock.wallMs()).toISOString(), node, ...fields })}\n`;
     if (this.#bufferedCharacters + line.length > memoryBudgets().auditBacklogBytes) {

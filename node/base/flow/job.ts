@@ -11,6 +11,7 @@ import { alignedDelay, type Clock } from "../clock.ts";
 import { DepositoError, isFatalError } from "../errors.ts";
 import type { Logger } from "../telemetry/logger.ts";
 import { type Backoff, backoffMs, steadyBackoff } from "./backoff.ts";
+import type { JobName } from "./job-names.ts";
 
 /** `standby` is a job that only the leader does, on another node. */
 export const jobStates = ["idle", "running", "retrying", "standby"] as const;
@@ -45,7 +46,7 @@ export interface FailingJob extends Pick<JobStatus, "name" | "remote"> {
 }
 
 export interface JobDefinition {
-  readonly name: string;
+  readonly name: JobName;
   /** The name of the remote that the job works on. */
   readonly remote?: string | undefined;
   /**

@@ -8,6 +8,7 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
+import type { JobName } from "../../base/flow/job-names.ts";
 import { backlogCapacity, readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
 import type { Webhook } from "../../catalog/events/webhook-types.ts";
@@ -31,7 +32,7 @@ const readDelayMs = 10;
 const noteDelayMs = 200;
 const logEveryMs = 60_000;
 
-export function jobNameOf({ name }: Pick<Webhook, "name">): string {
+export function jobNameOf({ name }: Pick<Webhook, "name">): JobName {
   return `webhook:${name}`;
 }
 

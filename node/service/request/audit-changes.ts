@@ -9,42 +9,51 @@ import type { FileRecord, Outcome, RemovedEntry } from "../../catalog/model/type
 import { publicIdOf } from "../../catalog/tables/access-keys.ts";
 import { versionIdOf } from "../../catalog/versions/s3-version-id.ts";
 
+/** Every value of `change` in the audit log. A test compares this list with the manual. */
+export const auditChangeNames = [
+  "deposit",
+  "edit",
+  "move",
+  "restore",
+  "delete",
+  "delete-version",
+  "delete-marker",
+  "set-rules",
+  "set-publication",
+  "create-bucket",
+  "set-bucket",
+  "delete-bucket",
+  "add-key",
+  "edit-key",
+  "remove-key",
+  "edit-user",
+  "promote-user",
+  "demote-user",
+  "set-policy",
+  "remove-policy",
+  "set-group",
+  "remove-group",
+  "start-encrypting",
+  "stop-encrypting",
+  "set-root-key",
+  "set-store",
+  "set-cluster-keys",
+  "set-webhook",
+  "remove-webhook",
+  "pause-webhook",
+  "resume-webhook",
+  "add-remote",
+  "set-remote",
+  "rotate-remote-key",
+  "prune-remote",
+  "drain-remote",
+  "give-up-remote",
+  "add-node",
+  "use-invitation",
+] as const;
+
 export interface AuditChange {
-  readonly change:
-    | "deposit"
-    | "edit"
-    | "move"
-    | "restore"
-    | "delete"
-    | "delete-version"
-    | "delete-marker"
-    | "set-rules"
-    | "set-publication"
-    | "create-bucket"
-    | "set-bucket"
-    | "delete-bucket"
-    | "add-key"
-    | "edit-key"
-    | "remove-key"
-    | "edit-user"
-    | "promote-user"
-    | "demote-user"
-    | "set-policy"
-    | "remove-policy"
-    | "set-group"
-    | "remove-group"
-    | "start-encrypting"
-    | "stop-encrypting"
-    | "set-root-key"
-    | "set-store"
-    | "set-cluster-keys"
-    | `${"set" | "remove" | "pause" | "resume"}-webhook`
-    | "add-remote"
-    | "set-remote"
-    | "rotate-remote-key"
-    | "prune-remote"
-    | "drain-remote"
-    | "give-up-remote";
+  readonly change: (typeof auditChangeNames)[number];
   readonly name?: string;
   /** The source or target name of a move. */
   readonly from?: string;

@@ -34,7 +34,7 @@ test("Job: failures back off up to a limit, and the outage of a remote takes two
     if (seconds() < 10) throw new DepositoError("remote-full", "full");
     return 60_000;
   };
-  for (const name of ["upload", "backup"])
+  for (const name of ["repack", "backup"] as const)
     jobs.add({ name, remote: "far", step, backoff: () => ({ firstMs: 1000, maxMs: 4000 }) }).wake();
   const shown = () => jobs.list().map(({ state, failures, lastError }) => `${state} ${failures} ${lastError?.code}`)[0];
   await pass(5);
@@ -81,7 +81,7 @@ test("Job: a step that waits for work is idle, and closing aborts it and takes i
   const { jobs, fatal } = start();
   const closing = new AbortController();
   const job = jobs.add({
-    name: "upload",
+    name: "repack",
     step: (signal, self) => self.idleUntil(new Promise((_, reject) => signal.addEventListener("abort", reject))),
     until: closing.signal,
   });
@@ -101,7 +101,7 @@ test("Job: a retry is not aligned, so it never comes before the time that was as
     throw new DepositoError("remote-full", "full", { retryAfterSeconds: 1 });
   };
   clock.advance(1400 - (clock.monotonicMs() % 1000));
-  jobs.add({ name: "upload", step }).wake();
+  jobs.add({ name: "repack", step }).wake();
   const seen = [];
   for (const elapsedMs of [0, 999, 1]) {
     clock.advance(elapsedMs);

@@ -1,0 +1,37 @@
+/** The names of all background jobs. Operators see them, so a test compares this list with the manual. */
+
+export const jobNames = [
+  "backup",
+  "blob-count",
+  "compaction",
+  "copy-check",
+  "deletion",
+  "deletion-large",
+  "deletion-scan",
+  "encryption",
+  "encryption-key",
+  "erasure",
+  "garbage-collection",
+  "inventory",
+  "key-use-recording",
+  "leader-scans",
+  "membership",
+  "node-removal",
+  "node-watch",
+  "outbox",
+  "owner-check",
+  "release",
+  "repack",
+  "repair",
+  "resealing",
+  "risk-count",
+  "scrub",
+  "upload-expiry",
+  "upload-huge",
+  "upload-large-1",
+  "upload-large-2",
+  "upload-packs-1",
+  "upload-packs-2",
+] as const;
+
+export type JobName = (typeof jobNames)[number] | `webhook:${string}`;
