@@ -3,8 +3,16 @@
 import { readFileSync } from "node:fs";
 import { type ClusterNode } from "../../cli/local/cluster-file.ts";
 import { apiUrl } from "../../cli/profile/api-url.ts";
-import { type Exit, exitText, type NodeProcess } from "../../node/server/node-process.ts";
+import { type Exit, exitText, NodeProcess } from "../../node/server/node-process.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
+
+interface MemberOptions {
+  readonly configFile: string;
+  readonly logFile: string;
+  readonly environment: Record<string, string>;
+  /** Options for Node.js, and then the `deposito` command. */
+  readonly program: string[];
+}
 
 /** One node of a test cluster: a real process with a real data directory. */
 export class ClusterMember {
@@ -12,6 +20,7 @@ export class ClusterMember {
   readonly logFile: string;
   /** The variables of its process. A change applies from the next start. */
   readonly environment: Record<string, string>;
+  readonly #program: string[];
   readonly #process: NodeProcess;
   readonly #crashes: string[] = [];
   #paused = false;
@@ -19,11 +28,12 @@ export class ClusterMember {
   #starts = 0;
   #isExitExpected = false;
 
-  constructor(node: ClusterNode, process: NodeProcess, logFile: string, environment: Record<string, string>) {
+  constructor(node: ClusterNode, options: MemberOptions) {
     this.node = node;
-    this.#process = process;
-    this.logFile = logFile;
-    this.environment = environment;
+    this.#program = options.program;
+    this.#process = NodeProcess.serve({ id: node.id, ...options });
+    this.logFile = options.logFile;
+    this.environment = options.environment;
   }
 
   get id(): string {
@@ -56,6 +66,11 @@ export class ClusterMember {
   /** A description of each unexpected exit. */
   get crashes(): readonly string[] {
     return this.#crashes;
+  }
+
+  /** Runs another build's `deposito` command from the next start. */
+  install(command: string): void {
+    this.#program.splice(-1, 1, command);
   }
 
   start(): void {

@@ -15,7 +15,7 @@ import {
 } from "../../cli/local/cluster-file.ts";
 import { bearer } from "../../client/base/headers.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { exitText, NodeProcess } from "../../node/server/node-process.ts";
+import { exitText } from "../../node/server/node-process.ts";
 import { ApiClient, type TimedOutRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import { type ClusterOptions, hangTimeoutMs, testEncryptionKey, testTimings } from "./cluster-options.ts";
@@ -110,8 +110,7 @@ export class Cluster {
     const logFile = join(this.folder, "logs", `${id}.log`);
     const environment = { ...this.secrets, ...dial, ...this.#environment };
     const preload = this.isProxied ? ["--import", bundled("dial-through-proxies")] : [];
-    const process = NodeProcess.serve({ id, configFile, logFile, environment, program: [...preload, bundled("main")] });
-    return new ClusterMember(node, process, logFile, environment);
+    return new ClusterMember(node, { configFile, logFile, environment, program: [...preload, bundled("main")] });
   }
 
   /**
