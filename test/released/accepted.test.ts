@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { acceptedDifferences } from "./accepted.ts";
+import { lastRelease } from "./builds.ts";
+
+const document = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "utf8");
 
 test("the changelog names each accepted difference, after the last release that behaved otherwise", () => {
-  const text = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "utf8").replaceAll(/\s+/g, " ");
+  const text = document.replaceAll(/\s+/g, " ");
   const isNamedAfter = (release: string, words: string) => text.split(` ## ${release} `)[0]?.includes(words);
   const missing = acceptedDifferences.filter(
     ({ from, changelog }) => !from.every((release) => isNamedAfter(release, changelog)),
@@ -13,4 +16,18 @@ test("the changelog names each accepted difference, after the last release that 
     missing.map(({ changelog }) => changelog),
     [],
   );
+});
+
+test(`"Before you upgrade" has one item for each accepted difference from ${lastRelease}, and no other`, () => {
+  const [newer = ""] = document.split(`\n## ${lastRelease} `);
+  const section = newer.split(/^#+ /m).find((text) => text.startsWith("Before you upgrade")) ?? "";
+  const items = section
+    .split(/^(?:-|\d+\.) /m)
+    .slice(1)
+    .map((item) => item.replaceAll(/\s+/g, " "));
+  const accepted = acceptedDifferences
+    .filter(({ from }) => from.includes(lastRelease))
+    .map(({ changelog }) => changelog);
+  const listed = items.map((item) => accepted.find((words) => item.includes(words)) ?? item);
+  assert.deepEqual(listed.toSorted(), accepted.toSorted());
 });

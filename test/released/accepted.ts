@@ -10,7 +10,7 @@ interface AcceptedDifference {
   readonly from: readonly Release[];
   /** What the release lost, exposed or misreported. */
   readonly reason: string;
-  /** The words with which CHANGELOG.md tells users. */
+  /** The words with which CHANGELOG.md tells users. For the last release, they are under "Before you upgrade". */
   readonly changelog: string;
   /** Patterns for the summaries of its differences. Keep them narrow, or they will hide the next break. */
   readonly matches: readonly RegExp[];
@@ -142,7 +142,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^request s3 (?:GET|HEAD) .*, with (?:header|query) x-amz-server-side-encryption-customer-[\w-]+: 20[06] became 400\b/,
     ],
   },
-  // No comparison sends the requests of the next three.
+  // No comparison sends the requests of the remaining entries.
   {
     from: ["0.6.0"],
     reason: "It reported a rotation that had not happened, and advised removing the only key that worked.",
@@ -158,7 +158,115 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     from: ["0.6.0"],
     reason: "It destroyed the only readable bytes of a name.",
-    changelog: "A revert, a move or a copy could replace a readable file",
+    changelog: "A revert, a move or a copy is refused if it would replace a readable file",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A part of a folder passed for the whole, so sync --delete removed the local copies of the hidden files.",
+    changelog: "A command on a folder that the key may list only in part exits with 5",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "Its help promised exit code 6 for anything that needs attention, and it called undecryptable files safe.",
+    changelog: "`status --check` fails for every problem that needs an operator",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It said that a stop was harmless, although files would become unreadable.",
+    changelog: "no longer say that the last node with the encryption key may stop",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It reported less public access than there was.",
+    changelog: "`mc anonymous` prints `custom`",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "Earlier backups lost the rewritten files without a warning.",
+    changelog: "`encryption existing --start` asks first on a terminal",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "The policy ended with the bucket's name, which opened the files to the users whom it had denied them.",
+    changelog: "Deleting a bucket is refused while its trash has files that its policy denies",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A move, a copy, a revert or an ACL could delete, reveal or publish what a policy denied.",
+    changelog: "A `Deny` also stops a request that has the denied effect indirectly",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It showed the metrics, with the names of buckets, to callers who did not meet the condition.",
+    changelog: "An `Allow` of `admin:Prometheus` does not apply",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "Sessions and keys still opened files after the operator had removed the provider or narrowed its role.",
+    changelog: "People from a provider have only the rights that a node's OpenID settings give",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It skipped a misspelled or removed policy, and so exposed what that policy denied.",
+    changelog: "A name in `ROLE_POLICY` without a policy denies everything",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A person could regain access to files by presenting an earlier token.",
+    changelog: "An older token from the provider gives no withdrawn rights back",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A backup took the files of the omitted bucket for deleted.",
+    changelog: "A listing of `all-files` is refused if a policy would leave a bucket out",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "The change was made while the browser reported a failure.",
+    changelog: "A change from a web page's script is refused if CORS does not allow its origin",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "A link for one setting exposed the names in the bucket.",
+    changelog: "A Signature Version 2 link for a bucket's subresource",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It went on sending the names of files to a receiver that the operator had switched off.",
+    changelog: "A webhook that variables defined is paused if its `ENABLE` is off",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "Metrics stayed public, and origins stayed allowed, after the operator had removed the setting.",
+    changelog: "Removing a variable also takes effect on machines that joined while it was set",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It dropped those values, and reported a complete import.",
+    changelog: "The import reports a `notification` problem",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "It reported success while it took away the majority, or the only replicas of files.",
+    changelog: "The Helm chart refuses to go to fewer pods",
     matches: [],
   },
 ];
