@@ -701,7 +701,8 @@ const clusterNode = z.object({
       "File data on the node that the restored backup does not know. It is kept until an operator prunes it. Omitted if there is none, and for clients",
   }),
   rulesResumeAt: time.optional().meta({
-    description: "Set while the node's restore pauses expiry and the other folder rules. A prune ends that earlier",
+    description:
+      "Set while the node's restore pauses expiry, eviction and replica count changes by folder rules. A prune ends that earlier",
   }),
   freeBytes: nonNegativeInt.nullable(),
   takesBytes: z.boolean().nullable().meta({

@@ -107,7 +107,8 @@ function describeAccess({ header, access }: Pick<node.Restored, "header" | "acce
     `  keys: ${keys}; deposito key ls`,
     `  users: ${users}; deposito user ls`,
     `  published folders: ${publishedFolders}${names}; deposito publish`,
-    "folder rules and locks are as they were too, so expiry pauses for 7 days after the start. Review deposito rule ls",
+    "folder rules and locks are as they were too. So for 7 days after the start, nothing expires or is evicted, and " +
+      "no rule changes an existing file's replica count. Review deposito rule ls",
     "encryption that was turned on since is off again. Review deposito settings",
     ...(webhookNames.length === 0
       ? []

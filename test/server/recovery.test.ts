@@ -36,6 +36,7 @@ test("Server recovery: the commands back up a running server and restore it, by 
     /^warning: .* holds newer metadata: the backup lacks 1 of its changes.*\nwarning: .* is saved/,
   );
   assert.match(restored.stdout, /public again.*clients: 1;.*keys: 1;.*users: 0;.*published folders: 1 \(site\)/s);
+  assert.match(restored.stdout, /7 days .* nothing expires or is evicted, and no rule changes .* replica count/);
   assert.match(restored.stdout, /encryption that was turned on since is off again/);
   assert.match(restored.stdout, /^note: webhooks send nothing .*deposito webhook resume.*: thumbs$/m);
   assert.deepEqual(await server.buckets(), ["files", "site"]);
@@ -66,7 +67,7 @@ test("Server recovery: a period that the backup brings back deletes nothing befo
 
   const isListed = async () => (await run("stat files/a")).code === 0;
   assert.ok(await isListed());
-  assert.match((await run("status")).stdout, /rules pause until .*node prune n1/s);
+  assert.match((await run("status")).stdout, /replica count changes by folder rules pause until .*node prune n1/s);
   await server.until("the node is pruned", async () => (await run("node prune n1")).code === 0);
   await server.until("the file expires", async () => !(await isListed()));
 });

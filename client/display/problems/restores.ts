@@ -10,7 +10,7 @@ const en = {
     "backup-outdated": () =>
       "Existing files were encrypted, and no metadata backup was made since. An earlier backup cannot bring them back from the nodes.",
     "rules-paused": ({ until }: Pause) =>
-      `After the restore, expiry and the other folder rules pause until ${until.slice(0, 10)}.`,
+      `After the restore, expiry, eviction and replica count changes by folder rules pause until ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }: Blobs) =>
       `Set aside on ${node}: ${blobs.toLocaleString("en")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "en")}) that the restored backup does not know.`,
   },
@@ -27,7 +27,7 @@ const pt: typeof en = {
     "backup-outdated": () =>
       "Arquivos existentes foram criptografados, e nenhum backup dos metadados foi feito depois. Um backup anterior não consegue recuperá-los dos nós.",
     "rules-paused": ({ until }) =>
-      `Após a restauração, a expiração e as outras regras das pastas ficam suspensas até ${until.slice(0, 10)}.`,
+      `Após a restauração, a expiração, a remoção antecipada de versões e as mudanças no número de réplicas pelas regras das pastas ficam suspensas até ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }) =>
       `Postos de lado em ${node}: ${blobs.toLocaleString("pt")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "pt")}) que o backup restaurado não conhece.`,
   },
