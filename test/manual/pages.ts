@@ -37,6 +37,8 @@ const asAna = `exits() { local code=0; "\${@:2}" || code=$?; [ $code = $1 ]; }
   api() { ask $1 "http://127.0.0.1:9001/v1/$2" "\${@:3}"; }
   shows() { [[ $(<answer) == *$1* ]]; }`;
 const tour = "test/support/tour.ts";
+const threeVoters = `eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'`;
+const threeDisks = `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c; ${threeVoters}`;
 
 export const pages: Readonly<Record<string, Page>> = {
   "README.md": {
@@ -130,11 +132,8 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/disks.md": {
     startsServer: true,
-    placeholders: { "b-3fa91c": '"$old"' },
     before: {
       "deposito server": "export DEPOSITO_SERVER_DIR=/mnt/a",
-      mkdir: `eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'
-        old=$(node_id /mnt/b); stop 0; rm -r /mnt/b; mkdir /mnt/b; deposito server /mnt/a /mnt/b /mnt/c`,
       "deposito backup": `stop 0; rm -r /mnt/a /mnt/b; deposito server /mnt/a /mnt/b
         eventually status_is '.nodes | length == 2'; ${storedCat} --replicas 2
         stop 0; rm -r /mnt/a; export DEPOSITO_SERVER_DIR=/mnt/b`,
@@ -195,7 +194,12 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/library.md": { cannotRun: { npm: "it needs a registry; `npm run packed` installs the same file" } },
-  "docs/nodes.md": { placeholders: { n4: '"$(node_id /data)"' } },
+  "docs/nodes.md": {
+    startsServer: true,
+    placeholders: { "store-3": '"$third"', n3: '"$third"', n4: '"$(node_id /mnt/a)"' },
+    before: { "deposito what-if": `${threeDisks}; third=$(node_id /mnt/c)` },
+    after: { "deposito node remove": "eventually status_is '.nodes | length == 2'" },
+  },
   "docs/periods.md": {
     before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },
     after: { "mc version": '[[ $(deposito rule ls) == *"90 d (trash: 30 d)"* ]]' },
@@ -213,29 +217,38 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/recovery.md": {
-    placeholders: { "mv /data/": "mv /mnt/other/" },
+    startsServer: true,
+    placeholders: { "b-8557bd": '"$old"', "'http://10.0.0.{1...3}:9000/data'": peers, "mv /data/": "mv /mnt/other/" },
     before: {
+      "mkdir /mnt/b": `${threeDisks}; ${storedCat}
+        old=$(node_id /mnt/b); stop 0; rm -r /mnt/b; mkdir /mnt/b; deposito server /mnt/a /mnt/b /mnt/c`,
+      "export DEPOSITO": `stop 0; DEPOSITO_SERVER_DIR=/mnt/1
+        for each in 0 2; do launch $each server ${peers}; done; start 1 server ${peers}
+        ${threeVoters}; ${storedCat} --replicas 3; old=$(node_id /mnt/0); stop 0; rm -r /mnt/0`,
+      "deposito status": `eventually status_is "all(.nodes[]; .id != \\"$old\\")"; eventually deposito status --check`,
+      "export AWS": `stop 0; stop 1; stop 2; ${remote}; DEPOSITO_SERVER_DIR=/data; deposito server /data
+        ${storedCat}; export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
+        deposito remote add offsite https://s3.example.com/bucket/prefix --json | jq -r .recoveryKey > key.txt
+        deposito rule set / --remote offsite; eventually status_is '.remotes[0].files == 1'
+        deposito remote backup offsite; stop 0; rm -r /data`,
+      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
+      "deposito backup": `unset DEPOSITO_CLIENT_SECRET; stop 0; stop 1; rm -r .config /data
+        deposito server /data; ${storedCat}; stop 0`,
       "rclone copy --metadata other": `start 1 server /mnt/other; echo woof > dog.jpg
         DEPOSITO_SERVER_DIR=/mnt/other deposito put dog.jpg --prefix pets/
-        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; ${rcloneSection("KEPT", 0)}; ${rcloneSection("OTHER", 1)}`,
-      mkdir: "stop 1",
-      "deposito backup": `${storedCat}; stop 0`,
+        ${rcloneSection("KEPT", 0)}; ${rcloneSection("OTHER", 1)}`,
+      "mkdir -p": "stop 1",
     },
     after: {
-      "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
+      "mkdir /mnt/b": `${threeVoters}; holds photos/cat.jpg miaow`,
+      "deposito login": "cmp photos/cat.jpg copy/photos/cat.jpg",
       "deposito restore": "deposito server /data; holds photos/cat.jpg miaow",
+      "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
     },
   },
   "docs/remotes.md": {
-    // The page asks for this if the backup is less than a day old.
-    placeholders: { "--recovery-key-file": "--take-over --recovery-key-file" },
-    before: {
-      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito remote": `${remote}; ${storedCat}`,
-      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito restore": `
-        deposito remote add offsite https://s3.example.com/bucket/prefix --json | jq -r .recoveryKey > key.txt
-        deposito remote backup offsite; stop 0; rm -r /data`,
-    },
-    after: { "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\ndeposito restore": "deposito stat photos/cat.jpg" },
+    before: { "export AWS": `${remote}; ${storedCat}` },
+    after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
   },
   "docs/rules.md": {
     startsServer: true,
