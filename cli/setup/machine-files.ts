@@ -78,7 +78,7 @@ services:
     env_file: secrets.env
     network_mode: host
     restart: unless-stopped
-    stop_grace_period: 15s
+    stop_grace_period: 30s
     user: "1000:1000"
     read_only: true
     cap_drop: [ALL]
