@@ -75,3 +75,13 @@ test("Documents: pages for users link to no source file", () => {
   );
   assert.deepEqual(found, []);
 });
+
+test("Documents: the README of the tests names every folder of test/", () => {
+  const text = readFileSync(join(import.meta.dirname, "README.md"), "utf8");
+  const folders = globSync("*/", { cwd: import.meta.dirname });
+  assert.ok(folders.includes("raft"));
+  assert.deepEqual(
+    folders.filter((folder) => !text.includes(`\`${folder}/\``)),
+    [],
+  );
+});
