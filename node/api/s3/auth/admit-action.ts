@@ -58,7 +58,8 @@ export function admitAction(
   // As in MinIO, ListBuckets without its action shows the buckets that the caller can use.
   const isAdmitted = () => isAllowed(bucket === "" ? undefined : action) || (or !== undefined && isAllowed(or));
   if (grant.access.relyOn(isAdmitted)) return;
-  throw forbiddenAction(action, name, grant.access.decide("any", name, { action, isPrefix: key === "" }));
+  const subject = isListed && query.get("prefix") ? `this prefix in ${name}` : name;
+  throw forbiddenAction(action, subject, grant.access.decide("any", name, { action, isPrefix: key === "" }));
 }
 
 const folderRights = ["get", "list", "add"] as const;

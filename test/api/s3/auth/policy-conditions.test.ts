@@ -72,6 +72,11 @@ test("Deny: a listing says that it may hide names", async () => {
   assert.deepEqual([await isPartial("bkt/"), await isPartial("bkt/open/")], [true, undefined]);
 });
 
+test("Deny: the refusal of a prefix does not claim that the bucket cannot be listed", async () => {
+  await attach(everything, deny("s3:ListBucket", "bkt", { StringLike: { "s3:prefix": "secret/*" } }));
+  assert.match((await user("GET /bkt?prefix=secret/")).text, /s3:ListBucket is refused for this prefix in bkt\//);
+});
+
 test("Deny: a policy that allows nothing applies anew when it is replaced", async () => {
   await attach(everything);
   for (const [path, status] of [
