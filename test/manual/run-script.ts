@@ -86,7 +86,8 @@ export async function runInNewHome(
     env,
     stdio: ["ignore", log, log],
     detached: true,
-    timeout: hangTimeoutMs,
+    // A page may start several clusters, one after the other.
+    timeout: 3 * hangTimeoutMs,
   });
   closeSync(log);
   const group = {
