@@ -68,8 +68,7 @@ function covers(pattern: string, action: string): boolean {
 }
 
 function compile(json: unknown): string {
-  const document = readEmbeddedPolicy(json);
-  return storedPolicy(document, currentLevel, document).document;
+  return storedPolicy(readEmbeddedPolicy(json), currentLevel).document;
 }
 
 function tryCompile(json: unknown): Promise<string | undefined> {

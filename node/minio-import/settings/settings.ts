@@ -106,7 +106,7 @@ export async function applySettings(context: Context, settings: Settings): Promi
 }
 
 async function addIdentities({ service, grant }: Context, identities: Identities): Promise<void> {
-  for (const policy of identities.policies) await service.policies.set(grant, policy, { isImported: true });
+  for (const policy of identities.policies) await service.policies.set(grant, policy);
   // After the others, because these would count against their limit.
   for (const [name, actions] of Object.entries(minioPolicies))
     if (!identities.policies.some((policy) => policy.name === name))
@@ -117,11 +117,9 @@ async function addIdentities({ service, grant }: Context, identities: Identities
     await service.groups.set(grant, name, { ...group, addMembers });
   for (const { parent = grant.clientId, ...account } of identities.serviceAccounts) {
     if (service.isKnownId(account.id)) continue;
-    await service.users
-      .addServiceAccount(grant, { ...account, parent }, { isImported: true })
-      .catch((error: unknown) => {
-        // MinIO deletes an expired account too.
-        if (!hasCode(error, "invalid-body") || error.message !== expiryInPast) throw error;
-      });
+    await service.users.addServiceAccount(grant, { ...account, parent }).catch((error: unknown) => {
+      // MinIO deletes an expired account too.
+      if (!hasCode(error, "invalid-body") || error.message !== expiryInPast) throw error;
+    });
   }
 }

@@ -26,7 +26,6 @@ import { Principal } from "../policy/principal.ts";
 import { findExceptions } from "../policy/right-exceptions.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
-import { requireCheapWildcards } from "../policy/wildcard-cost.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -68,7 +67,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
     (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => textAfterClient(key));
   /** Returns the fields of the command, or undefined if the policy stays as it is. */
-  const checkSet = async (grant: Grant, name: string, document: string, isImported: boolean) => {
+  const checkSet = async (grant: Grant, name: string, document: string) => {
     requireFullAccess(grant, "manage policies");
     requireUserLevel(catalog);
     const { clientId } = grant;
@@ -79,7 +78,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     const fields = {
       clientId,
       policy: checkPolicyName(name, readLevel(catalog)),
-      ...storedPolicy(document, readLevel(catalog), isImported ? document : existing?.document),
+      ...storedPolicy(document, readLevel(catalog)),
       at: clock.wallMs(),
     };
     if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
@@ -120,9 +119,9 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     async set(
       grant: Grant,
       { name, document }: Pick<Policy, "name" | "document">,
-      { isImported = false, context = {} }: { readonly isImported?: boolean; readonly context?: SettingContext } = {},
+      { context = {} }: { readonly context?: SettingContext } = {},
     ): Promise<void> {
-      const fields = await checkSet(grant, name, document, isImported);
+      const fields = await checkSet(grant, name, document);
       if (fields !== undefined) await proposeSetting(replication, { type: "set-policy", ...fields }, context, grant);
     },
     /**
@@ -137,7 +136,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
     },
     /** Throws what `set` would throw, or without a document what `remove` would. Changes nothing. */
     async check(grant: Grant, name: string, document: string | undefined): Promise<void> {
-      if (document !== undefined) await checkSet(grant, name, document, false);
+      if (document !== undefined) await checkSet(grant, name, document);
       else if (checkRemove(grant, name)) {
         const refusal = refusePolicyRemoval(catalog, readLevel(catalog), grant.clientId, name);
         if (refusal?.type === "refused") throw refusalError(refusal);
@@ -171,7 +170,6 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       if (document === undefined) return undefined;
       if (!grant.hasFullAccess) requireHarmless(document);
       const statements = parsePolicy(JSON.parse(document), "user");
-      requireCheapWildcards(statements);
       requireKnownActions(statements, readLevel(catalog));
       return withoutPrincipals(document);
     },

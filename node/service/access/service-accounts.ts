@@ -72,7 +72,6 @@ export function serviceAccountOperations(options: Options) {
     async addServiceAccount(
       grant: Grant,
       { parent, policy, id, secret, label, description, endsAt, isDisabled }: NewServiceAccount,
-      { isImported = false } = {},
     ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
       requireManagesKeys(grant);
       const parentId = parentIdOf(catalog, grant, parent);
@@ -83,7 +82,7 @@ export function serviceAccountOperations(options: Options) {
         document: policyDocument,
         rights,
         isExact: isPolicyExact,
-      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog), isImported ? policy : undefined);
+      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog));
       if (policy !== undefined && !grant.hasFullAccess) requireHarmless(policy);
       const fields = {
         id,
@@ -135,7 +134,7 @@ async function editAccount(
     throw new DepositoError("invalid-body", `the service account ${id} has expired: remove it, and add it again`);
   checkAccountTexts({ label, description });
   if (endsAt !== noExpiry) checkExpiry(endsAt, clock.wallMs());
-  const stored = policy === undefined ? undefined : storedPolicy(policy, readLevel(catalog), key.policyDocument);
+  const stored = policy === undefined ? undefined : storedPolicy(policy, readLevel(catalog));
   const command = {
     type: "edit-key",
     clientId: key.clientId,

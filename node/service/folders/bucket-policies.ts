@@ -1,7 +1,6 @@
 /** Turns a bucket policy into the change that stores it, and puts together the policy that is in effect. */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { ClientId } from "../../base/ids.ts";
 import { maxBucketPolicies, readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
@@ -11,7 +10,8 @@ import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
-import { costOfStored, requireCheapWildcards } from "../policy/wildcard-cost.ts";
+import { costOfBucketPolicy, requireCheapWildcards } from "../policy/wildcard-cost.ts";
+import type { Grant } from "../request/grant.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };
@@ -23,7 +23,7 @@ export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string 
  */
 export function policyChange(
   view: CatalogView,
-  clientId: ClientId,
+  { clientId, hasFullAccess }: Pick<Grant, "clientId" | "hasFullAccess">,
   bucket: string,
   text: string | undefined,
 ): PolicyChange {
@@ -34,7 +34,7 @@ export function policyChange(
   const policy = readBucketPolicy(JSON.parse(text), bucket);
   const row = readFolderRow(view, clientId, `${bucket}/`);
   const replaced = row?.policy ?? row?.publication?.policy;
-  requireCheapWildcards(policy.statements, costOfStored(replaced, "bucket"));
+  if (!hasFullAccess) requireCheapWildcards(policy.statements, costOfBucketPolicy(replaced));
   const change = { ...removal, ...changeOfPolicy(policy, text) };
   if (typeof change.bucketPolicy !== "string") return change;
   if (!isExact)

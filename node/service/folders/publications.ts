@@ -109,7 +109,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       }
       return current();
     },
-    policyChange: ({ clientId }, bucket, text) => policyChange(catalog, clientId, bucket, text),
+    policyChange: (grant, bucket, text) => policyChange(catalog, grant, bucket, text),
     access,
     exposures: (grant, prefix, isAborted) => exposuresOf(options, grant, prefix, isAborted),
     hasPublicAcl: (version) =>

@@ -10,7 +10,7 @@ import { type Condition, existingTagKey } from "./conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
 import { literalStart } from "./patterns.ts";
 import { Principal } from "./principal.ts";
-import { costOfStored, requireCheapWildcards } from "./wildcard-cost.ts";
+import { requireCheapWildcards } from "./wildcard-cost.ts";
 
 export interface StoredFields {
   readonly document: string;
@@ -20,17 +20,15 @@ export interface StoredFields {
 }
 
 /**
- * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those. `inForce` is
- * the document that applies so far: the stored one of the same name or, in an import, this one.
+ * Nodes of an earlier release know only rights on folders, so below level 6 a policy becomes those.
  * @throws {DepositoError} `invalid-body`
  */
-export function storedPolicy(document: string, level: number, inForce?: string): StoredFields {
+export function storedPolicy(document: string, level: number): StoredFields {
   if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
     throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
   const statements = parsePolicy(JSON.parse(document), "user");
   const plain = withoutPrincipals(document);
-  if (plain !== document) return storedPolicy(plain, level, inForce);
-  requireCheapWildcards(statements, costOfStored(inForce, "user"));
+  if (plain !== document) return storedPolicy(plain, level);
   requireKnownActions(statements, level);
   const isExact = hasFeature(level, "exactPolicies");
   const anyName = (text: string) => text.replaceAll(anyVariable, "*");
@@ -121,8 +119,9 @@ const maxOwnPatternLength = 512;
  * @throws {DepositoError} `invalid-body` if it could reveal tags, or keep a node busy
  */
 export function requireHarmless(document: string): void {
+  const statements = parsePolicy(JSON.parse(document), "user");
   let length = 0;
-  for (const { label, resources, conditions } of parsePolicy(JSON.parse(document), "user")) {
+  for (const { label, resources, conditions } of statements) {
     if (conditions.some(({ key }) => key.startsWith(existingTagKey)))
       throw policyRefusal(label, "only an administrator may write a condition on s3:ExistingObjectTag");
     const liked = conditions.flatMap(({ operator, values }) => (operator.includes("Like") ? values : []));
@@ -133,4 +132,5 @@ export function requireHarmless(document: string): void {
         `patterns with a wildcard before their end may have ${maxOwnPatternLength} characters together. Shorten them, or ask an administrator`,
       );
   }
+  requireCheapWildcards(statements);
 }

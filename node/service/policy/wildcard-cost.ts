@@ -1,10 +1,13 @@
-/** Limits what a new policy's patterns cost for each name of a request. Stored policies are never checked. */
+/**
+ * Limits what a new policy's patterns cost for each name of a request, if its author lacks full access. A key with full
+ * access can attach many policies to one user, so a limit on each would only refuse that key's set-up jobs.
+ */
 
 import { hasCode } from "../../base/errors.ts";
 import { type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
 import { needsAutomaton } from "./patterns.ts";
 
-const maxLength = 2048;
+const maxLength = 4096;
 /** A pattern in a statement of its own takes a whole word of an automaton. */
 const minCountedLength = 32;
 
@@ -19,17 +22,17 @@ export function requireCheapWildcards(statements: readonly PolicyStatement[], re
     if (length > Math.max(maxLength, replacedCost))
       throw policyRefusal(
         statement.label,
-        `patterns with a ? or with several * may have ${maxLength} characters together, and each counts as at least ${minCountedLength}. Merge them, or write patterns with one *`,
+        `patterns with a ? or with several * may have ${maxLength} characters together, and each counts as at least ${minCountedLength}. Merge them, write patterns with one *, or ask an administrator`,
       );
   }
 }
 
-export function costOfStored(document: string | undefined, kind: "user" | "bucket"): number {
+export function costOfBucketPolicy(document: string | undefined): number {
   if (document === undefined) return 0;
   try {
-    return parsePolicy(JSON.parse(document), kind).reduce((sum, statement) => sum + costOf(statement), 0);
+    return parsePolicy(JSON.parse(document), "bucket").reduce((sum, statement) => sum + costOf(statement), 0);
   } catch (error) {
-    // A built-in document, or one from before level 6, is never evaluated and need not be valid.
+    // A document from before level 6 is never evaluated and need not be valid.
     if (hasCode(error, "invalid-body")) return 0;
     throw error;
   }

@@ -136,26 +136,33 @@ test("A policy for one's own key can neither ask about tags nor keep a node busy
   const byTag = deny("s3:GetObject", "*", { StringEquals: { "s3:ExistingObjectTag/class": "secret" } });
   await assert.rejects(add(byTag), { message: /^statement 2: only an administrator/ });
   await assert.rejects(add(deny("s3:*", "*a".repeat(300))), { message: /512 characters together/ });
+  await assert.rejects(add(denying(129, "?")), { message: /4096 characters together/ });
   await add(deny("s3:*", "bkt/*.tmp"));
 });
 
-test("Policies: costly wildcards are limited in every kind of policy, and a single star is not", async () => {
-  const denying = (count: number, pattern: string) => ({
-    ...deny("s3:DeleteObject", ""),
-    Resource: Array.from({ length: count }, (_, at) => `${arn}bkt/${at}/${pattern}`),
-  });
-  await attach(denying(64, "*/private/*"), denying(300, "*.bak"));
-  const costly = denying(65, "*/private/*");
-  const message = /2048 characters together/;
-  await assert.rejects(attach(costly), { message });
-  await assert.rejects(owner("PUT /bkt?policy", { body: documentOf({ ...costly, Principal: "*" }) }), { message });
-  assert.throws(() => service.policies.checkTemporaryKey(cluster.grant, documentOf(costly)), { message });
+function denying(count: number, pattern = "*/private/*") {
+  const Resource = Array.from({ length: count }, (_, at) => `${arn}bkt/${at}/${pattern}`);
+  return { ...deny("s3:DeleteObject", ""), Resource };
+}
 
-  // As an earlier release stored it.
-  const stored = { clientId: cluster.client, policy: "tried", document: documentOf(costly), rights: [], at: 1 };
-  await cluster.node(0).replication.propose({ type: "set-policy", ...stored, isExact: true });
-  await attach(costly);
-  await assert.rejects(attach(costly, denying(1, "?")), { message });
+test("Policies: a key with full access may write any number of wildcards", async () => {
+  const policy = documentOf(denying(400));
+  await attach(denying(400));
+  await service.users.addServiceAccount(cluster.grant, { parent: as.clientId, policy });
+  assert.equal(service.policies.checkTemporaryKey(cluster.grant, policy), policy);
+});
+
+test("Policies: a bucket's user may add costly wildcards only up to a limit, and may keep the owner's", async (t) => {
+  t.after(() => owner("DELETE /bkt?policy"));
+  await attach({ ...everything, Resource: `${arn}bkt/*` });
+  const put = (...statements: readonly object[]) =>
+    ["PUT /bkt?policy", { body: documentOf(...statements.map((each) => ({ ...each, Principal: "*" }))) }] as const;
+  assert.equal(await statusOf(...put(denying(128), denying(300, "*.bak"))), 204);
+  assert.match((await user(...put(denying(129)))).text, /4096 characters together/);
+
+  await owner(...put(denying(400)));
+  for (const count of [400, 399]) assert.equal(await statusOf(...put(denying(count))), 204);
+  assert.equal(await statusOf(...put(denying(400))), 400);
 });
 
 test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {
