@@ -44,13 +44,14 @@ export class RunningCluster {
     this.#members = plan.file.nodes;
     this.secretsFile = join(plan.dataDir, "secrets.env");
     this.secrets = loadOrCreateSecrets(this.secretsFile);
-    const memoryBytes = shareOfMemory(readMemoryLimit(process.env), plan.file.nodes.length);
+    const memory = shareOfMemory(readMemoryLimit(process.env), plan.file.nodes.length);
     this.processes = plan.file.nodes.map(({ id }) =>
       NodeProcess.serve({
         id,
         configFile: plan.configFile,
         logFile: join(plan.dataDir, `${id}.log`),
-        environment: { ...this.secrets, [memoryLimitVariable]: String(memoryBytes ?? "") },
+        // The variable also lowers admission, which a container's limit alone must not do.
+        environment: { ...this.secrets, [memoryLimitVariable]: memory?.isChosen ? String(memory.sizeBytes) : "" },
       }),
     );
   }

@@ -11,17 +11,26 @@ const ampleBytes = 1024 * mebibyte;
 const fixedBytes = 160 * mebibyte;
 const minShare = 1 / 16;
 
+export interface MemoryLimit {
+  readonly sizeBytes: number;
+  /** Whether the operator has given the node a limit. Otherwise the node has only found its container's. */
+  readonly isChosen: boolean;
+}
+
 export type MemoryBudgets = Readonly<ReturnType<typeof budgetsFor>>;
 
-/** The budgets of a node that may use `limitBytes`. They shrink in proportion, each down to what it needs to work. */
-export function budgetsFor(limitBytes = ampleBytes) {
-  const share = Math.min(1, Math.max(minShare, (limitBytes - fixedBytes) / (ampleBytes - fixedBytes)));
+/** The budgets of a node under a limit. They shrink in proportion, each down to what it needs to work. */
+export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: ampleBytes, isChosen: false }) {
+  const share = Math.min(1, Math.max(minShare, (sizeBytes - fixedBytes) / (ampleBytes - fixedBytes)));
   const count = (full: number, least = 1) => Math.max(least, Math.round(full * share));
   const mebibytes = (full: number, least = 1) => count(full, least) * mebibyte;
+  // Work beyond an admission limit is refused and does not wait. A load of many small requests fits in a small
+  // container, so these limits fall only if the operator asks for that.
+  const admitted = (full: number, least = 1) => (isChosen ? count(full, least) : full);
   return {
     /** Open connections on one port. Each may hold one read of 64 KiB before its request is admitted or refused. */
-    connections: count(8192),
-    requestsInFlight: count(2000, 900),
+    connections: admitted(8192),
+    requestsInFlight: admitted(2000, 900),
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
     /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
@@ -33,10 +42,10 @@ export function budgetsFor(limitBytes = ampleBytes) {
     /** What the buffer pool keeps while nobody uses it. */
     idleBufferBytes: mebibytes(32),
     /** For each queue in front of a disk, a peer or the readers of events. They fill only while those fall behind. */
-    backlogBytes: mebibytes(64, 16),
+    backlogBytes: admitted(64, 16) * mebibyte,
     /** For proposals that wait for their commit, and again for entries that wait to be applied. */
-    pendingEntryBytes: mebibytes(32, 8),
-    auditBacklogBytes: mebibytes(16, 4),
+    pendingEntryBytes: admitted(32, 8) * mebibyte,
+    auditBacklogBytes: admitted(16, 4) * mebibyte,
     hashThreads: count(4),
 
     /** For small files that this node recently received from or sent to clients. */
@@ -70,6 +79,6 @@ export function memoryBudgets(): MemoryBudgets {
 }
 
 /** Call it before a node starts. Undefined means no limit. */
-export function setMemoryLimit(limitBytes: number | undefined): void {
-  budgets = budgetsFor(limitBytes);
+export function setMemoryLimit(limit: MemoryLimit | undefined): void {
+  budgets = budgetsFor(limit);
 }

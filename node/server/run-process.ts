@@ -3,7 +3,7 @@
 import { flushCompileCache } from "node:module";
 import { systemClock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
-import { memoryBudgets, setMemoryLimit } from "../base/memory-budgets.ts";
+import { type MemoryLimit, memoryBudgets, setMemoryLimit } from "../base/memory-budgets.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
 import { countBuffersInHeapLimit, startBufferGcMonitor } from "../process/buffer-gc.ts";
 import { exitCodes } from "../process/exit-codes.ts";
@@ -31,7 +31,7 @@ const secondSignalMs = 1000;
 export async function runNodeProcess(
   logger: Logger,
   terminal: Terminal,
-  memoryLimitBytes: number | undefined,
+  memoryLimit: MemoryLimit | undefined,
   run: (control: ProcessControl) => Promise<void>,
 ): Promise<void> {
   const stop = new AbortController();
@@ -39,7 +39,7 @@ export async function runNodeProcess(
     logger.info({ signal }, "stopping");
     stop.abort(new DepositoError("no-quorum", "this node is stopping"));
   });
-  await run(setUpNodeProcess(logger, terminal, memoryLimitBytes, stop.signal));
+  await run(setUpNodeProcess(logger, terminal, memoryLimit, stop.signal));
   logger.info("stopped");
   forceExit(exitCodes.done.code);
 }
@@ -48,14 +48,14 @@ export async function runNodeProcess(
 export function setUpNodeProcess(
   logger: Logger,
   { print, fail }: Terminal,
-  memoryLimitBytes: number | undefined,
+  memoryLimit: MemoryLimit | undefined,
   stop: AbortSignal,
 ): ProcessControl {
   // Node.js saves the compile cache only on exit, and a node may be killed.
   flushCompileCache();
   process.umask(privateUmask);
-  setMemoryLimit(memoryLimitBytes);
-  const warning = lowMemoryWarning(memoryLimitBytes);
+  setMemoryLimit(memoryLimit);
+  const warning = lowMemoryWarning(memoryLimit);
   if (warning !== undefined) logger.warn(warning);
   if (!memoryBudgets().canGrowYoungHeap) keepYoungHeapSmall();
   countBuffersInHeapLimit();

@@ -61,7 +61,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
   const { config, self } = loadNodeConfig(options, onRepeat);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
-  const memoryLimitBytes = readMemoryLimit(environmentWith(options.secrets));
+  const memoryLimit = readMemoryLimit(environmentWith(options.secrets));
   const files = [
     options.config,
     options.secrets,
@@ -71,7 +71,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
     config.otherEncryptionKeyFile,
   ];
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
-  await runNodeProcess(logger, terminal, memoryLimitBytes, async ({ stop, die }) => {
+  await runNodeProcess(logger, terminal, memoryLimit, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
     const prepare = rootKeyPreparation(environmentWith(options.secrets), logger, onRepeat);
     await runUntilStopped({

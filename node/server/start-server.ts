@@ -46,7 +46,7 @@ export async function startServer(
     ]),
   );
   const logger = serverLogger(settings);
-  await runNodeProcess(logger, terminal, settings.memoryLimitBytes, async (control) => {
+  await runNodeProcess(logger, terminal, settings.memoryLimit, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
     if ((await inspectDirectory(directory, settings)).minio !== undefined)
       await importer.importMinio(settings, logger, control);

@@ -5,12 +5,13 @@ import { budgetsFor } from "../../node/base/memory-budgets.ts";
 const mebibyte = 1 << 20;
 
 test("Memory budgets: a limit of 1 GiB or more is the same as none", () => {
-  for (const limit of [1024, 65_536]) assert.deepEqual(budgetsFor(limit * mebibyte), budgetsFor());
+  for (const limit of [1024, 65_536])
+    assert.deepEqual(budgetsFor({ sizeBytes: limit * mebibyte, isChosen: true }), budgetsFor());
 });
 
 test("Memory budgets: full caches and pools take at most a third of the limit", () => {
   for (let limit = 256; limit <= 1024; limit += 16) {
-    const budgets = budgetsFor(limit * mebibyte);
+    const budgets = budgetsFor({ sizeBytes: limit * mebibyte, isChosen: true });
     const sizes = [
       budgets.transferBytes,
       budgets.clientBufferBytes,
@@ -21,5 +22,22 @@ test("Memory budgets: full caches and pools take at most a third of the limit", 
       ...Object.values({ ...budgets.segmentIndex, ...budgets.databases, installWriteBufferBytes: 0 }),
     ];
     assert.ok(sizes.reduce((sum, size) => sum + size) <= (limit * mebibyte) / 3, `${limit} MiB`);
+  }
+});
+
+test("Memory budgets: a container's limit shrinks caches, but only a chosen limit refuses more", () => {
+  const full = budgetsFor();
+  const found = budgetsFor({ sizeBytes: 256 * mebibyte, isChosen: false });
+  const chosen = budgetsFor({ sizeBytes: 256 * mebibyte, isChosen: true });
+  assert.ok(found.blobCacheBytes < full.blobCacheBytes);
+  for (const name of [
+    "connections",
+    "requestsInFlight",
+    "backlogBytes",
+    "pendingEntryBytes",
+    "auditBacklogBytes",
+  ] as const) {
+    assert.equal(found[name], full[name], name);
+    assert.ok(chosen[name] < full[name], name);
   }
 });

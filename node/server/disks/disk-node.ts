@@ -51,7 +51,7 @@ export async function runDiskNode(path: string, terminal: Terminal): Promise<voi
   process.on("message", (message: ToDisk, socket) => node.receive(message, socket as Socket | undefined));
   const settings = await node.settings;
   const logger = serverLogger(settings).child({ directory: path });
-  await runNodeProcess(logger, terminal, settings.memoryLimitBytes, (control) =>
+  await runNodeProcess(logger, terminal, settings.memoryLimit, (control) =>
     node.run(settings, logger, control).catch(reportAndExit),
   );
 }

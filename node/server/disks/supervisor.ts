@@ -47,7 +47,7 @@ export async function runDisks(
   terminal: Terminal,
   importer: Importer,
 ): Promise<void> {
-  const settings = { ...given, memoryLimitBytes: shareOfMemory(given.memoryLimitBytes, directories.length) };
+  const settings = { ...given, memoryLimit: shareOfMemory(given.memoryLimit, directories.length) };
   const logger = serverLogger(settings);
   const stop = new AbortController();
   onStopSignal(exitCodes.failed.code, (signal) => {
@@ -76,11 +76,7 @@ export async function runDisks(
   const minio = new AbortController();
   let isClean = await supervise(AbortSignal.any([stop.signal, minio.signal]), () => minio.abort());
   if (!stop.signal.aborted)
-    await importer.importMinio(
-      settings,
-      logger,
-      setUpNodeProcess(logger, terminal, settings.memoryLimitBytes, stop.signal),
-    );
+    await importer.importMinio(settings, logger, setUpNodeProcess(logger, terminal, settings.memoryLimit, stop.signal));
   if (!stop.signal.aborted) isClean = await supervise(stop.signal);
   process.exit(isClean ? exitCodes.done.code : exitCodes.failed.code);
 }

@@ -23,7 +23,7 @@ export async function lend(directory: string, flags: LendFlags, terminal: Termin
     needsData: flags.quota === undefined,
   });
   const logger = serverLogger(settings);
-  await runNodeProcess(logger, terminal, settings.memoryLimitBytes, async (control) => {
+  await runNodeProcess(logger, terminal, settings.memoryLimit, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
     await runLoan(await openLoan(settings, flags), { ...control, logger, environment: systemEnvironment });
   });

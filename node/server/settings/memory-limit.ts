@@ -1,6 +1,7 @@
 /** Finds how much memory a server may use, and divides it among its nodes. `base/memory-budgets.ts` spends it. */
 
 import { parseSize } from "../../../client/display/format.ts";
+import type { MemoryLimit } from "../../base/memory-budgets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
 
@@ -19,24 +20,24 @@ const minNodeBytes = 256 * mebibyte;
 export function readMemoryLimit(
   variables: Variables,
   containerBytes = process.constrainedMemory(),
-): number | undefined {
+): MemoryLimit | undefined {
   const text = variables[memoryLimitVariable];
   const setBytes = text ? parseSize(text) : Number.POSITIVE_INFINITY;
   if (setBytes === undefined || setBytes < mebibyte)
     throw refusal(`${memoryLimitVariable} is ${text}: write a size such as 256MiB or 1GiB, or unset it`);
   // Without a limit, the system reports 0 or a number near 2 ** 64.
   const limitBytes = Math.min(setBytes, containerBytes || Number.POSITIVE_INFINITY);
-  return Number.isSafeInteger(limitBytes) ? limitBytes : undefined;
+  return Number.isSafeInteger(limitBytes) ? { sizeBytes: limitBytes, isChosen: Boolean(text) } : undefined;
 }
 
 /** The limit of each of the nodes that one supervisor starts. */
-export function shareOfMemory(limitBytes: number | undefined, nodes: number): number | undefined {
-  return limitBytes === undefined ? undefined : Math.max(mebibyte, Math.floor((limitBytes - supervisorBytes) / nodes));
+export function shareOfMemory(limit: MemoryLimit | undefined, nodes: number): MemoryLimit | undefined {
+  return limit && { ...limit, sizeBytes: Math.max(mebibyte, Math.floor((limit.sizeBytes - supervisorBytes) / nodes)) };
 }
 
 /** Too low a limit is not refused, because a node under a light load needs much less. */
-export function lowMemoryWarning(limitBytes: number | undefined): string | undefined {
-  if (limitBytes === undefined || limitBytes >= minNodeBytes) return undefined;
-  const [given, needed] = [limitBytes, minNodeBytes].map((bytes) => Math.floor(bytes / mebibyte));
+export function lowMemoryWarning(limit: MemoryLimit | undefined): string | undefined {
+  if (limit === undefined || limit.sizeBytes >= minNodeBytes) return undefined;
+  const [given, needed] = [limit.sizeBytes, minNodeBytes].map((bytes) => Math.floor(bytes / mebibyte));
   return `this node has ${given} MiB of memory, but may need ${needed} MiB under load: raise the container's limit or ${memoryLimitVariable}`;
 }

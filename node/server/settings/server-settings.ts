@@ -3,6 +3,7 @@
  * but never touches a server directory.
  */
 
+import type { MemoryLimit } from "../../base/memory-budgets.ts";
 import type { CertificateFiles } from "../../config/certificate.ts";
 import { secretVariables } from "../../config/config.ts";
 import type { RepeatedSetting } from "../../config/repeated-settings.ts";
@@ -62,9 +63,9 @@ export interface ServerSettings {
   readonly logLevel: string;
   readonly isAnonymous: boolean;
   readonly repeatedSettings: readonly RepeatedSetting[];
-  /** What was given but has no effect. */
   /** Undefined if there is none. The process of one of several disks is given its share. */
-  readonly memoryLimitBytes: number | undefined;
+  readonly memoryLimit: MemoryLimit | undefined;
+  /** What was given but has no effect. */
   readonly warnings: readonly string[];
 }
 
@@ -126,7 +127,7 @@ export function readServerSettings(
     fromVariables: minio.values,
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
-    memoryLimitBytes: readMemoryLimit(variables),
+    memoryLimit: readMemoryLimit(variables),
     isAnonymous: flags.anonymous === true,
     repeatedSettings,
     warnings: [...warnings, ...tls.warnings, ...minio.warnings, ...openidWarnings(variables, values)],

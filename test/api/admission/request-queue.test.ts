@@ -98,7 +98,7 @@ describe("RequestQueue", () => {
 });
 
 test("RequestQueue: under a memory limit, requests that are larger than the whole budget run in turn", async (t) => {
-  setMemoryLimit(256 << 20);
+  setMemoryLimit({ sizeBytes: 256 << 20, isChosen: true });
   t.after(() => setMemoryLimit(undefined));
   const { largeRequests } = createAdmissionControl({ clock: systemClock, limits: defaultApiLimits });
   const responses = [0, 1].map(() => new ServerResponse(new IncomingMessage(new Socket())));
