@@ -1,6 +1,7 @@
 /**
  * Recognizes requests that a proxy has passed on or changed. Anyone can fake these signs, so they only choose the words
- * of a refusal, or an address in the response to the same request. They never grant anything.
+ * of a refusal, an address in the response to the same request, or whether CORS is left to the proxy. They never give
+ * a caller any rights.
  */
 
 import type { IncomingMessage } from "node:http";
@@ -15,14 +16,18 @@ export function namesPort(host: string | undefined, port: number, isSecure: bool
 }
 
 /** Whether a proxy seems to have replaced `Host` with its upstream's address, without passing on the original. */
-export function seemsToHaveLostHost({ headers, httpVersion }: ProxiedRequest): boolean {
-  // Without any settings, nginx adds no header, but speaks HTTP/1.0.
-  const isProxied = httpVersion === "1.0" || proxyHeaders.some((name) => name in headers);
+export function seemsToHaveLostHost(request: ProxiedRequest): boolean {
+  const { headers } = request;
   const name = URL.parse(`http://${headers.host ?? ""}`)?.hostname ?? "";
   const isInternal = isIP(name) !== 0 || !name.includes(".");
-  return isProxied && isInternal && !("x-forwarded-host" in headers);
+  return seemsProxied(request) && isInternal && !("x-forwarded-host" in headers);
 }
 
-const proxyHeaders = ["x-forwarded-for", "x-forwarded-proto", "x-real-ip", "forwarded", "via"];
+export function seemsProxied({ headers, httpVersion }: ProxiedRequest): boolean {
+  // Without any settings, nginx adds no header, but speaks HTTP/1.0.
+  return httpVersion === "1.0" || proxyHeaders.some((name) => name in headers);
+}
+
+const proxyHeaders = ["x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "forwarded", "via"];
 
 export const forwardHostAdvice = "let the proxy forward Host (in nginx, proxy_set_header Host $http_host)";

@@ -13,6 +13,8 @@ export interface S3Settings {
   readonly region?: string | undefined;
   /** The origins that the default CORS headers allow, each with at most one `*`. If omitted, all origins. */
   readonly corsOrigins?: readonly string[] | undefined;
+  /** Whether S3 sends `Access-Control-Allow-Credentials`. If omitted, only for requests without signs of a proxy. */
+  readonly corsCredentials?: boolean | undefined;
   /** Whether MinIO's scrape paths need no token. */
   readonly publicMetrics?: boolean | undefined;
 }

@@ -143,6 +143,8 @@ export const schema = z.strictObject({
       corsOrigins: z
         .array(z.string().regex(/^[^*?\s]*\*?[^*?\s]*$/, "must be an origin with at most one *"))
         .optional(),
+      /** Whether S3 sends `Access-Control-Allow-Credentials`. If omitted, only for direct requests. */
+      corsCredentials: z.boolean().optional(),
       domains: z.array(z.hostname().toLowerCase()).default([]),
       storageClasses: z
         .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be an upper-case name such as ONEZONE_IA"), z.int().min(1))

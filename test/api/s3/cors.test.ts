@@ -11,6 +11,7 @@ import { startS3Nodes } from "./support/start-server.ts";
 const [listed, ruled, other] = ["https://listed.test", "https://ruled.test", "http://other.test"];
 const allowOrigin = "access-control-allow-origin";
 const scriptOf = (origin: string) => ({ origin, "sec-fetch-site": "cross-site", "sec-fetch-mode": "cors" });
+const proxied = { "x-forwarded-for": "127.0.0.2" };
 const cluster = await startS3Nodes();
 const s3 = await S3Client.openForOrigins(cluster, [listed]);
 await s3.request("PUT", "/plain");
@@ -53,6 +54,30 @@ test("S3 CORS: a proxy may answer the preflights for a bucket without rules, or 
       const response = await s3.request(method, `/plain/${path}`, { headers });
       assert.deepEqual([response.status, response.headers[allowOrigin]], [200, undefined]);
       assert.equal((await s3.request(method, `/ruled/${path}`, { headers })).status, 403);
+    }
+});
+
+test("S3 CORS: a proxy may also answer the preflights for a bucket with rules", async () => {
+  const put = async (origin: string) =>
+    (await s3.request("PUT", "/ruled/a", { headers: { ...scriptOf(origin), ...proxied } })).status;
+  assert.equal(await put(other), 200);
+  // The node itself passes this origin's preflight, so nothing shows that the page could read the response.
+  assert.equal(await put(listed), 403);
+});
+
+test("S3 CORS: credentials are left to a proxy, unless s3.corsCredentials decides", async () => {
+  for (const origin of ["*", listed])
+    for (const [setting, expected] of [
+      [undefined, ["true", undefined]],
+      [true, ["true", "true"]],
+      [false, [undefined, undefined]],
+    ] as const) {
+      const node = await S3Client.openForOrigins(cluster, [origin], setting);
+      const put = async (signs: object) => {
+        const { headers } = await node.request("PUT", "/plain/a", { headers: { ...scriptOf(listed), ...signs } });
+        return headers["access-control-allow-credentials"];
+      };
+      assert.deepEqual([await put({}), await put(proxied)], expected, `${origin}, ${setting}`);
     }
 });
 

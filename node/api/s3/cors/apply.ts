@@ -6,7 +6,7 @@
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { hasFormType, isFromBrowser, needsCorsHeaders } from "../../headers/request-origin.ts";
-import { forwardHostAdvice } from "../../proxy-signs.ts";
+import { forwardHostAdvice, seemsProxied } from "../../proxy-signs.ts";
 import { varyBy } from "../../response.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { corsRulesOf } from "../operations/bucket/cors.ts";
@@ -69,7 +69,8 @@ export async function enforceCors(
   if (isFromBrowser(headers)) response.locals.isForOtherOrigins = true;
   if (!needsCorsHeaders(headers)) return;
   if (permit === undefined) {
-    if (rules === undefined && (await isAllowedByProxy(options, exchange))) return;
+    // A browser may have cached a preflight from before the rules changed, so rules yield only if a proxy shows itself.
+    if ((rules === undefined || seemsProxied(request)) && (await isAllowedByProxy(options, exchange))) return;
     throw refusalOf(
       exchange,
       rules === undefined ? "s3.corsOrigins or in a CORS rule of the bucket" : "the bucket's CORS rules",
@@ -77,7 +78,7 @@ export async function enforceCors(
   }
   if (target === undefined) return;
   // If the page uses `credentials: "include"`, the browser hides a response that allows `*`, although the change was
-  // made. The request does not reveal that mode, so a permitted change always allows credentials. The page learns only
+  // made. The request does not reveal that mode, so a permitted change allows credentials. The page learns only
   // the result of its own change, which it could also read without credentials.
   const rule = target.isForm ? { ...permit.rule, ExposeHeader: defaultExposedHeaders } : permit.rule;
   setCorsHeaders(options, exchange, { rule, allowsCredentials: true });
@@ -109,8 +110,11 @@ export function setCorsHeaders(options: S3Options, { request, response }: Sides,
   for (const name of response.getHeaderNames()) if (name.startsWith("access-control-")) response.removeHeader(name);
   if (permit === undefined) return;
   const { AllowedOrigin = [], AllowedMethod = [], ExposeHeader = [] } = permit.rule;
+  // A proxy may add `Access-Control-Allow-Credentials` too, and a browser rejects a response that has it twice.
+  const { corsCredentials = !seemsProxied(request) } = options.settings;
   // A share link on the API port has the console's origin, for which a browser may have stored a password.
-  const allowsCredentials = permit.allowsCredentials && options.shareLinks?.hasPassed(request) !== true;
+  const allowsCredentials =
+    corsCredentials && permit.allowsCredentials && options.shareLinks?.hasPassed(request) !== true;
   const isForAll = AllowedOrigin.includes("*") && !allowsCredentials;
   if (!isForAll) varyBy(response, "Origin");
   response.setHeader("Access-Control-Allow-Origin", isForAll ? "*" : String(request.headers.origin));

@@ -54,6 +54,7 @@ export class S3Client {
     trustedProxies: readonly string[] = [],
     monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true } = {},
     corsOrigins?: readonly string[],
+    corsCredentials?: boolean,
   ) {
     const { id, service, replication, metrics } = cluster.node(at);
     const unused = () => {
@@ -94,6 +95,7 @@ export class S3Client {
         storageClasses: { ONEZONE_IA: 1 },
         publicMetrics: monitoring.publicMetrics,
         corsOrigins,
+        corsCredentials,
       },
       defaultReplicas: 2,
     });
@@ -124,8 +126,12 @@ export class S3Client {
   }
 
   /** Like `open`, with `s3.corsOrigins`. */
-  static async openForOrigins(cluster: InProcessCluster, origins: readonly string[]): Promise<S3Client> {
-    return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], {}, origins));
+  static async openForOrigins(
+    cluster: InProcessCluster,
+    origins: readonly string[],
+    corsCredentials?: boolean,
+  ): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], {}, origins, corsCredentials));
   }
 
   static async #listen(client: S3Client): Promise<S3Client> {
