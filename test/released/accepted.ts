@@ -235,7 +235,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     from: ["0.6.0"],
-    reason: "The change was made while the browser reported a failure.",
+    reason:
+      "The change was made while the browser reported a failure. A node cannot always tell that a proxy adds CORS headers, so it also refuses some changes whose success the page saw.",
     changelog: "A change from a web page's script is refused if CORS does not allow its origin",
     matches: [],
   },
