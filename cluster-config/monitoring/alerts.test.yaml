@@ -155,7 +155,8 @@ tests:
   - name: a nearly full disk raises one alert without any trend, and so does the fastest filling of several
     interval: 1m
     input_series:
-      - { series: 'deposito_problems{job="depot", instance="n2", code="disk-nearly-full", severity="warning", subject="n1"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n4", code="disk-nearly-full", severity="warning", subject="n3", own="false"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="store-3:9001", team="ops", code="disk-nearly-full", severity="warning", subject="n3", own="true"}', values: "1x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "40x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="blobs"}', values: "40x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="segments"}', values: "40x200" }
@@ -180,11 +181,18 @@ tests:
               summary: The disk of n2 will be full within a week.
               description: *space
               manual: "docs/problems.md#disk-nearly-full"
+          - exp_labels: { severity: warning, job: depot, instance: "store-3:9001" }
+            exp_annotations:
+              summary: The disk of store-3:9001 will be full within a week.
+              description: *space
+              manual: "docs/problems.md#disk-nearly-full"
   - name: a disk fills by 10 % a day, syncs take 200 ms, a certificate expires in a week, and the audit log cannot be written
     interval: 1m
     input_series:
-      - { series: 'deposito_problems{job="depot", instance="n1", code="certificate-expiring", severity="warning", subject="n1"}', values: "1x200" }
-      - { series: 'deposito_problems{job="depot", instance="n1", code="audit-log-failing", severity="warning", subject="n1"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n4", code="certificate-expiring", severity="warning", subject="n3", own="false"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="store-3:9001", team="ops", code="certificate-expiring", severity="warning", subject="n3", own="true"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="n4", code="audit-log-failing", severity="warning", subject="n3", own="false"}', values: "1x200" }
+      - { series: 'deposito_problems{job="depot", instance="store-3:9001", team="ops", code="audit-log-failing", severity="warning", subject="n3", own="true"}', values: "1x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "600-0.07x1100" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "1000x1100" }
       - { series: 'deposito_log_sync_seconds_sum{job="depot", instance="n1"}', values: "0+12x200" }
@@ -209,17 +217,17 @@ tests:
       - eval_time: 3h
         alertname: DepositoAuditLinesLost
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, node: n1, subject: n1 }
+          - exp_labels: { severity: warning, job: depot, instance: "store-3:9001", team: ops, result: lost, subject: n3 }
             exp_annotations:
-              summary: n1 cannot write its audit log.
+              summary: store-3:9001 cannot write its audit log.
               description: The node's log gives the cause. Events from this period are missing from the audit log.
               manual: "docs/problems.md#audit-log-failing"
       - eval_time: 3h
         alertname: DepositoCertificateEnds
         exp_alerts:
-          - exp_labels: { severity: warning, job: depot, node: n1, subject: n1 }
+          - exp_labels: { severity: warning, job: depot, instance: "store-3:9001", team: ops, subject: n3 }
             exp_annotations:
-              summary: The certificate of n1 expires soon, or has expired.
+              summary: The certificate of store-3:9001 expires soon, or has expired.
               description: Replace the file with a renewed certificate; the node reloads it automatically.
               manual: "docs/metrics.md#when-an-alert-fires"
   - name: the remote attic fails in every way, while cloud is only busy

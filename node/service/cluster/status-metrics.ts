@@ -7,10 +7,12 @@ import type { BlobTally } from "../../storage/set-aside.ts";
 import type { ClusterStatus } from "../types.ts";
 import { registerRemoteMetrics } from "./remote-status.ts";
 
+const problemLabels = ["code", "severity", "subject", "own"] as const;
+
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
   const { labeledGauge } = meterOf(metrics);
   const status = () => unlessClosed(readStatus);
-  labeledGauge("deposito_problems", "The problems that this node lists", ["code", "severity", "subject"], () => {
+  labeledGauge("deposito_problems", "The problems that this node lists", problemLabels, () => {
     const current = status();
     return current === undefined ? [] : problemSamples(current);
   });
@@ -80,15 +82,15 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
  * Only nodes, remotes and webhooks are named, as in other metrics. Buckets have no bound, and their names, like those of
  * machines, are not for every reader.
  */
-function problemSamples({ problems, nodes, remotes, webhooks }: ClusterStatus) {
+function problemSamples({ self, problems, nodes, remotes, webhooks }: ClusterStatus) {
   const named = new Set([
     ...nodes.map(({ member }) => member.id),
     ...remotes.map(({ record }) => record.name),
     ...webhooks.map(({ name }) => name),
   ]);
-  const samples = new Map<string, readonly [Record<"code" | "severity" | "subject", string>, number]>();
+  const samples = new Map<string, readonly [Record<(typeof problemLabels)[number], string>, number]>();
   for (const { code, severity, subject } of problems) {
-    const labels = { code, severity, subject: named.has(subject) ? subject : "cluster" };
+    const labels = { code, severity, subject: named.has(subject) ? subject : "cluster", own: String(subject === self) };
     const key = JSON.stringify(labels);
     samples.set(key, [labels, (samples.get(key)?.[1] ?? 0) + 1]);
   }

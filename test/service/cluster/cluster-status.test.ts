@@ -130,6 +130,16 @@ test("Cluster status: every node reports the leader's view of follower progress,
   assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${upToDate}"}`), 1);
 });
 
+test("Cluster status: every node exports a node's problem, and only that node calls it its own", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 2 });
+  const [full] = cluster.ids as [NodeId];
+  cluster.freeBytes.set(full, 0);
+  for (const [index, { metrics }] of cluster.nodes.entries()) {
+    const own = (await metrics.metrics()).match(/(?<=^deposito_problems\{code="disk-full".*own=")\w+/gm);
+    assert.deepEqual(own, [String(index === 0)]);
+  }
+});
+
 test("Cluster status: noncurrent versions are counted separately from files in the totals, accounts and gauges", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const api = await HttpClient.open(cluster, 0);

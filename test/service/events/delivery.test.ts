@@ -92,7 +92,10 @@ test("a follower lists and exports a failing webhook as a problem, until its eve
   const { problems, nowMs } = await service.clusterStatus();
   const { sinceMs = nowMs } = problems.find(({ subject }) => subject === "hook") ?? {};
   assert.ok(nowMs - sinceMs >= 15_000, "the node noticed it before anybody asked");
-  assert.equal(await samples(), 'deposito_problems{code="webhook-failing",severity="warning",subject="hook"} 1');
+  assert.equal(
+    await samples(),
+    'deposito_problems{code="webhook-failing",severity="warning",subject="hook",own="false"} 1',
+  );
   target.statusOf = () => 200;
   await untilBacklog(0);
   assert.equal(await samples(), undefined);

@@ -61,18 +61,19 @@ groups:
           description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
           manual: "docs/problems.md#disk-full"
       - alert: DepositoAuditLinesLost
-        expr: group by (job, subject) (deposito_problems{code="audit-log-failing"})
-        labels: { severity: warning, node: "{{ $labels.subject }}" }
+        # Routes and silences match the labels of the affected target, which only its own sample has.
+        expr: group without (code, severity, own) (deposito_problems{code="audit-log-failing", own="true"})
+        labels: { severity: warning, result: lost }
         annotations:
-          summary: "{{ $labels.subject }} cannot write its audit log."
+          summary: "{{ $labels.instance }} cannot write its audit log."
           description: The node's log gives the cause. Events from this period are missing from the audit log.
           manual: "docs/problems.md#audit-log-failing"
       - alert: DepositoCertificateEnds
-        expr: group by (job, subject) (deposito_problems{code=~"certificate-expiring|certificate-expired"})
+        expr: group without (code, severity, own) (deposito_problems{code=~"certificate-expiring|certificate-expired", own="true"})
         for: 1h
-        labels: { severity: warning, node: "{{ $labels.subject }}" }
+        labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.subject }} expires soon, or has expired."
+          summary: "The certificate of {{ $labels.instance }} expires soon, or has expired."
           description: Replace the file with a renewed certificate; the node reloads it automatically.
           manual: "docs/metrics.md#when-an-alert-fires"
       - alert: DepositoRemoteFailing
@@ -144,14 +145,14 @@ groups:
       # These need a history, which no node keeps.
       - alert: DepositoDiskFullInAWeek
         # Without the admin token, byte counts are rounded to two digits. A drop below 10 % may be one rounding step.
+        # The problem measures only the node's share of a disk, so it can miss a disk that other data has filled.
         expr: >
           min by (job, instance) (
             predict_linear(deposito_disk_free_bytes[3d], 7 * 86400) / deposito_disk_total_bytes
             and deposito_disk_free_bytes < 0.9 * max_over_time(deposito_disk_free_bytes[3d])
           ) < 0.02
-          or group by (job, instance) (
-            label_replace(deposito_problems{code="disk-nearly-full"}, "instance", "$1", "subject", "(.*)")
-          )
+          or min by (job, instance) (deposito_disk_free_bytes / deposito_disk_total_bytes) < 0.05
+          or group by (job, instance) (deposito_problems{code="disk-nearly-full", own="true"})
         for: 1h
         labels: { severity: warning }
         annotations:

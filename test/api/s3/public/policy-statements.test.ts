@@ -282,7 +282,10 @@ describe("bucket policy: anonymous writes", () => {
     await create("inbox", [], ...dropBox("inbox"));
     await service.refreshFacts();
     const metrics = await cluster.node(0).metrics.metrics();
-    assert.match(metrics, /^deposito_problems\{code="public-writes",severity="info",subject="cluster"\} \d+$/m);
+    assert.match(
+      metrics,
+      /^deposito_problems\{code="public-writes",severity="info",subject="cluster",own="false"\} \d+$/m,
+    );
     assert.doesNotMatch(metrics, /inbox/);
     const { client, secret } = await service.registerClient(undefined);
     assert.equal(await isListed(owner("GET /v1/cluster")), true);
