@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { parseAllDocuments } from "yaml";
 import { ControlPlane, chartFolder, type Namespace, waitUntil, whyNoControlPlane } from "./support/control-plane.ts";
 import {
   type Data,
@@ -157,13 +158,31 @@ test("Chart: the API server accepts every option, and values arrive as the text 
   assert.match(rules, /Node {{ \$labels\.subject }} is unreachable/);
 });
 
+test("Chart: other manifests find a password by its user's position in the values", { skip }, async () => {
+  const namespace = await createNamespace("passwords");
+  const users = [
+    { name: "backup", policies: ["readonly"], existingSecret: { name: "backup", key: "password" } },
+    { name: "app", policies: ["readonly"], password: "app-password" },
+  ];
+  await namespace.apply({ users }, "--no-hooks");
+  assert.equal(await namespace.readSecret({ name: "store-deposito-users", key: "user-1.password" }), "app-password");
+});
+
+test("Chart: under Helm, the set-up's hook has a fixed name, and its log does not expire", { skip }, async () => {
+  const namespace = await createNamespace("hook");
+  await namespace.apply({ buckets: [{ name: "photos" }] }, "--no-hooks");
+  const hooks = parseAllDocuments(await namespace.helm(["get", "hooks", "store"]));
+  const job = hooks.find((hook) => hook.getIn(["metadata", "name"]) === "store-deposito-set-up") ?? assert.fail();
+  assert.equal(job.getIn(["spec", "ttlSecondsAfterFinished"]), undefined);
+});
+
 test("Chart: only a Secret depends on a user's password, and only the names of Jobs on chance", { skip }, async () => {
   const render = async (password: string) => {
     const secrets = { rootKey: { existingSecret: "root" }, clusterSecrets: { existingSecret: "cluster" } };
     const values = JSON.stringify({ ...secrets, users: [{ name: "app", policies: ["readonly"], password }] });
     const { code, output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
     assert.equal(code, 0, output);
-    return output.replace(btoa(password), "").replaceAll(/(?<=kind: Job\nmetadata:\n.*)-\w{8}$/gm, "");
+    return output.replaceAll(btoa(password), "").replaceAll(/(?<=kind: Job\nmetadata:\n.*)-\w{8}$/gm, "");
   };
   assert.equal(await render("first-password"), await render("second-password"));
 });

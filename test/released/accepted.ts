@@ -270,4 +270,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "The Helm chart refuses to go to fewer pods",
     matches: [],
   },
+  {
+    from: ["0.6.0"],
+    reason: "Kubernetes runs a Job of one name once, so a second apply left a bucket public and an old password valid.",
+    changelog: "there is no `job/deposito-set-up`",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "Wherever the hook did not run, Helm reported success while withdrawn access stayed in force.",
+    changelog: "`--no-hooks` no longer skips the chart's set-up",
+    matches: [],
+  },
 ];

@@ -136,7 +136,9 @@ spec:
   backoffLimit: {{ .retries }}
   # Ends a Job that waits for a Secret or a root key that is gone.
   activeDeadlineSeconds: 86400
-  ttlSecondsAfterFinished: {{ .keepSeconds }}
+  {{- with .keepSeconds }}
+  ttlSecondsAfterFinished: {{ . }}
+  {{- end }}
   template:
     metadata:
       labels:

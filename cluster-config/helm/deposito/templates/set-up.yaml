@@ -39,7 +39,8 @@ data:
   {{- $source := .existingSecret | default (dict "name" (printf "%s-users" $name) "key" $key) }}
   {{- /* Kubernetes stops refreshing a pod's files, and so the checksum, once a required key is gone. */}}
   {{- $passwords = append $passwords (dict "name" $source.name "optional" (not .existingSecret) "items" (list (dict "key" $source.key "path" $path))) }}
-  {{- with .password }}{{ $_ := set $own $key (b64enc .) }}{{ end }}
+  {{- /* The manifests of applications may name a password by its index, so the Secret has both keys. */}}
+  {{- with .password }}{{ $own = merge $own (dict $key (b64enc .) $path (b64enc .)) }}{{ end }}
   {{- end }}
 {{- with $own }}
 ---
@@ -64,12 +65,13 @@ would take its deletion for drift.
 ---
 {{- /*
 Helm does not wait for an ordinary Job. This hook repeats the set-up, so that Helm succeeds only once the values hold.
-It stays only briefly, so that `kubectl apply` of a saved manifest creates it again.
+Under Helm, a failed one stays with its log. Otherwise it stays only briefly, so that `kubectl apply` of a saved manifest
+creates it again.
 
 A hook outlives an upgrade that timed out, and could undo the rollback. Helm deletes it only for a hook of the same name.
 `kubectl apply` cannot replace a Job, so the name is fixed only if Helm itself reaches the cluster.
 */}}
 {{- $hook := include "deposito.hook" "post-install,post-upgrade,post-rollback" | fromYaml }}
 {{- $fixedName := and (lookup "batch/v1" "Job" .Release.Namespace "") (printf "%s-set-up" $name) }}
-{{ include "deposito.job" (merge (dict "name" "confirm" "fixedName" $fixedName "annotations" $hook "keepSeconds" 60) $job) }}
+{{ include "deposito.job" (merge (dict "name" "confirm" "fixedName" $fixedName "annotations" $hook "keepSeconds" (ternary 60 nil (empty $fixedName))) $job) }}
 {{- end }}
