@@ -12,7 +12,7 @@ const problemLabels = ["code", "severity", "subject", "own"] as const;
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
   const { labeledGauge } = meterOf(metrics);
   const status = () => unlessClosed(readStatus);
-  labeledGauge("deposito_problems", "The problems that this node lists", problemLabels, () => {
+  labeledGauge("deposito_problems", "The problems that this node lists", [...problemLabels], () => {
     const current = status();
     return current === undefined ? [] : problemSamples(current);
   });
