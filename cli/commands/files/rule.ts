@@ -7,12 +7,14 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
+import { problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
+import { problemLines } from "../../output/problem-lines.ts";
 import { daySeconds, describeEffect, onRequest, rulesTable } from "../../output/rules.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 
@@ -228,6 +230,7 @@ async function applyAndReport(session: Session, edit: RulesEdit, knownPlan?: Rul
   const needsExisting = !output.isJson || changesPlacement(edit);
   const existing = needsExisting ? (await rules.overview({ signal })).folders : [];
   const plan = knownPlan ?? (mayHaveLastingEffects(edit, existing) ? await rules.plan(edit, { signal }) : undefined);
+  const pause = await readPause(session, edit);
 
   const changed = await rules.set(edit, { signal });
   // The response omits an unchanged lock and the filtered rules, but the table shows them.
@@ -235,6 +238,21 @@ async function applyAndReport(session: Session, edit: RulesEdit, knownPlan?: Rul
   output.result(changed, await rulesTable([{ lock, filtered, ...changed }], output));
   for (const effect of plan === undefined ? [] : effectsOf(plan, edit))
     if (lastingEffects.has(effect.type)) output.note(describeEffect(effect, output));
+  if (pause !== undefined) for (const line of problemLines(pause, output, process.stderr)) output.note(line);
+}
+
+/** The pause after a restore, if it keeps the edit from reaching existing files. */
+async function readPause(session: Session, edit: RulesEdit): Promise<ShownProblem | undefined> {
+  const { output, signal } = session;
+  const { replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays } = edit;
+  const paused = [replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays];
+  if (output.isJson || paused.every((rule) => rule === undefined)) return undefined;
+  // The edit does not depend on the status, so it must not fail with it.
+  const status = await session
+    .client()
+    .cluster({ signal })
+    .catch(() => undefined);
+  return status && problemsOf(status).find(({ code }) => code === "rules-paused");
 }
 
 function changesPlacement({ replicas, later, remote }: RulesEdit): boolean {
