@@ -27,7 +27,7 @@ export class Contexts {
   of(
     { by, name, to = name, folder, version = 0, allFiles }: FileStep,
     stepNumber: number,
-    { view, credentials, nowMs, past }: Pick<Context, "view" | "credentials" | "nowMs" | "past">,
+    { view, credentials, nowMs, past, askOwner }: Pick<Context, "view" | "credentials" | "nowMs" | "past" | "askOwner">,
   ): Context {
     const pick = <T>(list: readonly T[]) => list[version % list.length];
     const upload = (kind: "upload" | "resumable") => {
@@ -50,6 +50,7 @@ export class Contexts {
       nowMs,
       past,
       view,
+      askOwner,
     };
   }
 

@@ -33,6 +33,14 @@ const get = (path: (context: Context) => string, rule: Rule = anyone): Operation
 });
 const showsConfig = (part: string) =>
   get(({ bucket }) => `bucket-${part}/${bucket}`, enough(onBucket("list", "bucket", "configure")));
+const replacesConfig =
+  (part: string, body: object): Operation["request"] =>
+  async ({ bucket, askOwner }) => {
+    const path = `bucket-${part}/${bucket}`;
+    const { text } = await askOwner(http("GET", path));
+    const { revision = "of a missing bucket" } = JSON.parse(text) as { revision?: string };
+    return http("PUT", path, { ...body, revision });
+  };
 const listing = (path: (context: Context) => string): Operation => ({
   ...get(path, listsInFolder),
   shows: ["list"],
@@ -256,15 +264,8 @@ const settings = {
     request: ({ bucket }) => http("PUT", `bucket-versioning/${bucket}`, { status: "enabled" }),
     rule: onBucket("configure"),
   },
-  // The right is checked before the revision.
-  setLifecycle: {
-    request: ({ bucket }) => http("PUT", `bucket-lifecycle/${bucket}`, { rules: [], revision: "stale" }),
-    rule: onBucket("configure"),
-  },
-  setSubscriptions: {
-    request: ({ bucket }) => http("PUT", `bucket-subscriptions/${bucket}`, { subscriptions: [], revision: "stale" }),
-    rule: onBucket("bucket"),
-  },
+  setLifecycle: { request: replacesConfig("lifecycle", { rules: [] }), rule: onBucket("configure") },
+  setSubscriptions: { request: replacesConfig("subscriptions", { subscriptions: [] }), rule: onBucket("bucket") },
   limitBucket: {
     request: ({ bucket }) => http("PATCH", `buckets/${bucket}`, { quotaBytes: 1e9 }),
     rule: ownerOnly,

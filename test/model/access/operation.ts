@@ -1,6 +1,6 @@
 /** What the access sequences know about an operation: its request, and the actions that it needs. */
 
-import type { Credentials, Request } from "../server.ts";
+import type { Credentials, Request, Response } from "../server.ts";
 import type { Abilities, Action } from "./accounts.ts";
 import { type ContentKind, type Name, wordOf } from "./markers.ts";
 import type { View } from "./view.ts";
@@ -36,6 +36,8 @@ export interface Context {
   /** A moment after the first files were deposited. */
   readonly past: string;
   readonly view: View;
+  /** Reads what a request must repeat, such as a revision. */
+  readonly askOwner: (request: Request) => Promise<Response>;
 }
 
 /** `open` means that the manual allows either outcome. */

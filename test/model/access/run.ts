@@ -360,7 +360,7 @@ class Sequence {
     if (status === 403) return this.#accounts.allowedPrefixes(by, token);
     // As at Amazon, a `Deny` does not hide a bucket's name.
     if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
-    return what === "users" || what === "get policy" ? this.#accounts.prefixesNamedFor(by) : [];
+    return ["account", "users", "get policy"].includes(what) ? this.#accounts.prefixesNamedFor(by) : [];
   }
 
   /** The model does not know the other reasons for a refusal. It tells them apart because they apply to the owner too. */
@@ -405,7 +405,8 @@ class Sequence {
   }
 
   #contextOf(step: FileStep, view: View, credentials: Credentials): Context {
-    return this.#contexts.of(step, this.#number, { view, credentials, nowMs: this.#nowMs, past: this.#past });
+    const askOwner = (request: Request) => this.#nodes.sendAs(request, this.#nodes.owner);
+    return this.#contexts.of(step, this.#number, { view, credentials, nowMs: this.#nowMs, past: this.#past, askOwner });
   }
 
   #keep(step: FileStep, context: Context, response: Response, known: string, token?: Token): void {

@@ -130,6 +130,7 @@ class AccessPlayer {
       credentials: this.#credentialsOf(step),
       nowMs,
       past: this.#past,
+      askOwner: (request) => this.#side.sendAs(request, this.#side.owner),
     });
     const sendAs = async (credentials: Credentials) => {
       const request = await operation.request({ ...context, credentials });
