@@ -12,7 +12,10 @@ interface Group {
 /** A file belongs to the first group that matches. Groups start in this order, so that short ones fill the end. */
 const groups: readonly Group[] = [
   // These take minutes each, much of it waiting.
-  { files: /^test\/(helm|image|manual|inputs|simulator|model|minio-import)\/.*\.long\.test\.ts$/, filesPerProcess: 1 },
+  {
+    files: /^test\/(helm|image|manual|inputs|simulator|model|minio-import|released)\/.*\.long\.test\.ts$/,
+    filesPerProcess: 1,
+  },
   // These measure the process's memory or its pauses.
   { files: /\/(bounded-memory|compaction-latency|deposit-failures|remote-sink)\.long\./, filesPerProcess: 1 },
   // The console's tests replace globals to emulate a page.
