@@ -4,12 +4,8 @@ import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../base/errors.ts";
-import type { NodeId } from "../base/ids.ts";
-import { isAboutAnotherStore, OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
-import { FailStop } from "../storage/disk/fail-stop.ts";
+import type { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
 import { layoutOf } from "../storage/disk/layout.ts";
-import { peekHardState } from "../storage/log/hard-state-file.ts";
-import { systemDisk } from "../storage/system/system-disk.ts";
 import type { ServerDirectory } from "./directory/server-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { refusal } from "./refusal.ts";
@@ -43,19 +39,6 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, manifes
     former: `Keep this directory until \`deposito status --check\` passes there. To copy files out, or to keep this store instead, start it with --separate. To add the machine to that store afterwards, run ${reset}, and ${join}`,
   }[error.reason];
   return new DepositoError(error.code, `${error.finding}. ${advice}. ${manual}`, { cause: error });
-}
-
-/**
- * The refusal that an earlier start has stored. It is read without the lock: a refused directory is tried again and
- * again, and no try may get in the way of the reset or the restore that the refusal advises.
- */
-export async function storedRefusal(directory: Directory): Promise<DepositoError | undefined> {
-  const { layout, manifest } = directory;
-  const options = { disk: systemDisk, failStop: new FailStop() };
-  // A file that cannot be read is left to the node, which names the cause.
-  const reason = (await peekHardState(layoutOf(layout.data), options).catch(() => undefined))?.outdated;
-  if (reason === undefined || (manifest.isSeparate && isAboutAnotherStore(reason))) return undefined;
-  return explainOutdated(new OutdatedDirectoryError(manifest.nodeId as NodeId, reason), directory);
 }
 
 /** The refusal of a store that was founded in the place of a member; undefined for any other. */

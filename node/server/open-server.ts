@@ -5,9 +5,15 @@ import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { systemClock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
+import type { NodeId } from "../base/ids.ts";
+import { isAboutAnotherStore, OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
+import { FailStop } from "../storage/disk/fail-stop.ts";
+import { layoutOf } from "../storage/disk/layout.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
+import { peekHardState } from "../storage/log/hard-state-file.ts";
+import { systemDisk } from "../storage/system/system-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
-import { formerMemberRefusal, foundingRefusal, storedRefusal } from "./changed-machine.ts";
+import { explainOutdated, formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { noteMountedState } from "./directory/mounted-state.ts";
@@ -124,4 +130,19 @@ export function previousStart(layout: ServerLayout): LastStart | undefined {
     if (hasCode(error, "config-invalid")) return undefined;
     throw error;
   }
+}
+
+/**
+ * The refusal that an earlier start has stored. It is read without the lock: a refused directory is tried again and
+ * again, and no try may get in the way of the reset or the restore that the refusal advises.
+ */
+async function storedRefusal(
+  directory: Pick<ServerDirectory, "layout" | "manifest">,
+): Promise<DepositoError | undefined> {
+  const { layout, manifest } = directory;
+  const options = { disk: systemDisk, failStop: new FailStop() };
+  // A file that cannot be read is left to the node, which names the cause.
+  const reason = (await peekHardState(layoutOf(layout.data), options).catch(() => undefined))?.outdated;
+  if (reason === undefined || (manifest.isSeparate && isAboutAnotherStore(reason))) return undefined;
+  return explainOutdated(new OutdatedDirectoryError(manifest.nodeId as NodeId, reason), directory);
 }
