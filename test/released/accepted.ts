@@ -26,6 +26,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^sequences on [\w ]+: [\w -]+ \(refused\): 404 (?:NoSuch(?:Key|Bucket|Upload|Version) became 403 AccessDenied|became 403)$/,
       /^sequences on [\w ]+: [\w -]+ with (?:random rights|a random policy|rights elsewhere) \(open\): 404 (?:NoSuchBucket became 403 AccessDenied|became 403)$/,
       /^sequences on [\w ]+: (?:list|listFolder|search|usage|versions|trash|history|past|pastChanges) by [\w ]+ \(refused\): 200 became 403 forbidden$/,
+      /^sequences on [\w ]+: listV2 by a (?:key|user) with random rights \(refused\): 200 became 403 AccessDenied$/,
       /^sequences on [\w ]+: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
     ],
   },
@@ -76,7 +77,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: "A request outside the key's rights was answered as done, or as if the bucket did not exist.",
     changelog: "an S3 request that is outside the caller's rights gets 403",
     matches: [
-      /^sequences on [\w ]+: delete (?:tagging|cors) by a user with (?:random rights|rights in a subfolder) \(open\): 204 became 403 AccessDenied$/,
+      /^sequences on [\w ]+: delete (?:tagging|cors) by a (?:key|user) with (?:random rights|rights in a subfolder) \(open\): 204 became 403 AccessDenied$/,
       /^request s3 DELETE \/\{bucket\}\?(?:tagging|cors), as folder: 204 became 403 AccessDenied$/,
       /^request s3 GET \/\{key\} \(website\), as folder: 404 NoSuchKey became 403 AccessDenied$/,
       /^request s3 (?:DELETE \/\{bucket\}|GET \/minio\/health\/\{check\} \(anonymous\)), as (?:folder|user): 404 NoSuchBucket became 403 AccessDenied$/,
@@ -130,6 +131,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     matches: [
       /^request s3 (?:GET|HEAD) .*, with query (?:versionId|partNumber|prefix|delimiter|max-\w+|[\w-]*marker|start-after|continuation-token) spelled [\w-]+: 20[06] became 400\b/,
       /^request s3 GET \/(?:\{bucket\}(?:\?(?:list-type|versions|uploads))?|.*\?uploadId)?, with query (?:[\w-]*marker|start-after|continuation-token): 200 became 400 InvalidArgument$/,
+      /^request s3 GET \/\{bucket\}\?versions \(next page\), without query versions: 200 became 400 InvalidArgument$/,
       /^request s3 (?:PUT|POST|DELETE) .*, with query (?:uploadId|events|list-type|metadata|versionId|version-id-marker): 20[04] became 400 InvalidArgument$/,
       /^request s3 (?:PUT|POST|DELETE) \/\{bucket\}[^/]*, with query prefix: 20[04] became 400 InvalidArgument$/,
     ],
