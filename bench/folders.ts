@@ -98,7 +98,7 @@ async function methods(): Promise<readonly (readonly [string, Processes, Method]
     methodList.push(["rclone by S3", depositoProcesses, byRclone(s3[0] ?? "", clientId, secret)]);
   if (isInstalled("weed")) {
     const processes = newProcesses();
-    const { urls } = await startSeaweedfs(processes);
+    const { urls } = await startSeaweedfs(processes, { forFilerCopy: true });
     const copy = () => run("weed", ["filer.copy", "-c", "16", source, `${urls[0]}/`], {}, workDir);
     methodList.push(["weed filer.copy", processes, { in: copy }]);
   }

@@ -8,7 +8,7 @@ import type { Processes } from "./processes.ts";
 import { fetchWhenReady, pageLimit, requestOf, type System } from "./system.ts";
 
 /** Starts a master, three volume servers and a filer. Each file gets three copies, synced before the response. */
-export async function startSeaweedfs(processes: Processes): Promise<System> {
+export async function startSeaweedfs(processes: Processes, { forFilerCopy = false } = {}): Promise<System> {
   const ports = await freePorts(10);
   const addressFlags = (at: number) => ({
     ip: "127.0.0.1",
@@ -31,14 +31,14 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
     processes.start("weed", ["volume"], { ...addressFlags(at), master, dir });
   }
   const filer = ports[8] ?? 0;
-  // `filer.copy` expects the gRPC port at this offset.
-  const grpc = { "port.grpc": filer + 10_000 };
-  processes.start("weed", ["filer"], { ...addressFlags(4), ...grpc, master, defaultStoreDir: folder });
+  // `filer.copy` expects the gRPC port at this offset, where the connections of an earlier load may hold it.
+  const grpc = forFilerCopy ? filer + 10_000 : (ports[9] ?? 0);
+  processes.start("weed", ["filer"], { ...addressFlags(4), "port.grpc": grpc, master, defaultStoreDir: folder });
   const url = `http://127.0.0.1:${filer}`;
   await fetchWhenReady(`${url}/ready?fsync=true`, { method: "PUT", body: "ready" });
   // Programs that write directly to the volume servers, such as `filer.copy`, sync only if this rule is set.
   const input = "fs.configure -locationPrefix=/ -fsync -apply\n";
-  const { status } = spawnSync("weed", ["shell", `-master=${master}`, `-filer=127.0.0.1:${filer}`], { input });
+  const { status } = spawnSync("weed", ["shell", `-master=${master}`, `-filer=127.0.0.1:${filer}.${grpc}`], { input });
   if (status !== 0) throw new Error("weed shell could not enable fsync for all files");
   const json = { accept: "application/json" };
   return {
