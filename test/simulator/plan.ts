@@ -108,8 +108,8 @@ export interface PlanOverrides {
   readonly remotes?: boolean | undefined;
   /** Forces this fork in a run with remotes, and omits the faults that would prevent it. */
   readonly fork?: ForkKind | undefined;
-  /** Enables this fault in every seed whose plan allows it. */
-  readonly fault?: FaultName | undefined;
+  /** Enables these faults in every seed whose plan allows them. */
+  readonly faults?: readonly FaultName[] | undefined;
 }
 
 /** Clients that run only in some seeds, so that adding one leaves the runs of most seeds unchanged. */
@@ -223,14 +223,14 @@ function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {
   const retention = new SeededRandom(seed, "retention");
   const nodes = random.happens(0.75) ? 3 : 5;
   const share = faultDraws.pick([0.15, 0.3, 0.5, 0.8]);
-  const needsRoles = overrides.fault === "change a node";
+  const needsRoles = overrides.faults?.includes("change a node") === true;
   const changesMembers =
     (random.happens(0.35) || needsRoles) && overrides.restores !== true && overrides.upgradesFrom === undefined;
   const changesRoles = changesMembers && (needsRoles || new SeededRandom(seed, "automatic roles").happens(0.5));
   const hurtsCopies = overrides.hurtsCopies ?? (overrides.fork === undefined && seed % 5 > 2);
   const nodeFaults = faultNames.filter((name) => {
     if (remoteFaultNames.some((each) => each === name)) return false;
-    const isDrawn = faultDraws.happens(share) || name === overrides.fault;
+    const isDrawn = faultDraws.happens(share) || overrides.faults?.includes(name) === true;
     if (copyDamagingFaults.has(name)) return hurtsCopies;
     if (overrides.fork !== undefined && (dataLossFaults.has(name) || name.startsWith("flip a bit"))) return false;
     if (name === "change a node") return changesRoles;
@@ -352,7 +352,7 @@ function drawRemotes(
   if (!(overrides.remotes ?? isDrawn)) return { remotes: 0, remoteFaults: [] };
   const share = random.pick([0.3, 0.6, 0.9]);
   const remoteFaults = remoteFaultNames.filter((name) => {
-    const isEnabled = random.happens(share) || name === overrides.fault;
+    const isEnabled = random.happens(share) || overrides.faults?.includes(name) === true;
     // The counts of such a run survive the loss of its disks, but not that of an object as well.
     if (name === "damage an object") return isEnabled && !losesDisks;
     if (name === "rotate a remote's key") return isEnabled && overrides.restores !== true;

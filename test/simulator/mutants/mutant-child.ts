@@ -17,8 +17,8 @@ const { isApplied } = applyMutant(mutant);
 const { runSeed } = await import("../run-seed.ts");
 if (!isApplied()) throw new Error(`the simulator does not load every file that "${name}" changes`);
 
-const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, fault, durationMs } = mutant;
-const otherFaults = mutant.isOnlyFault ? faultNames.filter((each) => each !== fault) : [];
+const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, faults, durationMs } = mutant;
+const otherFaults = mutant.hasNoOtherFaults ? faultNames.filter((each) => !faults?.includes(each)) : [];
 let found: Detection | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
@@ -33,7 +33,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     remotes: mutant.remotes ?? false,
     fork: mutant.fork,
     without: mutant.fork === undefined ? ["fork", ...otherFaults] : otherFaults,
-    fault,
+    faults,
     durationMs,
   });
   if (violation !== undefined && expectedChecks.has(violation.check))

@@ -38,9 +38,9 @@ export interface Mutant {
   readonly remotes?: boolean;
   /** The bug needs this kind of fork. Defaults to none. */
   readonly fork?: ForkKind;
-  /** The bug needs this fault, which few seeds draw. */
-  readonly fault?: FaultName;
+  /** The bug needs these faults, which few seeds draw. */
+  readonly faults?: readonly FaultName[];
   /** Set if the other faults keep the bug from showing. */
-  readonly isOnlyFault?: true;
+  readonly hasNoOtherFaults?: true;
   readonly edits: readonly Edit[];
 }

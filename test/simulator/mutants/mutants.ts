@@ -133,8 +133,8 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a sync report counts after the log was rewritten",
-    fault: "strand the leader",
-    isOnlyFault: true,
+    faults: ["strand the leader"],
+    hasNoOtherFaults: true,
     durationMs: 8000,
     foundBy: ["ApplyAfterSync", "AckAfterSync", ...lostCommitChecks],
     edits: [
@@ -143,8 +143,8 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a sync report is sent as an acknowledgement after the log was rewritten",
-    fault: "strand the leader",
-    isOnlyFault: true,
+    faults: ["strand the leader"],
+    hasNoOtherFaults: true,
     durationMs: 8000,
     foundBy: ["AckAfterSync", "PromisesSurvive", ...lostCommitChecks],
     edits: [
@@ -694,8 +694,8 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "segment replay stops at the first damaged record",
-    fault: "flip a bit and lose power",
-    isOnlyFault: true,
+    faults: ["flip a bit and lose power"],
+    hasNoOtherFaults: true,
     durationMs: 10_000,
     foundBy: ["FoundAgain"],
     edits: [
@@ -741,6 +741,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a node that lost acknowledged entries votes for a candidate that lacks them",
+    faults: ["flip a bit of a log", "cut off one node", "kill all nodes"],
+    hasNoOtherFaults: true,
+    durationMs: 8000,
     foundBy: ["NoDoubtfulVote"],
     edits: [
       {

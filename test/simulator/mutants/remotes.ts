@@ -8,7 +8,7 @@ export const remoteMutants: readonly Mutant[] = [
   {
     name: "remote: an object is finished without being read back",
     ...remoteDefaults,
-    fault: "damage new objects",
+    faults: ["damage new objects"],
     // In a shorter run, the fault seldom meets an upload.
     durationMs: 20_000,
     foundBy: ["OnlyVerifiedObjects"],

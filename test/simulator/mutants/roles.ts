@@ -6,7 +6,7 @@ export const roleMutants: readonly Mutant[] = [
   {
     name: "roles: an away voter keeps its vote although there is a spare",
     foundBy: ["Liveness"],
-    fault: "change a node",
+    faults: ["change a node"],
     nodes: 5,
     durationMs: 4000,
     edits: [{ file: "maintenance/leader/role-planner.ts", from: "count(({ away }) => away),", to: "" }],
