@@ -34,9 +34,9 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
     /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
-    clientBufferBytes: mebibytes(64, 16),
+    clientBufferBytes: admitted(64, 16) * mebibyte,
     /** The most that one request reserves of that. A request that asked for more than all would wait forever. */
-    maxReservationBytes: mebibytes(24, 6),
+    maxReservationBytes: admitted(24, 6) * mebibyte,
     /** For large pieces of bodies. One client gets half, which at full size suits the ten parts of the AWS CLI. */
     pieceBytes: mebibytes(20, 2),
     /** What the buffer pool keeps while nobody uses it. */

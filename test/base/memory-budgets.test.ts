@@ -33,6 +33,8 @@ test("Memory budgets: a container's limit shrinks caches, but only a chosen limi
   for (const name of [
     "connections",
     "requestsInFlight",
+    "clientBufferBytes",
+    "maxReservationBytes",
     "backlogBytes",
     "pendingEntryBytes",
     "auditBacklogBytes",
