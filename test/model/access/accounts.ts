@@ -211,6 +211,16 @@ export class Accounts {
     return [...rights, ...this.ofBucketPolicies(holder)].map(({ prefix }) => prefix);
   }
 
+  /** What a description of the holder names: its own rights, where it may act, and what is denied to it. */
+  describedPrefixes(holder: Holder, token?: Token): readonly Prefix[] {
+    const { mayWithin } = this.abilities(holder, undefined, undefined, token);
+    return [
+      ...this.prefixesNamedFor(holder),
+      ...this.allowedPrefixes(holder, token).filter((prefix) => actions.some((action) => mayWithin(action, prefix))),
+      ...this.denials(holder, token).map(({ prefix }) => prefix),
+    ];
+  }
+
   /** The prefixes in all that gives the holder rights, even where a `Deny` takes them away again. */
   allowedPrefixes(holder: Holder, token?: Token): readonly Prefix[] {
     return this.#limitsOf(holder, token)

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
-import { type AccountStep, effects } from "./accounts.ts";
+import { type AccountStep, actions, effects } from "./accounts.ts";
 import { withEveryCredential } from "./changes.ts";
 import type { Bucket } from "./markers.ts";
 import { assertPasses, Coverage } from "./run.ts";
@@ -127,3 +127,30 @@ test("Access: a pause, a new secret or a narrower policy ends a service account'
     ["GET with a secret: cut", "PUT with a secret: cut", "GET with a link: cut", "GET with a temporary key: cut"],
   );
 });
+
+const descriptions = ["account", "users", "keys"];
+const described = descriptions.map((operation) => `${operation}: accepted`);
+
+test("Access: an earlier session is told the rights that its person has gained, but cannot use them", () =>
+  assertShows(
+    [
+      { account: "setPolicy", policy: "first", rights: [{ prefix: "bilberry/", actions: ["get"], group: "guests" }] },
+      { signOn: "elsewhere", policies: ["first"], groups: ["guests"] },
+      ...[...descriptions, "get"].map((operation) => ({ operation, by: "cleo" as const, name })),
+    ],
+    [...described, "get: refused"],
+  ));
+
+test("Access: users and keys are told which folder a policy denies them", () =>
+  assertShows(
+    [
+      {
+        account: "setPolicy",
+        policy: "first",
+        rights: [{ prefix: "bilberry/", actions: actions.filter((each) => each !== "add"), isDenied: true }],
+      },
+      { account: "attach", user: "ann", policy: "first" },
+      ...(["ann", "ann-bot"] as const).flatMap((by) => descriptions.map((operation) => ({ operation, by, name }))),
+    ],
+    described,
+  ));

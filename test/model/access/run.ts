@@ -360,7 +360,10 @@ class Sequence {
     if (status === 403) return this.#accounts.allowedPrefixes(by, token);
     // As at Amazon, a `Deny` does not hide a bucket's name.
     if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
-    return ["account", "users", "get policy"].includes(what) ? this.#accounts.prefixesNamedFor(by) : [];
+    if (what === "get policy") return this.#accounts.prefixesNamedFor(by);
+    if (what === "account") return this.#accounts.describedPrefixes(by, token);
+    // These lists describe the user and its keys, whichever session asks.
+    return what === "users" || what === "keys" ? this.#accounts.describedPrefixes(by) : [];
   }
 
   /** The model does not know the other reasons for a refusal. It tells them apart because they apply to the owner too. */
