@@ -57,6 +57,17 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
       ? effect === "Allow"
       : testOf(condition, effect)(questionAbout(claims)) === "none",
   );
+  const source = `${written.label} of ${origin}`;
+  // It must not even show the names of its buckets.
+  if (isVoid)
+    return {
+      effect,
+      source,
+      meaning: () => undefined,
+      concerns: () => false,
+      applies: () => "none",
+      prefixes: () => [],
+    };
   const tests = conditions.filter((each) => !onClaims.includes(each)).map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
   const subjects = [...new Set([...actions].flatMap((action) => (isAdminAction(action) ? [] : factsOf(action).on)))];
@@ -66,8 +77,8 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   };
   return {
     effect,
-    source: `${written.label} of ${origin}`,
-    meaning: () => (isVoid ? undefined : JSON.stringify([bucket, [...actions], isNotResource, resources, conditions])),
+    source,
+    meaning: () => JSON.stringify([bucket, [...actions], isNotResource, resources, conditions]),
     concerns: (action) =>
       action === undefined
         ? effect === "Allow"
@@ -79,7 +90,6 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
       const asked = isInside ? question : { ...question, name: bucket };
       const limit = isInside ? "all" : "some";
       if (action === undefined) return least(limit, subjects.map((on) => coverageOn(on, asked)).reduce(most, "none"));
-      if (isVoid) return "none";
       let coverage = least(limit, coverageOn(factsOf(action).on, asked));
       // No resource names the metrics. A wildcard action includes them only together with all files.
       if (action === metricsAction) coverage = allOrNone(coverage === "all" || written.named.includes(action));

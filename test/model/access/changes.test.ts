@@ -154,3 +154,14 @@ test("Access: users and keys are told which folder a policy denies them", () =>
     ],
     described,
   ));
+
+test("Access: a statement for another group shows a person no bucket", () =>
+  assertShows(
+    [
+      { signOn: "elsewhere", policies: ["first"], groups: ["guests"] },
+      ...(["cleo", "cleo-bot"] as const).flatMap((by) =>
+        ["buckets", "listBuckets"].map((operation) => ({ operation, by, name })),
+      ),
+    ],
+    ["buckets: accepted", "listBuckets: refused"],
+  ));
