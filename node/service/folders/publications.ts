@@ -4,6 +4,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { filterPaced } from "../../base/flow/pacer.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/folders/public-access.ts";
@@ -81,7 +82,11 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
     async list(grant) {
       if (grant.folders.length === 0) throw missingRight("list", "any folder");
       const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
-      return all.filter((publication) => access(grant, publication) !== undefined);
+      return await filterPaced(
+        grant.pacer,
+        all,
+        (publication) => !grant.isWhollyDenied(publication.folder) && access(grant, publication) !== undefined,
+      );
     },
     showsWrites(grant, folder) {
       const publication = publicationOf(readFolder(catalog, grant.clientId, folder));

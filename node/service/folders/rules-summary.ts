@@ -1,5 +1,6 @@
 /** Summarizes a folder's periods, each with whatever deletes earlier in that folder. */
 
+import { filterPaced } from "../../base/flow/pacer.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { allFolders, rulesOf } from "../../catalog/folders/read-folders.ts";
@@ -29,9 +30,11 @@ interface Place {
 /** The summarized folder, and then the configured prefixes in it. Each follows those that contain it. */
 type Places = readonly [Place, ...Place[]];
 
-/** Whether the folder's rules apply to some name that the key covers. */
+/** Whether the folder's rules apply to some name that the key covers, and that is not denied to it. */
 export function seesRulesOf(grant: Grant, folder: string): boolean {
-  return grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own));
+  return grant.folders.some((own) =>
+    own.startsWith(folder) ? !grant.isWhollyDenied(own) : folder.startsWith(own) && !grant.isWhollyDenied(folder),
+  );
 }
 
 /** @throws {DepositoError} `forbidden` */
@@ -45,8 +48,9 @@ export async function summarizeRules(catalog: CatalogReader, grant: Grant, folde
   });
   const inside = (await allFolders(catalog, clientId))
     .map(({ prefix }) => prefix)
-    .filter((prefix) => prefix !== folder && prefix.startsWith(folder) && seesRulesOf(grant, prefix));
-  const places: Places = [placeOf(folder), ...inside.map(placeOf)];
+    .filter((prefix) => prefix !== folder && prefix.startsWith(folder));
+  const visible = await filterPaced(grant.pacer, inside, (prefix) => seesRulesOf(grant, prefix));
+  const places: Places = [placeOf(folder), ...visible.map(placeOf)];
   const restorableMs = restorableMsOf(places[0].rules);
   return {
     history: {

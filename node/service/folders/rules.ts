@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { filterPaced } from "../../base/flow/pacer.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
@@ -84,7 +85,7 @@ export function ruleOperations(options: FolderOptions) {
     return { total: maxReplicaCount(members, remote), onNodes: maxReplicaCount(members, undefined) };
   };
   const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
-    rulesIn(await allFolders(options.replication.catalog, grant.clientId)).filter(({ folder }) =>
+    filterPaced(grant.pacer, rulesIn(await allFolders(options.replication.catalog, grant.clientId)), ({ folder }) =>
       seesRulesOf(grant, folder),
     );
   return {

@@ -81,6 +81,19 @@ export class Principal {
     return sets.flatMap(({ denies }) => denies).find((deny) => deny.applies(question) !== "none");
   }
 
+  /** Whether a `Deny` leaves no part of any right under the prefix, in any request. */
+  isWhollyDenied(prefix: string): boolean {
+    if (!this.hasDocuments) return false;
+    let isDenied = false;
+    for (const action of s3Actions)
+      for (const right of factsOf(action).answersFor) {
+        const { allows, statement } = this.decide(questionAboutAll(action, right, prefix));
+        if (allows !== "none") return false;
+        isDenied ||= statement?.effect === "Deny";
+      }
+    return isDenied;
+  }
+
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */
   prefixes(action: S3Action | undefined, right: RightName): readonly string[] {
     const concerned = this.#concerning(action, right);

@@ -394,6 +394,11 @@ export class Grant {
     return isHidden(name) ? this.may("get", name) : this.access.reach("any", name) === "all";
   }
 
+  /** Whether a `Deny` leaves a restricted key no right under the prefix. `folders` and `covers` ignore every `Deny`. */
+  isWhollyDenied(prefix: string): boolean {
+    return !this.hasFullAccess && this.#identity.principal.isWhollyDenied(prefix);
+  }
+
   /** Marks a restricted key's own uploads: their ids contain this tag. Empty with full access. */
   get tag(): string {
     return this.hasFullAccess ? "" : this.keyId.replaceAll("-", "").slice(0, tagLength);

@@ -89,6 +89,22 @@ test("Policies: a denied bucket stays in the list of buckets, so that a mirror d
   }
 });
 
+test("Policies: the lists of rules and of public folders name no folder of a denied bucket", async () => {
+  const folders = ["denied/secret/", "open/known/"];
+  for (const folder of folders) {
+    await owner("PATCH /v1/rules", { body: { folder, deleteAfterDays: 30 } });
+    await owner(`PUT /v1/public-folders/${folder}`, { body: { name: folder.split("/")[1] } });
+  }
+  await give({ folders: { rights: [{ prefix: "", actions }], denied: ["denied/"] } });
+  for (const path of ["rules", "rule-summary?folder=", "public-folders"]) {
+    const [all, seen] = [await owner(`GET /v1/${path}`), await user(`GET /v1/${path}`)];
+    assert.match(all.text, /secret/, path);
+    assert.match(seen.text, /known/, path);
+    assert.doesNotMatch(seen.text, /secret/, path);
+  }
+  for (const folder of folders) await owner(`DELETE /v1/public-folders/${folder}`);
+});
+
 test("Policies: folders and documents are never converted inexactly", async () => {
   for (const right of [
     { prefix: "a*/", actions },
