@@ -231,6 +231,18 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     from: ["0.6.0"],
+    reason: "People saw the names and rules of other groups' buckets.",
+    changelog: "A person does not see buckets that a policy allows only for other claims",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
+    reason: "They revealed the names of folders in a denied bucket.",
+    changelog: "The lists of rules and of public folders leave out the folders",
+    matches: [],
+  },
+  {
+    from: ["0.6.0"],
     reason: "A backup took the files of the omitted bucket for deleted.",
     changelog: "A listing of `all-files` is refused if a policy would leave a bucket out",
     matches: [],

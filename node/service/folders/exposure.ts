@@ -18,7 +18,7 @@ import { recordsUnder } from "./rules-plan.ts";
 export interface Exposure {
   /** `unchecked`: objects may have public ACLs, and there are too many to look at all. */
   readonly cause: "policy" | "bucket-acl" | "folder" | "object-acl" | "unchecked";
-  /** The published folder, or the object. The prefix stands for an object that the key may not list. */
+  /** The published folder, or the object. The prefix stands for a name that the key may not see. */
   readonly name: string;
 }
 
@@ -70,7 +70,7 @@ export async function exposuresOf(
   prefix: string,
   isAborted: () => boolean = () => false,
 ): Promise<readonly Exposure[]> {
-  if (!grant.covers(prefix)) throw missingRight("list", prefix);
+  if (!grant.covers(prefix) || grant.isWhollyDenied(prefix)) throw missingRight("list", prefix);
   const { catalog } = options.replication;
   const { clientId } = grant;
   const bucket = bucketOf(prefix);
@@ -83,7 +83,9 @@ export async function exposuresOf(
     const { folder: name, reads, lists, writes, aclEpoch } = access;
     const isListedByAcl = folder.publication?.isListedByAcl === true && lists.length > 0;
     const cause = name !== bucket ? "folder" : isListedByAcl ? "bucket-acl" : "policy";
-    if (reads.length + lists.length + writes.length > 0) exposures.push({ cause, name });
+    await grant.pacer?.next();
+    if (reads.length + lists.length + writes.length > 0)
+      exposures.push({ cause, name: grant.isWhollyDenied(name) ? prefix : name });
     if (aclEpoch === undefined) continue;
     const byAcl = { ...access, reads: [] };
     let scanned = 0;

@@ -64,6 +64,7 @@ export async function summarizeRules(catalog: CatalogReader, grant: Grant, folde
     },
     uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
     idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
+    isPartial: visible.length < inside.length || !grant.folders.some((own) => folder.startsWith(own)),
   };
 }
 

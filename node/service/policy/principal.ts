@@ -81,12 +81,17 @@ export class Principal {
     return sets.flatMap(({ denies }) => denies).find((deny) => deny.applies(question) !== "none");
   }
 
-  /** Whether a `Deny` leaves no part of any right under the prefix, in any request. */
+  /**
+   * Whether a `Deny` leaves no part of any right under the prefix, in any request. Reading the bucket's policy or its
+   * status counts as such a part, so that an auditor without access to files still sees what is public.
+   */
   isWhollyDenied(prefix: string): boolean {
     if (!this.hasDocuments) return false;
     let isDenied = false;
     for (const action of s3Actions)
-      for (const right of factsOf(action).answersFor) {
+      for (const right of action.startsWith("s3:GetBucketPolicy")
+        ? (["configure"] as const)
+        : factsOf(action).answersFor) {
         const { allows, statement } = this.decide(questionAboutAll(action, right, prefix));
         if (allows !== "none") return false;
         isDenied ||= statement?.effect === "Deny";

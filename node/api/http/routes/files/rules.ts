@@ -153,12 +153,12 @@ function summaryRoute({ service }: Pick<ApiOptions, "service">): Route {
     .json(200, "The periods", rulesSummary, async ({ grant, query }) => {
       const folder = prefixOfFolder(query.folder);
       if (folder.endsWith("/")) parseFileName(folder);
-      const { history, expiry, uploadAge, idleUploads } = await service.rules.summary(grant, folder);
+      const { history, expiry, uploadAge, idleUploads, isPartial } = await service.rules.summary(grant, folder);
       return {
         history: filteredSummaryJson(history),
         expiry: filteredSummaryJson(expiry),
         uploads: { age: periodJson(uploadAge), idle: periodJson(idleUploads) },
-        ...(!grant.folders.some((own) => folder.startsWith(own)) && { isPartial: true }),
+        ...(isPartial && { isPartial }),
       };
     });
 }

@@ -102,6 +102,13 @@ test("Policies: the lists of rules and of public folders name no folder of a den
     assert.match(seen.text, /known/, path);
     assert.doesNotMatch(seen.text, /secret/, path);
   }
+  const status = await user("GET /all-files?policyStatus&x-deposito-prefix=");
+  assert.deepEqual(status.text.match(/<Exposure>|secret|known/g), ["<Exposure>", "<Exposure>", "known"]);
+  assert.equal((await read("rule-summary?folder=", user)).isPartial, true);
+  await give({
+    document: documentOf(statement("Allow", "s3:GetBucketPolicy*", "*"), statement("Deny", "s3:GetObject", "*")),
+  });
+  assert.match((await user("GET /v1/public-folders")).text, /secret/, "an auditor");
   for (const folder of folders) await owner(`DELETE /v1/public-folders/${folder}`);
 });
 
