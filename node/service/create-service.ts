@@ -208,7 +208,7 @@ export function createService(node: ServiceOptions): RunningService {
     forecast: (gone) => forecast({ quorums: currentQuorums(options) }, gone),
     forecastStop: async () => {
       await riskCounter.waitUntilExact();
-      return await forecastStop(status(), options.self, riskCounter);
+      return await forecastStop(options, status(), riskCounter);
     },
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),

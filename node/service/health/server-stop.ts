@@ -5,10 +5,19 @@ import type { NodeId } from "../../base/ids.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { nodesInTransition } from "../../catalog/placement/members.ts";
 import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
+import { taskRange } from "../../catalog/tables/keys.ts";
+import { readFileByBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus } from "../types.ts";
+import { currentReplicaState } from "./file-health.ts";
 import { forecast, type Harm, harmOfStop, isMajorityUp } from "./forecast.ts";
+
+type StopOptions = Pick<ServiceOptions, "self" | "replication" | "gossip">;
+
+/** Anybody may ask for the forecast, so it reads only this many of a node's tasks, and assumes the worst of the rest. */
+const maxCheckedTasks = 200;
 
 export interface StopForecast {
   /** What stopping now would cost; empty if nothing. Anybody may read it, so it has no figures about files. */
@@ -31,12 +40,12 @@ function nodesOfServer({ nodes }: Pick<ClusterStatus, "nodes">, self: NodeId): R
 
 /** @throws {DepositoError} `no-quorum` while this node stops */
 export async function forecastStop(
+  options: StopOptions,
   status: ClusterStatus,
-  self: NodeId,
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<StopForecast> {
-  const stopped = nodesOfServer(status, self);
-  const keepsReads = forecast(status, stopped).servesReads && (await keepsFiles(status, stopped, riskCounter));
+  const stopped = nodesOfServer(status, options.self);
+  const keepsReads = forecast(status, stopped).servesReads && (await keepsFiles(options, status, stopped, riskCounter));
   const harm = harmOfStop(status, stopped, { areReadable: keepsReads });
   if (harm === undefined) return { reasons: [], waitingMayHelp: false, keepsReads };
   const cost = harmText(harm, status);
@@ -67,13 +76,31 @@ function harmText(harm: Harm, { failureCost }: ClusterStatus): string {
 
 /** A file that is unreadable already must not hold up a rolling update. */
 async function keepsFiles(
+  options: StopOptions,
   { failureCost }: ClusterStatus,
   stopped: ReadonlySet<NodeId>,
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<boolean> {
   if (!failureCost.isExact) return false;
   const [now, then] = await Promise.all([riskCounter.assumingDown(new Set()), riskCounter.assumingDown(stopped)]);
-  return then.unreadable <= now.unreadable;
+  if (then.unreadable > now.unreadable) return false;
+  if (now.unreadable > now.lost) for (const node of stopped) if (await mayServeFromSurplus(options, node)) return false;
+  return true;
+}
+
+/**
+ * A replica that is pending deletion stays until another is verified, and reads fall back on it. The counts know only
+ * the holders, so they take such a file for unreadable already.
+ */
+async function mayServeFromSurplus(options: StopOptions, node: NodeId): Promise<boolean> {
+  const { replication } = options;
+  if (!replication.totals().nodes.get(node)?.pendingDeletion) return false;
+  const rows = await replication.catalog.range({ ...taskRange(node, undefined), limit: maxCheckedTasks });
+  if (rows.length === maxCheckedTasks) return true;
+  return rows.map(taskOfRow).some(({ state, blob }) => {
+    const file = state === "pendingDeletion" ? readFileByBlob(replication.catalog, blob.blobId) : undefined;
+    return file !== undefined && currentReplicaState(options, file) === "unreachable";
+  });
 }
 
 /** What is under way, or may end by itself. Undefined if the cluster will stay as it is. */

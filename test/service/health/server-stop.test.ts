@@ -57,3 +57,23 @@ test("Server stop: a voter that is fetching the catalog is up, but makes no majo
   assert.deepEqual(await forecast(cluster, 1), [`${noMajority}; fetching the catalog: n3`, true]);
   assert.deepEqual(await forecast(cluster, 2), ["", false]);
 });
+
+test("Server stop: a replica that is pending deletion counts while it is the only one that can be read", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 5 }, t);
+  const holders = async () => (await cluster.record(0, "a")).holders.map(({ node }) => cluster.ids.indexOf(node));
+  await cluster.deposit(0, "a", Buffer.from("a"), { replicas: 2 });
+  const before = await holders();
+  await cluster.setReplicas("a", 1);
+  const [kept = 0] = await holders();
+  const surplus = before.find((at) => at !== kept);
+  assert.deepEqual(await forecast(cluster, surplus), ["", false]);
+  cluster.takeDown(kept);
+  assert.deepEqual(await forecast(cluster, surplus), [`${onlyHere}; down: ${cluster.ids[kept]}`, true]);
+  assert.deepEqual(
+    await forecast(
+      cluster,
+      [0, 1, 2].find((at) => !before.includes(at)),
+    ),
+    ["", false],
+  );
+});
