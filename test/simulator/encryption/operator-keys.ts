@@ -33,10 +33,15 @@ export class OperatorKeys {
         node.process !== process && world.hosts.apis.get(node.id)?.options.readiness().ready === true;
       await waitUntil(world, `${node.id} is ready with the new key`, settleTimeoutMs, isBack);
     }
-    await this.#operate("the rotation is finished", ({ encryptionKeys }) => encryptionKeys.finishRotation());
+    await this.finishRotation();
     world.trace.record("rotated");
     world.coverage.count("encryption keys rotated");
     return keys.flatMap(({ wraps }) => wraps);
+  }
+
+  /** Changes nothing unless the catalog has the wraps of two keys. */
+  async finishRotation(): Promise<void> {
+    await this.#operate("the rotation is finished", ({ encryptionKeys }) => encryptionKeys.finishRotation());
   }
 
   #generate(): string {

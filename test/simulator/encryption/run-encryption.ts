@@ -50,6 +50,8 @@ export async function runEncryption(world: World): Promise<void> {
   await backups.restore();
   await versions.verify("WayBack");
   world.coverage.count("encrypted stores restored");
+  // The backup may be older than the end of the rotation.
+  await keys.finishRotation();
   await erasure.watchDuring(rotate(0.4, 0));
   await erasure.awaitEnd(enlargeDisks);
   await versions.verify("VersionsKept");
