@@ -72,6 +72,7 @@ function authorizeForBucket(store: Store, step: Extract<Step, { bucket: BucketNa
   if (step.operation === "block" || step.operation === "ownership") return refuseIf(isPublic, "rights");
   if (step.operation === "versioning") return refuseIf(step.status === "Enabled" || settings.versioned, "rights");
   refuseIf(step.operation !== "deleteBucket" || isPublic || settings.versioned || store.hasRules(bucket), "rights");
+  refuseIf(settings.quota !== undefined, "rights");
   const others = uploads.filter((upload) => upload.outcome === undefined && upload.by !== by);
   refuseIf(
     others.some(({ name }) => bucketOf(name) === bucket),
