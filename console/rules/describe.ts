@@ -1,13 +1,12 @@
 /** Puts a folder's settings, and the effects of changing them, into the user's language. */
 
 import { noRemote } from "../../client/base/remote-address.ts";
-import { actions } from "../../client/base/rights.ts";
 import { effectsOf, isRisky, type RuleEffect } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { period } from "../format.ts";
-import { may } from "../state/access/own-key.ts";
+import { mayLackAllRightsIn } from "../state/access/own-key.ts";
 import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
 import { rules } from "../state/rules/rules.ts";
 import type { Caution, SettingKind } from "../state/rules/settings.ts";
@@ -52,7 +51,7 @@ export function describeSource(folder: string, source: string | undefined): stri
 
 export function describePublic(folder: string): string {
   // The node's answer covers only the names on which the key has a right.
-  const isAnswered = publicFolders.value !== undefined && actions.some((action) => may(action, folder));
+  const isAnswered = publicFolders.value !== undefined && !mayLackAllRightsIn(folder);
   return text.value.rules.values.public[publicCoverage(folder) ?? (isAnswered ? "none" : "hidden")];
 }
 

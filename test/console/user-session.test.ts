@@ -10,6 +10,8 @@ const page = await FakePage.open();
 const state = await import("../../console/state/session.ts");
 const { hasFullAccess, may, mayAnywhere } = await import("../../console/state/access/own-key.ts");
 const { pages } = await import("../../console/state/pages.ts");
+const { readPublicFolders } = await import("../../console/state/files/public-folders.ts");
+const { describePublic } = await import("../../console/rules/describe.ts");
 
 const password = "first password";
 
@@ -36,6 +38,18 @@ test("Console: a user's session", async (t) => {
     await signInAs("everything", [{ prefix: "", actions: presetActions.full }]);
     assert.deepEqual(views(), ["files", "trash", "rules", "access", "cluster"]);
     assert.equal(hasFullAccess.value, false);
+  });
+
+  await t.test("calls no folder private in which a Deny hides what is public", async () => {
+    const owner = server.client();
+    await owner.publish("taxes/", {});
+    const rights = [{ prefix: "", actions: presetActions.full }];
+    await owner.policies.set("no-taxes", { folders: { rights, denied: ["taxes/"] } });
+    await owner.addUser({ name: "denied", password, policies: ["no-taxes"] });
+    await state.signInClient({ clientId: "denied", secret: password });
+    await readPublicFolders();
+    const hidden = "Not shown to this key";
+    assert.deepEqual(["", "taxes/", "taxes/2025/", "docs/"].map(describePublic), [hidden, hidden, hidden, "Private"]);
   });
 
   await t.test("outlasts a change of password, although the old token is refused meanwhile", async () => {

@@ -1,7 +1,7 @@
 /** What the signed-in user or key may do, so that the console offers only that. The node enforces it in any case. */
 
 import { computed } from "@preact/signals";
-import { type Action, allows, presetActions } from "../../../client/base/rights.ts";
+import { type Action, actions, allows, presetActions } from "../../../client/base/rights.ts";
 import { account } from "../session.ts";
 
 /** Undefined until the account is read. */
@@ -22,4 +22,15 @@ export function may(action: Action, name: string): boolean {
 /** Whether `may` is true for any name. */
 export function mayAnywhere(action: Action): boolean {
   return ownRights.value?.some(({ prefix }) => may(action, prefix)) ?? true;
+}
+
+/** Whether a policy may leave the caller no right in some part of the folder. `may` ignores such exceptions. */
+export function mayLackAllRightsIn(folder: string): boolean {
+  const { denied = [], limited = [] } = account.value?.exceptions ?? {};
+  // A `Deny` with a wildcard in the bucket's name is reported as a limit.
+  const exceptions = [...denied, ...limited];
+  const inside = exceptions.map(({ prefix }) => prefix).filter((prefix) => prefix.startsWith(folder));
+  return [folder, ...inside].some((name) =>
+    actions.every((action) => !may(action, name) || allows(exceptions, action, name)),
+  );
 }
