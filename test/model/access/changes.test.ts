@@ -165,3 +165,13 @@ test("Access: a statement for another group shows a person no bucket", () =>
     ],
     ["buckets: accepted", "listBuckets: refused"],
   ));
+
+test("Access: an upload with a public ACL cannot be completed once the right to publish is lost", () =>
+  assertShows(
+    [
+      ...["createPublicUpload", "putPart"].map((operation) => ({ operation, by: "ann" as const, name })),
+      { account: "setRights", user: "ann", rights: [{ prefix: "", actions: ["put"] }] },
+      { operation: "completePublic", by: "ann", name },
+    ],
+    ["createPublicUpload: accepted", "completePublic: refused"],
+  ));

@@ -3,7 +3,7 @@ import { text as textOf } from "../listings.ts";
 import type { Response } from "../server.ts";
 import type { Accounts } from "./accounts.ts";
 import { bucketOf, contentMarker, type Name } from "./markers.ts";
-import type { Context } from "./operation.ts";
+import type { Context, Rule } from "./operation.ts";
 import { operationNamed } from "./operations.ts";
 import type { FileStep } from "./steps.ts";
 
@@ -11,6 +11,7 @@ interface StartedUpload {
   readonly id: string;
   /** The holder and the step that added it, because a new holder of the same name is another key. */
   readonly by: string;
+  readonly startRule: Rule;
   partTag: string;
   /** The content that its maker could read while it built the upload. */
   known: string;
@@ -31,8 +32,8 @@ export class Contexts {
   ): Context {
     const pick = <T>(list: readonly T[]) => list[version % list.length];
     const upload = (kind: "upload" | "resumable") => {
-      const { id = "x".repeat(22), by: maker, partTag = "none" } = this.#uploads.get(`${kind} ${to}`) ?? {};
-      return { id, partTag, isOwn: by !== undefined && maker === this.#accounts.idOf(by) };
+      const { id = "x".repeat(22), by: maker, partTag = "none", startRule } = this.#uploads.get(`${kind} ${to}`) ?? {};
+      return { id, partTag, startRule, isOwn: by !== undefined && maker === this.#accounts.idOf(by) };
     };
     return {
       name,
@@ -56,8 +57,8 @@ export class Contexts {
 
   /** Takes the response to an accepted step. */
   keepUpload({ operation, by }: FileStep, { to, marker }: Context, { headers, text }: Response, known = ""): void {
-    const { keeps } = operationNamed(operation);
-    const started = { by: by === undefined ? "owner" : this.#accounts.idOf(by), partTag: "none", known };
+    const { keeps, rule: startRule } = operationNamed(operation);
+    const started = { by: by === undefined ? "owner" : this.#accounts.idOf(by), startRule, partTag: "none", known };
     if (keeps === "upload") this.#uploads.set(`upload ${to}`, { ...started, id: String(textOf(text, "UploadId")) });
     if (keeps === "resumable")
       this.#uploads.set(`resumable ${to}`, { ...started, id: String(String(headers["location"]).split("/").at(-1)) });

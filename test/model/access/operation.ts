@@ -8,6 +8,8 @@ import type { View } from "./view.ts";
 export interface Upload {
   readonly id: string;
   readonly isOwn: boolean;
+  /** The rule of the request that started it, which may have asked for a lock or an ACL. */
+  readonly startRule: Rule | undefined;
   readonly partTag: string;
 }
 

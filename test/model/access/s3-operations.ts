@@ -185,7 +185,7 @@ const reachesUpload: Rule = (abilities, context) => {
 /** Repeating a finished completion changes nothing, so any key that may add the file can get the first response again. */
 const completesUpload: Rule = (abilities, context) => {
   const { view, to, upload } = context;
-  const verdict = all(ownsUpload, writesTarget)(abilities, context);
+  const verdict = all(ownsUpload, writesTarget, enough(upload.startRule ?? anyone))(abilities, context);
   const isRepeat = view.get("upload", to, upload.id) === undefined && view.get("file", to) !== undefined;
   return verdict === "refused" && isRepeat && abilities.may("add", to) ? "open" : verdict;
 };
