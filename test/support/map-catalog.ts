@@ -49,16 +49,21 @@ export class MapCatalog implements CatalogReader {
   }
 }
 
+/** Each write moves the sorted keys behind it, so after so many without a scan it is cheaper to sort anew. */
+const maxWritesBetweenScans = 2000;
+
 class Rows {
   #byKey = new Map<string, Row>();
   /** The keys of `#byKey` in order. Their texts have one character per byte, so they sort like the bytes. */
   #sorted: string[] | undefined;
+  #writesSinceScan = 0;
 
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#byKey.get(keyText(key))?.value;
   }
 
   range({ from, before, limit, groups }: Bounds): Row[] {
+    this.#writesSinceScan = 0;
     const sorted = (this.#sorted ??= [...this.#byKey.keys()].sort());
     const end = countBelow(sorted, keyText(before));
     const rows: Row[] = [];
@@ -72,6 +77,7 @@ class Rows {
   }
 
   write({ key, value }: Write): void {
+    if (++this.#writesSinceScan > maxWritesBetweenScans) this.#sorted = undefined;
     const text = keyText(key);
     if (value === undefined) {
       if (this.#byKey.delete(text)) this.#sorted?.splice(countBelow(this.#sorted, text), 1);
