@@ -69,6 +69,8 @@ export class ImportingServer {
         "it is ready",
         async () => hasEnded() || (await this.#status(this.s3, "/minio/health/ready")) === 200,
       );
+      // Earlier connections may lead to a disk that is still starting, which closes them once another disk is ready.
+      this.s3.close();
       return await use();
     });
   }
