@@ -175,3 +175,9 @@ test("Access: an upload with a public ACL cannot be completed once the right to 
     ],
     ["createPublicUpload: accepted", "completePublic: refused"],
   ));
+
+test("Access: a Deny of deletions refuses a shorter trash", () =>
+  assertShows(
+    [deny("ann", "apricots"), { operation: "keepHistory", by: "ann", name, folder: "apricots/" }],
+    ["keepHistory: refused"],
+  ));

@@ -228,6 +228,7 @@ const settings = {
   planRule: { ...rule("?dryRun=true"), rule: all(onFolder("configure"), enough(onFolder("list"))) },
   setRule: rule(""),
   keepHistory: {
+    setsTrash: true,
     request: ({ folder }) => http("PATCH", "rules", { folder, keepVersionsDays: 30, acceptEarlierExpiry: true }),
     rule: onFolder("configure"),
   },

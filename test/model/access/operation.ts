@@ -61,6 +61,8 @@ export interface Operation {
   readonly after?: readonly string[];
   /** What the caller keeps of the response. */
   readonly keeps?: "upload" | "part" | "resumable" | "link";
+  /** Set if it may shorten the period of the trash in `folder`, which a `Deny` of deletions there refuses. */
+  readonly setsTrash?: true;
   /** Set if it manages keys, users or policies. */
   readonly isForOwner?: true;
   /** Set if the request has its own credentials. */

@@ -319,6 +319,11 @@ class Sequence {
       (limit?.link !== undefined && what !== "s3Get") ||
       // The model does not predict a request's effects. It checks them afterwards.
       denials.some(({ effect }) => effect !== undefined) ||
+      (operation.setsTrash === true &&
+        denials.some(
+          ({ prefix, actions }) =>
+            actions.includes("delete") && (prefix.startsWith(context.folder) || context.folder.startsWith(prefix)),
+        )) ||
       // A resumable upload would have the rights of the newest token.
       (operation.keeps === "resumable" && this.#accounts.isOutdated(token));
     const verdict = ruled === "allowed" && mayBeRefused ? "open" : ruled;
