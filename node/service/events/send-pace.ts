@@ -16,12 +16,18 @@ const unavailableStatuses: ReadonlySet<number | undefined> = new Set([undefined,
  * The target counts as down after this many such statuses without a success. Fewer may be caused by particular events.
  */
 const failuresUntilDown = 8;
+/**
+ * After a timeout, the limit does not grow for this many responses. Quick refusals make a slow target seem to have more
+ * workers, so the limit would soon cause the next timeout, and each makes the target handle an event twice.
+ */
+const responsesAfterTimeout = 16;
 
 export class SendPace {
   #limit = firstInFlight;
   /** An estimate of the target's response time without queuing. */
   #quickestMs = Infinity;
   #unavailableCount = 0;
+  #acceptedSinceTimeout = Infinity;
   #restUntilMs = -Infinity;
 
   limit(nowMs: number): number {
@@ -38,8 +44,10 @@ export class SendPace {
     const goalMs = Math.min(2 * this.#quickestMs + slackMs, postDeadlineMs / 2);
     // Little's law: this many requests would have been answered within the goal.
     const fitting = (load * goalMs) / tookMs;
-    if (this.#limit < fitting) this.#limit = Math.min(this.#limit + 1, maxInFlight);
-    else if (tookMs > goalMs) this.#limit = Math.max(this.#limit - 1, 1);
+    this.#acceptedSinceTimeout += 1;
+    if (this.#limit < fitting) {
+      if (this.#acceptedSinceTimeout > responsesAfterTimeout) this.#limit = Math.min(this.#limit + 1, maxInFlight);
+    } else if (tookMs > goalMs) this.#limit = Math.max(this.#limit - 1, 1);
   }
 
   noteFailed({ status, tookMs }: Answer, nowMs: number): void {
@@ -48,6 +56,8 @@ export class SendPace {
     const isDown = this.#unavailableCount >= failuresUntilDown;
     if (isDown) this.#restUntilMs = nowMs + restMs;
     // After a timeout, the target may still be working on the request.
-    if (isDown || (status === undefined && tookMs > slackMs)) this.#limit = Math.ceil(this.#limit / 2);
+    const isTimeout = status === undefined && tookMs > slackMs;
+    if (isDown || isTimeout) this.#limit = Math.ceil(this.#limit / 2);
+    if (isTimeout) this.#acceptedSinceTimeout = 0;
   }
 }

@@ -106,8 +106,11 @@ function run(receiver: Receiver, load: number, limit: number) {
 const receivers = (seed: number) =>
   Array.from({ length: examples(40, 1000) }, (_, at) => drawReceiver(seed * 10_000 + at));
 
+/** Slow receivers with one worker, which refuse some events at once. */
+const regressionSeeds = [5_191_270_170_289, 5_191_270_170_693];
+
 test("a busy receiver gets at least 80 % of what it could take, and at most 10 % repeats once it has settled", (t) => {
-  const results = receivers(testSeed).map((receiver) => {
+  const results = [...receivers(testSeed), ...regressionSeeds.map(drawReceiver)].map((receiver) => {
     const { delivered, couldTake, repeats, requests } = run(receiver, 2, Infinity);
     return { reached: delivered / couldTake, repeated: repeats / requests, receiver: JSON.stringify(receiver) };
   });
