@@ -45,8 +45,10 @@ export class SendPace {
     // Little's law: this many requests would have been answered within the goal.
     const fitting = (load * goalMs) / tookMs;
     this.#acceptedSinceTimeout += 1;
+    // The timeouts of a quick target come from particular events, not from queuing.
+    const mayGrow = tookMs <= slackMs || this.#acceptedSinceTimeout > responsesAfterTimeout;
     if (this.#limit < fitting) {
-      if (this.#acceptedSinceTimeout > responsesAfterTimeout) this.#limit = Math.min(this.#limit + 1, maxInFlight);
+      if (mayGrow) this.#limit = Math.min(this.#limit + 1, maxInFlight);
     } else if (tookMs > goalMs) this.#limit = Math.max(this.#limit - 1, 1);
   }
 
