@@ -181,3 +181,13 @@ test("Access: a Deny of deletions refuses a shorter trash", () =>
     [deny("ann", "apricots"), { operation: "keepHistory", by: "ann", name, folder: "apricots/" }],
     ["keepHistory: refused"],
   ));
+
+test("Access: a Deny of deletions allows the trash to be set to the period that it has", () =>
+  assertShows(
+    [
+      { operation: "keepHistory", name, folder: "apricots/" },
+      deny("ann", "apricots"),
+      { operation: "keepHistory", by: "ann", name, folder: "apricots/" },
+    ],
+    ["keepHistory: accepted"],
+  ));
