@@ -31,8 +31,11 @@ const en = {
   steps: {
     "list-unsafe-files": () => "List the affected files.",
     "restore-files": () => 'Upload the files again ("Restore the files" in docs/backup.md), or delete them.',
-    "return-holders": ({ nodes, remotes }: Names<"nodes" | "remotes">) =>
-      `Bring back ${[...nodes, ...remotes.map((name) => `the remote ${name}`)].join(", ")}.`,
+    "return-holders": ({ nodes, remotes, lackingKey }: Names<"nodes" | "remotes"> & Partial<Names<"lackingKey">>) =>
+      `Bring back ${[...nodes, ...remotes.map((name) => `the remote ${name}`)].join(", ")}.` +
+      (lackingKey
+        ? ` A remote needs the encryption key, so follow the advice for the nodes that lack it: ${lackingKey.join(", ")}.`
+        : ""),
     "make-room": () => "If the number does not fall, add a node, free up space, or lower the files' replica count.",
     "wait-for-repair": () => "Wait: the replicas are being created.",
     "abort-uploads": () =>
@@ -74,8 +77,11 @@ const pt: typeof en = {
   steps: {
     "list-unsafe-files": () => "Liste os arquivos afetados.",
     "restore-files": () => 'Envie os arquivos novamente ("Restore the files" em docs/backup.md), ou exclua-os.',
-    "return-holders": ({ nodes, remotes }) =>
-      `Traga de volta ${[...nodes, ...remotes.map((name) => `o remoto ${name}`)].join(", ")}.`,
+    "return-holders": ({ nodes, remotes, lackingKey }) =>
+      `Traga de volta ${[...nodes, ...remotes.map((name) => `o remoto ${name}`)].join(", ")}.` +
+      (lackingKey
+        ? ` Um remoto precisa da chave de criptografia, então siga a orientação para os nós que não a têm: ${lackingKey.join(", ")}.`
+        : ""),
     "make-room": () =>
       "Se o número não cair, adicione um nó, libere espaço ou reduza o número de réplicas dos arquivos.",
     "wait-for-repair": () => "Aguarde: as réplicas estão sendo criadas.",

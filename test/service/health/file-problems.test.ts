@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { problemText, stepText } from "../../../client/display/problems/texts.ts";
+import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
 import type { Facts } from "../../../node/service/health/facts.ts";
 import { fileProblems } from "../../../node/service/health/problems/files.ts";
 import { keyProblems } from "../../../node/service/health/problems/keys.ts";
+import { remoteProblems } from "../../../node/service/health/problems/remotes.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 /** One line for each problem: its code, its number of files or its subject, and its steps. All must have texts. */
@@ -76,4 +78,18 @@ test("Key problems: a node whose key is unknown is started first, and a key that
   const nodes = facts.nodes.map((node) => (node.state === "up" ? node : { ...node, status: undefined }));
   const [first] = keyProblems.find({ ...facts, nodes })[0]?.steps ?? [];
   assert.deepEqual([first?.code, first?.values], ["start-nodes", { nodes: ["n3"] }]);
+});
+
+test("Key problems: a refused remote needs new credentials only if the leader has the encryption key", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const facts = withKeyOnN3(await cluster.node(0).service.clusterStatus());
+  const remotes = [{ record: { name: "attic" }, condition: "refused", backlog: { files: 0 } } as RemoteStatus];
+  const adviceUnder = (leader: number) => {
+    const changed = { ...facts, remotes, leader: cluster.ids[leader], risk: { ...facts.risk, short: 1 } };
+    return [...remoteProblems.find(changed), ...fileProblems.find(changed)]
+      .map(({ steps: [first] }) => `${first?.code}: ${stepText(first ?? assert.fail(), "en")}`)
+      .join("\n");
+  };
+  assert.match(adviceUnder(0), /^restart-with-key: .*n1, n2.*\nreturn-holders: .*attic.*encryption key.*n1, n2\.$/);
+  assert.match(adviceUnder(2), /^renew-remote-key: .*\nreturn-holders: Bring back the remote attic\.$/);
 });

@@ -31,7 +31,8 @@ const actions: Record<StepCode, (run: ClaimRun, advice: Advice) => void | Promis
   "restart-with-key": async (run, advice) => {
     for (const node of namedNodes(run, advice)) await run.outages.giveKey(node);
   },
-  "return-holders": (run, advice) => {
+  "return-holders": async (run, advice) => {
+    for (const node of namedNodes(run, advice, "lackingKey")) await run.outages.giveKey(node);
     for (const node of namedNodes(run, advice)) run.outages.start(node);
     for (const name of [advice.step.values["remotes"] ?? []].flat()) run.world.bucket(String(name)).heal();
   },
@@ -64,7 +65,7 @@ export async function followAdvice(run: ClaimRun, codes: readonly StepCode[]): P
   if (offers.length === 0) return false;
   const { code, problem, step } = random.pick(offers);
   // Only a leader that has the key probes the remotes. Advice cannot allow for a fault that nobody can see.
-  for (const each of problems) if (each.code === "remote-unknown") world.bucket(each.subject).heal();
+  for (const each of problems.filter(isUnprobedRemote)) world.bucket(each.subject).heal();
   const cause = `while ${outages.describe()}, the step ${code} ${JSON.stringify(step.values)} was taken`;
   world.trace.record("advice", cause);
   await actions[code](run, { adviser, problem, step });
@@ -75,6 +76,12 @@ export async function followAdvice(run: ClaimRun, codes: readonly StepCode[]): P
   world.coverage.count(`advice: ${code}`);
   await verifyReports(run);
   return true;
+}
+
+function isUnprobedRemote({ code, steps }: HealthProblem): boolean {
+  return (
+    code === "remote-unknown" || (code === "remote-failing" && steps.some((step) => step.code === "restart-with-key"))
+  );
 }
 
 function namedNodes({ world }: ClaimRun, { step }: Advice, key = "nodes"): readonly SimulatedNode[] {

@@ -5,7 +5,7 @@ import { reachabilityOfRemote } from "../../../maintenance/health/file-state.ts"
 import { isReadOnly } from "../../../maintenance/health/remote-state.ts";
 import type { Facts } from "../facts.ts";
 import { isMajorityUp } from "../forecast.ts";
-import { keyNames, stepsToReturn } from "./keys.ts";
+import { keyNames, stepsToReturn, stepToOpenRemotes } from "./keys.ts";
 import { startableNodes } from "./nodes.ts";
 import { type Finding, problemSource, type Severity, type Step } from "./types.ts";
 
@@ -75,8 +75,15 @@ function stepsToReturnHolders(facts: Facts): readonly Step[] {
   const remotes = facts.remotes
     .filter((each) => reachabilityOfRemote(each) === "away")
     .map(({ record }) => record.name);
+  const lackingKey = remotes.length > 0 ? stepToOpenRemotes(facts)?.values["nodes"] : undefined;
   return nodes.length + remotes.length > 0
-    ? [{ code: "return-holders", values: { nodes, remotes }, reversible: true }]
+    ? [
+        {
+          code: "return-holders",
+          values: { nodes, remotes, ...(lackingKey !== undefined && { lackingKey }) },
+          reversible: true,
+        },
+      ]
     : [];
 }
 

@@ -42,6 +42,16 @@ export function stepsToReturn(facts: Facts, key: KeyView): readonly Step[] {
   ];
 }
 
+/** The key seals the remotes' credentials, so a leader that lacks it finds them `refused` without a request. */
+export function stepToOpenRemotes(facts: Facts): Step | undefined {
+  const key = facts.keys.at(-1);
+  if (key === undefined || !facts.remotes.some(({ condition }) => condition === "refused")) return undefined;
+  const lacking = keyFacts(facts)
+    .nodes.filter(({ id, isUp }) => isUp && !key.openedBy.includes(id))
+    .map(({ id }) => id);
+  return lacking.some((id) => id === facts.leader) ? restartWithKey(facts, lacking, keyNames(key)) : undefined;
+}
+
 function unavailable(facts: Facts, key: KeyView): Finding<"key-unavailable"> {
   // A node that is down may have the key.
   const mayStartOver =

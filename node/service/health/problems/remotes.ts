@@ -1,6 +1,8 @@
 /** The problems of remotes and of their metadata backups. */
 
 import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
+import type { Facts } from "../facts.ts";
+import { stepToOpenRemotes } from "./keys.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
 const codes = [
@@ -14,16 +16,22 @@ const codes = [
   "remote-backlog",
 ] as const;
 
-export const remoteProblems = problemSource(codes, ({ remotes, keys }) => {
-  const isKeyLost = keys.some(({ isGivenUp }) => isGivenUp);
-  return remotes.flatMap((each) => [...problemsOf(each, isKeyLost)]);
-});
+export const remoteProblems = problemSource(codes, (facts) =>
+  facts.remotes.flatMap((each) => [...problemsOf(each, facts)]),
+);
 
 const replaceClosed: Step = { code: "replace-closed-remote", values: {}, reversible: true };
 
-const repairs = { unreachable: "reach-remote", refused: "renew-remote-key", full: "free-remote-space" } as const;
+const repairs = { unreachable: "reach-remote", full: "free-remote-space" } as const;
 
-function* problemsOf(status: RemoteStatus, isKeyLost: boolean): Generator<Finding<(typeof codes)[number]>> {
+function stepsAfterRefusal(facts: Facts): readonly Step[] {
+  return [
+    ...(facts.keys.some(({ isGivenUp }) => isGivenUp) ? [replaceClosed] : []),
+    stepToOpenRemotes(facts) ?? { code: "renew-remote-key", values: {}, reversible: true },
+  ];
+}
+
+function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typeof codes)[number]>> {
   const { record, condition: state, lastError, damagedFiles, backlog } = status;
   const { name: remote, unknown, contestedAt } = record;
   const warning = { severity: "warning", subject: remote, values: { remote }, steps: [], forClients: true } as const;
@@ -43,10 +51,10 @@ function* problemsOf(status: RemoteStatus, isKeyLost: boolean): Generator<Findin
       ...warning,
       code: "remote-failing",
       values: { remote, state, ...(lastError && { error: lastError.message }) },
-      steps: [
-        ...(state === "refused" && isKeyLost ? [replaceClosed] : []),
-        state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true },
-      ],
+      steps:
+        state === "refused"
+          ? stepsAfterRefusal(facts)
+          : [state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true }],
       // The error may contain the remote's address.
       forClients: { values: { remote, state } },
     };
