@@ -179,8 +179,10 @@ export class Model extends Store {
       }
       case "uploadPart": {
         const upload = this.#unfinished(step.name, by);
+        // The same bytes again store nothing.
+        const isRepeat = upload.size === step.size;
         [upload.size, upload.etag] = [step.size, response?.etag];
-        this.#requireRoomForParts(step.name, by);
+        if (!isRepeat) this.#requireRoomForParts(step.name, by);
         this.uploadsActiveAt.set(upload.id, this.now);
         return;
       }

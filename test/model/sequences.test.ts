@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
-import { type Outcomes, runSeeds } from "./run.ts";
+import { type Outcomes, run, runSeeds } from "./run.ts";
 import { startNodes } from "./server.ts";
 import { operations } from "./steps.ts";
 
@@ -65,4 +65,21 @@ test(`Model: a node with a remote agrees with the model on the sequences ${first
   await runSeeds(() => startNodes({ hasRemote: true }), seeds);
   if (lastWithRemote - first + 1 >= 40)
     assert.ok([...outcomes.keys()].some((each) => each.endsWith("too many replicas")));
+});
+
+test("Model: under a lowered quota, a stored part may be repeated but not replaced", async () => {
+  for (const fields of [{}, { encryption: "sse-s3" }, { encryption: "sse-c" }] as const) {
+    const outcomes: Outcomes = new Map();
+    const part = { operation: "uploadPart", name: "alpha/a", size: 4000 } as const;
+    const steps = [
+      { operation: "createBucket", bucket: "alpha" },
+      { operation: "createUpload", name: "alpha/a", ...fields },
+      part,
+      { operation: "bucketQuota", bucket: "alpha", bytes: 3000 },
+      part,
+      { ...part, size: 3500 },
+    ] as const;
+    assert.equal(await run(startNodes, steps, { outcomes }), undefined);
+    assert.deepEqual([outcomes.get("uploadPart: ok"), outcomes.get("uploadPart: bucket quota")], [2, 1]);
+  }
 });
