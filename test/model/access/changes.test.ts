@@ -191,3 +191,15 @@ test("Access: a Deny of deletions allows the trash to be set to the period that 
     ],
     ["keepHistory: accepted"],
   ));
+
+test("Access: the rights from a bucket's policy go when a user deletes the bucket", async () => {
+  for (const user of ["ann", "cleo"] as const)
+    await assertShows(
+      [
+        { operation: "createBucket", name: to },
+        deny(user, "cherries"),
+        { operation: "removeBucket", by: "ann", name: to },
+      ],
+      ["removeBucket: accepted"],
+    );
+});

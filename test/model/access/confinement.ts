@@ -127,6 +127,9 @@ function isAllowed(
         return true;
       // Suspending the versioning of a bucket that never had it changes no period.
       return has("configure") || (has("bucket") && change === "adds" && value.includes(">Suspended<"));
+    case "effective rights":
+      // A bucket's policy goes with the bucket. Both are facts of their own.
+      return [...before.facts.values()].some((fact) => fact.id === "policy" && !after.get("bucket", fact.path));
     case "accounts":
       return false;
   }

@@ -23,7 +23,9 @@ export type FactKind =
   | "bucket"
   | "bucket setting"
   | "configuration"
-  | "accounts";
+  | "accounts"
+  /** The accounts with what they may do, which also follows from the policies of buckets. */
+  | "effective rights";
 
 export interface Fact {
   readonly kind: FactKind;
@@ -75,7 +77,9 @@ export async function readView(server: Server): Promise<View> {
   for (const each of published.folders) view.add("configuration", each.folder, "publication", JSON.stringify(each));
   for (const list of ["keys", "users"]) {
     const withoutUse = (key: string, value: unknown) => (key === "lastUsedAt" ? undefined : value);
-    view.add("accounts", "", list, JSON.stringify(await json(server, list), withoutUse));
+    const text = JSON.stringify(await json(server, list), withoutUse);
+    view.add("effective rights", "", list, text);
+    view.add("accounts", "", list, JSON.stringify(JSON.parse(text, withoutDerived)));
   }
   view.add("accounts", "", "policies", (await get(server, "s3", `${adminPath}list-canned-policies`)).text);
   for (const folder of folders.filter((each) => each !== "")) {
@@ -88,6 +92,11 @@ export async function readView(server: Server): Promise<View> {
     if ((await read("?list-type=2")).status === 200) view.add("anonymous", folder, "listing", "");
   }
   return view;
+}
+
+function withoutDerived(this: object, key: string, value: unknown): unknown {
+  const ofServiceAccount = "user" in this || "parentKey" in this ? ["can", "folder", "folders", "rights"] : [];
+  return ["effectiveRights", "exceptions", ...ofServiceAccount].includes(key) ? undefined : value;
 }
 
 async function get(server: Pick<Server, "send">, api: Request["api"], path: string, headers = {}): Promise<Response> {
