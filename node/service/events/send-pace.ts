@@ -17,8 +17,8 @@ const unavailableStatuses: ReadonlySet<number | undefined> = new Set([undefined,
  */
 const failuresUntilDown = 8;
 /**
- * After a timeout, the limit does not grow for this many responses. Quick refusals make a slow target seem to have more
- * workers, so the limit would soon cause the next timeout, and each makes the target handle an event twice.
+ * After a timeout, the limit of a slow target does not grow for this many responses. Quick refusals make it seem to have
+ * more workers, so the limit would soon cause the next timeout, and each makes the target handle an event twice.
  */
 const responsesAfterTimeout = 16;
 
