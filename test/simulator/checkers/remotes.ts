@@ -46,6 +46,7 @@ export class RemoteChecks {
   /** The blob of each unfinished upload that the catalog knows, by its key. */
   readonly #uploads = new Map<string, BlobId>();
   #adopted: readonly BlobId[] = [];
+  #copiedWith: ReadonlySet<string> = new Set();
   #checkedIndex = 0;
   /** False while no catalog could be read. */
   #isCurrent = true;
@@ -57,6 +58,11 @@ export class RemoteChecks {
   /** Follows files whose deposits it has not seen, such as those of a restored cluster. Their objects may have been damaged since the backup. */
   adopt(files: readonly FileRecord[]): void {
     this.#adopted = [...this.#adopted, ...files.map(({ blob }) => blob.blobId)];
+  }
+
+  /** The log of a copy may end with the record of an upload, whose object the original deletes before the copy starts. */
+  noteCopied(): void {
+    this.#copiedWith = new Set(this.#world.buckets.flatMap(({ memory }) => [...memory.objects.keys()]));
   }
 
   fileOf(blobId: BlobId): FileRecord | undefined {
@@ -181,7 +187,9 @@ export class RemoteChecks {
       this.#referenced.set(copy.key, { from: this.#referenced.get(copy.key)?.from ?? index, to: index });
     if (before !== undefined) this.#count(before.record, record);
     if (copy?.key === before?.copy?.key) return;
-    assertCheck("OnlyVerifiedObjects", copy === undefined || isIntact(copy), () => {
+    const isDeletedSinceCopy =
+      copy !== undefined && this.#copiedWith.has(copy.key) && !copy.bucket.memory.objects.has(copy.key);
+    assertCheck("OnlyVerifiedObjects", copy === undefined || isIntact(copy) || isDeletedSinceCopy, () => {
       return `the record of ${name} points to ${copy?.key} at ${copy?.offset}, where blob ${blob.blobId} is not intact`;
     });
     if (copy !== undefined)

@@ -139,6 +139,7 @@ async function makeTwin(world: World, members: readonly NodeId[], kind: ForkKind
     const twin = createTwin(world, originals, maxAppliedIndex(world, members));
     twin.checks.remotes.records = remotes.records;
     twin.checks.remotes.adopt(remotes.files());
+    twin.checks.remotes.noteCopied();
     // All at one instant, like the snapshot of a machine.
     const copies = originals.map(({ disk }) => copyDirectory(disk));
     for (const [at, { id, disk }] of twin.nodes.entries()) {
