@@ -46,7 +46,7 @@ export class RemoteChecks {
   /** The blob of each unfinished upload that the catalog knows, by its key. */
   readonly #uploads = new Map<string, BlobId>();
   #adopted: readonly BlobId[] = [];
-  #copiedWith: ReadonlySet<string> = new Set();
+  #copiedWith = new Set<string>();
   #checkedIndex = 0;
   /** False while no catalog could be read. */
   #isCurrent = true;
@@ -144,6 +144,8 @@ export class RemoteChecks {
 
   /** An object must stay while it has the last intact copy of a file, or a retained backup needs it. */
   beforeDelete(bucket: SimulatedBucket, key: string): void {
+    // Only a deletion by the other cluster excuses a record without its object.
+    if (bucket.memory.objects.has(key)) this.#copiedWith.delete(key);
     if (!this.#isCurrent || !bucket.memory.objects.has(key)) return;
     const [file] = this.filesIn(key);
     if (file !== undefined) {
