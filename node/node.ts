@@ -376,6 +376,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     metrics,
     minFreeBytes,
     usedBytes,
+    isCounted: () => blobs.isCounted && !blobs.hasUnknownBlobs,
     reclaimable: { folder: "segments", bytes: () => blobs.reclaimableBytes() },
     onMeasured,
   });
@@ -411,6 +412,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     blobs,
     holder,
     freeBytes,
+    measuredReplicaBytes: () => space.measuredReplicaBytes(),
     reclaimableBytes,
     totalBytes,
     scrubFile,
@@ -524,6 +526,8 @@ async function openApis(
     self: nodeConfig.id,
     replication: replicated,
     file: disk.erasureFile,
+    // Unlike the last measurement, this allows for the latest writes.
+    freeBytes: () => disk.holder.freeBytes(),
     limits: config.limits,
     clients: clientTraffic,
     jobs: context.jobs,

@@ -297,6 +297,7 @@ function buildLocalStatus(
     ...(coverage && { coverage }),
     ...(rulesResumeAtMs > environment.clock.wallMs() && { rulesResumeAtMs }),
     freeBytes,
+    measuredReplicaBytes: disk.measuredReplicaBytes(),
     reclaimableBytes: disk.reclaimableBytes(),
     ...((totals?.pendingDeletion ?? 0) > 0 && { isDeleting: true }),
     totalBytes: disk.totalBytes(),

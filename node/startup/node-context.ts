@@ -170,6 +170,7 @@ export interface LocalDisk {
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
+  readonly measuredReplicaBytes: () => number | undefined;
   readonly reclaimableBytes: () => number;
   readonly totalBytes: () => number;
   readonly scrubFile: ScanProgressStore;

@@ -41,7 +41,10 @@ test("Pins: a node's status, with each role", () => {
   const states = ["probe", "replicate", "snapshot"] as const;
   for (const role of ["follower", "pre-candidate", "candidate", "leader"] as const) {
     const status: Required<
-      Omit<NodeStatus, keyof FeatureReport | "alerts" | "reclaimableBytes" | "isDeleting" | "coverage">
+      Omit<
+        NodeStatus,
+        keyof FeatureReport | "alerts" | "measuredReplicaBytes" | "reclaimableBytes" | "isDeleting" | "coverage"
+      >
     > = {
       node: n1,
       build: { version: "0.6.0", level: 6 },

@@ -19,6 +19,8 @@ export interface FreeSpaceMonitorOptions {
   readonly minFreeBytes: number;
   /** Bytes used by this node's replicas. */
   readonly usedBytes: () => number;
+  /** False after a start, while `usedBytes` is incomplete. */
+  readonly isCounted?: () => boolean;
   /** The space that compaction can free in one of the `folders`. */
   readonly reclaimable?: { readonly folder: string; readonly bytes: () => number };
   /** Called after each measurement except the first. */
@@ -35,6 +37,7 @@ interface Volume {
   readonly reclaimableBytes: number;
   /** The size of all replicas of the node when the measurement began. */
   readonly replicaBytes: number;
+  readonly wasCounted: boolean;
 }
 
 const refreshMs = 1000;
@@ -82,6 +85,11 @@ export class FreeSpaceMonitor {
   /** Bytes available to an unprivileged process on the file system with the least free space, as last measured. */
   bytes(): number {
     return Math.min(...this.#volumes.map(({ freeBytes }) => freeBytes));
+  }
+
+  /** The size of the replicas that `bytes` accounts for. Undefined if they had not been counted yet. */
+  measuredReplicaBytes(): number | undefined {
+    return this.#volumes.find(({ wasCounted }) => wasCounted)?.replicaBytes;
   }
 
   /** How much `bytes` would rise through compaction, and through the deletions since it was measured. */
@@ -152,12 +160,14 @@ async function measureVolumes({
   disk,
   reclaimable,
   usedBytes,
+  isCounted,
 }: FreeSpaceMonitorOptions): Promise<readonly Volume[]> {
   const replicaBytes = usedBytes();
+  const wasCounted = isCounted?.() ?? true;
   const bytesBefore = reclaimable?.bytes() ?? 0;
   const volumes = await Promise.all(
     Object.entries(folders).map(async ([folder, path]) => {
-      return { folder, path, replicaBytes, ...(await disk.space(path)) };
+      return { folder, path, replicaBytes, wasCounted, ...(await disk.space(path)) };
     }),
   );
   // A segment that is deleted during the measurement must count as free or as reclaimable.

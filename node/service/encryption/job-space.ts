@@ -29,11 +29,15 @@ export class JobSpace {
     this.#options = options;
   }
 
-  /** Judges by the node's last report and its pending pulls. */
+  /** Judges by the node's last report, the replicas that it has gained since it measured, and its pending pulls. */
   hasRoom(node: NodeId, sizeBytes: number): boolean {
-    const { replication, limits } = this.#options;
-    const { missingBytes = 0 } = replication.totals().nodes.get(node) ?? {};
-    return hasRoomForOptionalWork(diskOf(this.#options, node), missingBytes + sizeBytes, limits);
+    const { replication, gossip, limits } = this.#options;
+    const { bytes = 0, missingBytes = 0 } = replication.totals().nodes.get(node) ?? {};
+    const disk = diskOf(this.#options, node);
+    // The catalog can know of a finished pull before the next report does.
+    const replicaBytes = Math.max(bytes, disk.usedBytes);
+    const gainedBytes = Math.max(0, replicaBytes - (gossip.of(node)?.status.measuredReplicaBytes ?? replicaBytes));
+    return hasRoomForOptionalWork(disk, gainedBytes + missingBytes + sizeBytes, limits);
   }
 
   unreportedBytes(): number {
