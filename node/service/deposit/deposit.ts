@@ -154,7 +154,11 @@ async function attemptDeposit(
   pending.setBody(body.info);
   pending.detectType(body.isText);
   // Known only now, because the content type is detected from the body.
-  if (pending.needsBarrier) await consistency.confirm();
+  if (pending.needsBarrier) {
+    await consistency.confirm();
+    // A refusal is final from now on, so it must not rest on the record and rules that `pending` read before.
+    return await attemptDeposit(options, request, body, consistency, isRepeated);
+  }
   const isIdentical = existing !== undefined && pending.isIdentical(sha256, sizeBytes);
   const result = isIdentical ? await commitIdentical(options, pending, existing) : undefined;
   if (result !== undefined) return result;

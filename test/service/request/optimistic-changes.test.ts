@@ -275,14 +275,20 @@ test("Optimistic changes: while an older release may serve a retry, no proposal 
   assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
 });
 
-test("Optimistic changes: too few copies for an outdated replica count do not fail the deposit", async () => {
-  await cluster.deposit(0, "shrinks", someBytes(10), { replicas: 3 });
-  cluster.onCall = ({ type, to }) => {
-    if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
-  };
-  const { record } = await depositOnStaleNode(() => cluster.setReplicas("shrinks", 1), "shrinks", someBytes(11));
-  assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, 11]);
-});
+// Bytes of another content type make the node pass the read barrier in the middle of its attempt.
+for (const [type, bytes] of [
+  ["the same type", Buffer.from("other text")],
+  ["another type", Buffer.from("ff00ff", "hex")],
+] as const)
+  test(`Optimistic changes: too few copies for an outdated replica count do not fail a deposit of ${type}`, async () => {
+    const name = `shrinks to ${type}`;
+    await cluster.deposit(0, name, Buffer.from("text"), { replicas: 3 });
+    cluster.onCall = (call) => {
+      if (call.type === "store" && call.to !== cluster.node(1).id) throw unreachable(call.to);
+    };
+    const { record } = await depositOnStaleNode(() => cluster.setReplicas(name, 1), name, bytes);
+    assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, bytes.length]);
+  });
 
 test("Optimistic changes: a secret whose replacement the node missed deposits nothing, and fails as unauthenticated", async () => {
   const blobsBefore = await cluster.blobCount();
