@@ -40,7 +40,7 @@ async function maskRequest<Request extends Conditional>(options: Options, reques
   // Whether the file is encrypted, and which keys there are, must not come from a stale catalog. Nor must the level, on
   // which the command ids of such a request depend (`idempotency.ts`).
   const needsBarrier =
-    options.clusterKeys.all().length > 0 ||
+    options.clusterKeys.name !== undefined ||
     namesDigest(ifNoneMatch) ||
     (request.idempotency !== undefined && !hasFeature(readLevel(options.replication.catalog), "encryption"));
   if (needsBarrier) await request.confirm?.();

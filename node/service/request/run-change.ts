@@ -236,9 +236,12 @@ export function metadataForLevel<Metadata extends FileMetadata>(level: number, m
     : { ...metadata, attributes: withoutUnsupported(metadata.attributes, level) };
 }
 
-/** Whether the log refuted an assumption of this node: that the secret is valid, which file has the name, or that a file may be plain. */
+/**
+ * Whether the log refuted an assumption of this node: that the secret is valid, which file has the name, which bytes it
+ * has, or that it may be plain.
+ */
 function isStaleRefusal(outcome: Outcome, preconditions: Preconditions): boolean {
-  if (outcome.type !== "refused") return false;
+  if (outcome.type !== "refused") return outcome.type === "bytes-needed";
   if (outcome.code === "must-encrypt") return true;
   return (
     outcome.code === "unauthenticated" || (outcome.code === "precondition-failed" && isUnconditional(preconditions))

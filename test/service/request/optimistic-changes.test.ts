@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
@@ -16,6 +16,7 @@ import {
   type TestDeposit,
 } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
+import { testKey, testKeys } from "../../support/test-keys.ts";
 
 // An optimistic change starts from the state that its node has applied. In these tests that state is often stale: the
 // node catches up only with the result of its own command, or at the read barrier.
@@ -275,6 +276,12 @@ test("Optimistic changes: while an older release may serve a retry, no proposal 
   assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
 });
 
+function failStoresOnOtherNodes() {
+  cluster.onCall = ({ type, to }) => {
+    if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
+  };
+}
+
 // Bytes of another content type make the node pass the read barrier in the middle of its attempt.
 for (const [type, bytes] of [
   ["the same type", Buffer.from("other text")],
@@ -283,12 +290,34 @@ for (const [type, bytes] of [
   test(`Optimistic changes: too few copies for an outdated replica count do not fail a deposit of ${type}`, async () => {
     const name = `shrinks to ${type}`;
     await cluster.deposit(0, name, Buffer.from("text"), { replicas: 3 });
-    cluster.onCall = (call) => {
-      if (call.type === "store" && call.to !== cluster.node(1).id) throw unreachable(call.to);
-    };
+    failStoresOnOtherNodes();
     const { record } = await depositOnStaleNode(() => cluster.setReplicas(name, 1), name, bytes);
     assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, bytes.length]);
   });
+
+test("Optimistic changes: an outdated replica count does not fail a deposit of the bytes that the file had before", async () => {
+  const [name, bytes] = ["changed back", Buffer.from("text")];
+  await cluster.deposit(0, name, bytes, { replicas: 3 });
+  const replace = async () => {
+    await cluster.deposit(0, name, Buffer.from("other text"), { replicas: 1 });
+    failStoresOnOtherNodes();
+  };
+  const { record } = await depositOnStaleNode(replace, name, bytes, { contentType: "text/markdown" });
+  assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, bytes.length]);
+});
+
+test("Optimistic changes: If-Match finds an encrypted file on a node that missed the cluster's first key", async (t) => {
+  const [name, bytes] = [parseFileName("first key"), Buffer.from("text")];
+  const { service, replication } = cluster.node(1);
+  const beforeKey = replication.applied;
+  t.mock.method(testKeys, "all", () => (replication.applied > beforeKey ? [testKey] : []));
+  const ifMatch = { type: "tags", tags: [`"${hash("sha256", bytes)}"`] } as const;
+  await onStaleNode(
+    () => cluster.deposit(0, name, bytes, { encryption: { kind: "s3", key: testKey } }),
+    (context) => service.remove(name, { ...noPreconditions, ifMatch, ...context }),
+  );
+  await assert.rejects(cluster.record(0, name), { code: "file-not-found" });
+});
 
 test("Optimistic changes: a secret whose replacement the node missed deposits nothing, and fails as unauthenticated", async () => {
   const blobsBefore = await cluster.blobCount();
