@@ -46,7 +46,7 @@ function tellsApart(statements: readonly Statement[], one: string, other: string
 
 const mentions = (statements: readonly Statement[], pattern: RegExp) => pattern.test(JSON.stringify(statements));
 
-/** In all but the last two, deposito follows Amazon's manual. */
+/** In all but the last three, deposito follows Amazon's manual. */
 const differences: readonly Difference[] = [
   {
     rule: "reading an older version needs s3:GetObjectVersion, and that does not read the current object",
@@ -117,6 +117,13 @@ const differences: readonly Difference[] = [
       "copy",
       false,
     ],
+  },
+  {
+    rule: "a Deny of s3:GetObjectTagging refuses a copy that would make the source's tags readable",
+    applies: (statements, { operation }) =>
+      operation === "copy" &&
+      statements.some(({ Effect, Action }) => Effect === "Deny" && Action?.includes("s3:GetObjectTagging")),
+    example: [[allowAll, on("Deny", "GetObjectTagging", "photos/bob/*")], "copy", false],
   },
 ];
 
