@@ -25,7 +25,7 @@ import {
 interface Difference {
   /** What deposito does. */
   readonly rule: string;
-  readonly applies: (statements: readonly Statement[], attempt: Attempt) => boolean;
+  readonly applies: (statements: readonly Statement[], attempt: Attempt, isAllowed: boolean) => boolean;
   /** MinIO gives the other answer. */
   readonly example: readonly [readonly Statement[], Attempt["operation"], isAllowed: boolean];
 }
@@ -120,8 +120,9 @@ const differences: readonly Difference[] = [
   },
   {
     rule: "a Deny of s3:GetObjectTagging refuses a copy that would make the source's tags readable",
-    applies: (statements, { operation }) =>
+    applies: (statements, { operation }, isAllowed) =>
       operation === "copy" &&
+      !isAllowed &&
       statements.some(({ Effect, Action }) => Effect === "Deny" && Action?.includes("s3:GetObjectTagging")),
     example: [[allowAll, on("Deny", "GetObjectTagging", "photos/bob/*")], "copy", false],
   },
@@ -209,7 +210,7 @@ test("Access: MinIO and deposito allow the same requests under a policy", { skip
     const tried = { operation, bucket: "photos", key: "state" } as const;
     assert.deepEqual(await setPolicy(statements), [true, true], rule);
     assert.deepEqual(await answersTo(tried), [isAllowed, !isAllowed], rule);
-    assert.ok(applies(statements, tried), rule);
+    assert.ok(applies(statements, tried, isAllowed), rule);
   }
 
   const cases = fc.tuple(policy, fc.array(attempt, { minLength: 20, maxLength: 20 }));
@@ -222,7 +223,7 @@ test("Access: MinIO and deposito allow the same requests under a policy", { skip
     for (const tried of isAcceptedByMinio ? attempts : []) {
       const [isAllowed, isAllowedByMinio] = await answersTo(tried);
       if (isAllowed === isAllowedByMinio) counts[isAllowed ? "allowed" : "denied"] += 1;
-      else if (differences.some(({ applies }) => applies(statements, tried))) counts.excused += 1;
+      else if (differences.some(({ applies }) => applies(statements, tried, isAllowed === true))) counts.excused += 1;
       else disagreements.push(`only ${isAllowed ? "deposito" : "MinIO"} allows ${JSON.stringify([tried, statements])}`);
     }
   }
