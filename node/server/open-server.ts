@@ -24,7 +24,12 @@ import {
   type ServerDirectory,
   type ServerLayout,
 } from "./directory/server-directory.ts";
-import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
+import {
+  lockServerDirectory,
+  lockStoredDirectory,
+  writeLastStart,
+  writeServerDirectory,
+} from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
@@ -82,7 +87,7 @@ export async function openServer(
   const formerPeer =
     before?.formerPeer ?? (before === undefined || isSamePlace ? undefined : (before.peer ?? present.peer));
   const lastStart = { ...present, formerPeer };
-  const lock = await lockServerDirectory(layout);
+  const lock = await (stored === undefined ? lockServerDirectory(layout) : lockStoredDirectory(layout));
   try {
     if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
       throw new DepositoError("data-directory-in-use", `another process has just changed ${layout.root}: start again`);

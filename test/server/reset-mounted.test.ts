@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { findServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
 import { resetDirectory } from "../../node/server/directory/write-directory.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
+import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
 const manifestOf = (cluster: string) => JSON.stringify({ cluster, nodeId: "n1", machine: "m1", peerPort: 1 });
 
@@ -34,4 +35,31 @@ test("Reset: it keeps a node whose disk was mounted while the operator confirmed
   await assert.rejects(resetDirectory(confirmed), /now holds node n1 of the cluster store/);
 
   assert.equal(findServerDirectory(layout.root)?.manifest.cluster, "store");
+});
+
+function oneOfSeveralDisks(t: TestContext) {
+  const layout = serverLayout(mkdtempSync(join(tmpdir(), "deposito-reset-")));
+  t.after(() => rmSync(layout.root, { recursive: true }));
+  mkdirSync(layout.data, { recursive: true });
+  const disks = [{ nodeId: "n2", path: "/other", peerPort: 2 }];
+  writeFileSync(layout.manifest, JSON.stringify({ ...JSON.parse(manifestOf("store")), disks }));
+  return findServerDirectory(layout.root) ?? assert.fail();
+}
+
+test("Reset: a disk that was unmounted while the operator confirmed is not called reset, and no new disk is marked", async (t) => {
+  const confirmed = oneOfSeveralDisks(t);
+  rmSync(confirmed.layout.state, { recursive: true });
+
+  await assert.rejects(resetDirectory(confirmed), /no longer holds its node/);
+
+  assert.deepEqual(readdirSync(confirmed.layout.root), []);
+});
+
+test("Reset: it succeeds if a start creates the new disk's folder first", async (t) => {
+  const confirmed = oneOfSeveralDisks(t);
+  t.mock.method(systemDisk, "lock", async () => ({ release: async () => mkdirSync(confirmed.layout.state) }));
+
+  await resetDirectory(confirmed);
+
+  assert.deepEqual(readdirSync(confirmed.layout.root, { recursive: true }), [".deposito"]);
 });

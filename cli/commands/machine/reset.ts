@@ -1,6 +1,6 @@
 /** `deposito reset`: empties the directories of a stopped server. `rm -r DIR/*` would leave its hidden folder. */
 
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -41,12 +41,13 @@ async function reset(
   const { output } = session;
   const texts = output.texts.joining;
   const { findServerDirectory, findsMinioFiles, resetDirectory } = await import("../../../node/server/server.ts");
-  const found = directories.flatMap((directory) => {
+  const named = directories.flatMap((directory) => {
     if (!existsSync(directory)) throw new CommandError("usage", texts.noDirectory(directory));
     const server = findServerDirectory(directory);
     if (server === undefined) output.note(texts.holdsNoServer(directory));
     return server ?? [];
   });
+  const found = [...new Map(named.map((server) => [realpathSync(server.layout.root), server])).values()];
   const describe = ({ layout, manifest }: (typeof found)[number]) =>
     texts.holdsNode(layout.root, manifest.nodeId, manifest.cluster);
   const servers = found.filter(({ manifest }) => manifest.cluster === (cluster ?? manifest.cluster));

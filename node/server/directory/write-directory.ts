@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { access, constants, lchown, mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { DepositoError } from "../../base/errors.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
 import type { DiskLock } from "../../storage/disk/storage-disk.ts";
@@ -40,6 +41,19 @@ export async function lockServerDirectory(layout: ServerLayout): Promise<DiskLoc
     throw explainAccessError(layout, error);
   }
   return await lockDirectory(systemDisk, layoutOf(layout.data), layout);
+}
+
+/**
+ * Locks a directory in which a node was found. If that is gone, locking would create `DIR/.deposito`, and so mark a bare
+ * mount point as a new disk.
+ * @throws {DepositoError} `data-directory-in-use`, `config-invalid`
+ */
+export async function lockStoredDirectory(layout: ServerLayout): Promise<DiskLock> {
+  if (findServerDirectory(layout.root) !== undefined) return await lockServerDirectory(layout);
+  throw new DepositoError(
+    "data-directory-in-use",
+    `${layout.root} no longer holds its node, because it was just reset or unmounted: check its disk, and try again`,
+  );
 }
 
 /** Writes the secrets and the manifest, each only if it differs from what is stored. */
@@ -102,7 +116,7 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
     throw refusal(`${layout.root} now holds node ${nodeId} of the cluster ${cluster}, so it was not reset`);
   if (isStateElsewhere(layout)) return await emptyState(layout);
   const discarded = `${layout.state}-discarded`;
-  const lock = await lockServerDirectory(layout);
+  const lock = await lockStoredDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
     // In one step, because a start would take what an interruption has left for a restored node.
@@ -115,7 +129,8 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   await rm(discarded, { recursive: true });
   // This marks one of several disks as new. A store that was founded by mistake may lie on a bare mount point.
   if (manifest.disks.length === 0 || manifest.formerMember !== undefined) return;
-  await mkdir(layout.state, { mode: 0o700 });
+  // The lock went with the old folder, so a start may have created the new one already.
+  await mkdir(layout.state, { recursive: true, mode: 0o700 });
   // The server's user need not own the directory. If this fails, the server says what to do.
   if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
 }
@@ -131,7 +146,7 @@ export function removedDirectories(layout: ServerLayout): readonly string[] {
 /** A mount point cannot be renamed. The manifest goes last, so that an interrupted reset can be repeated. */
 async function emptyState(layout: ServerLayout): Promise<void> {
   const discarded = `${layout.data}-discarded`;
-  const lock = await lockServerDirectory(layout);
+  const lock = await lockStoredDirectory(layout);
   try {
     await rm(discarded, { recursive: true, force: true });
     for (const path of [layout.data, ...removedDirectories(layout)]) {

@@ -15,7 +15,7 @@ import { hasCode } from "../../base/errors.ts";
 import { waitForAbort } from "../../base/flow/abort.ts";
 import { syncFolder } from "../../storage/system/atomic-file.ts";
 import { removedPrefix, type ServerDirectory, type ServerLayout } from "../directory/server-directory.ts";
-import { lockServerDirectory, removedDirectories, updateManifest } from "../directory/write-directory.ts";
+import { lockStoredDirectory, removedDirectories, updateManifest } from "../directory/write-directory.ts";
 import { nodeIdFor } from "../disks/disk-rules.ts";
 import type { OpenServer } from "../open-server.ts";
 import { type RunOptions, runServer } from "../run-server.ts";
@@ -54,7 +54,7 @@ export async function runWithPeers(open: () => Promise<OpenServer>, options: Run
 
 /** The directory keeps the cluster's secrets, so it needs no invitation, and it never counts as blank. */
 async function becomeNewNode(layout: ServerLayout, machines: readonly ListedMachine[]): Promise<void> {
-  const lock = await lockServerDirectory(layout);
+  const lock = await lockStoredDirectory(layout);
   try {
     await updateManifest(layout.root, (manifest) => ({
       ...manifest,

@@ -17,3 +17,12 @@ test("Reset: it says that MinIO's buckets will be imported, also if they have no
 
   assert.match(stderr, /has no data of deposito any more\.\s+MinIO's files stay/);
 });
+
+test("Reset: a directory that is named in two ways is reset once", async (t) => {
+  const server = await InProcessServer.create(t);
+  await (await server.open({})).lock.release();
+
+  const { code, stderr } = await runDeposito(["reset", server.directory, `${server.directory}/`, "--force"], {});
+
+  assert.equal(code, 0, stderr);
+});
