@@ -13,6 +13,7 @@ import { readMembers, readVersionByBlob } from "../../../node/catalog/tables/rea
 import { impliedMarker } from "../../../node/catalog/versions/legacy-versions.ts";
 import { versionIdOf } from "../../../node/catalog/versions/s3-version-id.ts";
 import { examples } from "../../support/long-form.ts";
+import { assertCovering } from "../support/covering-walks.ts";
 import {
   ann,
   atLevel3,
@@ -130,7 +131,7 @@ test("Encrypting a blob: anywhere in a random walk it changes only the blob and 
   const seen = new Set<string>();
   const rest = ({ blob: _, holders: __, remote: ___, replicas: ____, cappedFrom: _____, ...fields }: FileRecord) =>
     fields;
-  fc.assert(
+  assertCovering(
     fc.property(remoteWalk, (walk) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [at, step] of walk.entries()) {
@@ -152,9 +153,8 @@ test("Encrypting a blob: anywhere in a random walk it changes only the blob and 
       }
       checkCatalog(catalog);
     }),
-    { numRuns: examples(25, 150) },
+    { numRuns: examples(25, 150), seen, wanted: ["current", "noncurrent", "remote present", "remote missing"] },
   );
-  for (const label of ["current", "noncurrent", "remote present", "remote missing"]) assert.ok(seen.has(label), label);
 });
 
 test("Request to encrypt: a pass's result ends its own request, and neither undoes a stop nor ends a newer one", () => {

@@ -5,6 +5,7 @@ import { countPresent } from "../../../node/catalog/placement/holders.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { examples } from "../../support/long-form.ts";
+import { assertCovering } from "../support/covering-walks.ts";
 import { ann, bob, founding, TestCatalog } from "../support/fixture.ts";
 import { allFiles, checkCatalog } from "../support/invariant-checker.ts";
 import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
@@ -16,8 +17,10 @@ function newCatalog(): TestCatalog {
 }
 
 test("Invariants: counters, totals, digest and replica rows always agree with the records", () => {
-  const seen = new Map<string, number>();
-  fc.assert(
+  const seen = new Set<string>();
+  const outcomes = ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"];
+  const refusals = ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"];
+  assertCovering(
     fc.property(anyWalk({ withLoss: true }), (walk) => {
       const catalog = newCatalog();
       for (const [i, step] of walk.entries()) {
@@ -25,21 +28,16 @@ test("Invariants: counters, totals, digest and replica rows always agree with th
         checkCatalog(catalog);
         const label =
           outcome.type === "deposited" ? outcome.how : outcome.type === "refused" ? outcome.code : outcome.type;
-        seen.set(label, (seen.get(label) ?? 0) + 1);
+        seen.add(label);
       }
     }),
-    { numRuns: examples(40, 150) },
+    { numRuns: examples(40, 150), seen, wanted: [...outcomes, ...refusals] },
   );
-  // The walks must cover every outcome, or they prove nothing about it.
-  for (const label of ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"])
-    assert.ok(seen.has(label), label);
-  for (const label of ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"])
-    assert.ok(seen.has(label), label);
 });
 
 test("Invariants: present replicas never fall below the smaller of the old and new replica count", () => {
-  let lowered = 0;
-  fc.assert(
+  const seen = new Set<string>();
+  assertCovering(
     fc.property(anyWalk({ withLoss: false }), (walk) => {
       const catalog = newCatalog();
       for (const [i, step] of walk.entries()) {
@@ -50,13 +48,12 @@ test("Invariants: present replicas never fall below the smaller of the old and n
           if (previous === undefined) continue;
           const enough = Math.min(previous.replicas, file.replicas);
           assert.ok(countPresent(file.holders) >= Math.min(countPresent(previous.holders), enough));
-          if (countPresent(file.holders) < countPresent(previous.holders)) lowered++;
+          if (countPresent(file.holders) < countPresent(previous.holders)) seen.add("dropped replica");
         }
       }
     }),
-    { numRuns: examples(20, 150) },
+    { numRuns: examples(20, 150), seen, wanted: ["dropped replica"] },
   );
-  assert.ok(lowered > 0, "no walk dropped a present replica");
 });
 
 test("Determinism: rows, digest and outcomes do not depend on how entries are batched", () => {
