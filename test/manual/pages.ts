@@ -37,7 +37,7 @@ const asAna = `exits() { local code=0; "\${@:2}" || code=$?; [ $code = $1 ]; }
   api() { ask $1 "http://127.0.0.1:9001/v1/$2" "\${@:3}"; }
   shows() { [[ $(<answer) == *$1* ]]; }`;
 const tour = "test/support/tour.ts";
-const threeVoters = `eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'`;
+const threeVoters = `eventually status_is '[.nodes[] | select(.membership == "voter")] | length == 3'`;
 const threeDisks = `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c; ${threeVoters}`;
 
 export const pages: Readonly<Record<string, Page>> = {
@@ -109,7 +109,7 @@ export const pages: Readonly<Record<string, Page>> = {
     startsServer: true,
     before: {
       "deposito login": `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c
-        eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'
+        ${threeVoters}
         export DEPOSITO_CLIENT_ID=admin DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"`,
     },
     after: {
@@ -254,7 +254,7 @@ export const pages: Readonly<Record<string, Page>> = {
     startsServer: true,
     before: {
       "deposito rule set photos/": `deposito server /data /mnt/b /mnt/c
-        eventually status_is '[.nodes[] | select(.role == "voter")] | length == 3'; ${storedCat}`,
+        ${threeVoters}; ${storedCat}`,
     },
     after: {
       "deposito rm": "holds photos/cat.jpg miaow",
