@@ -1,6 +1,6 @@
 /** `deposito reset`: empties the directories of a stopped server. `rm -r DIR/*` would leave its hidden folder. */
 
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -47,7 +47,12 @@ async function reset(
     if (server === undefined) output.note(texts.holdsNoServer(directory));
     return server ?? [];
   });
-  const found = [...new Map(named.map((server) => [realpathSync(server.layout.root), server])).values()];
+  // Two mounts of one disk have different real paths. Some FUSE file systems repeat inode numbers.
+  const identify = ({ layout, manifest }: (typeof named)[number]): string => {
+    const { dev, ino } = statSync(layout.state, { bigint: true });
+    return `${dev}:${ino}:${manifest.cluster}:${manifest.nodeId}`;
+  };
+  const found = [...new Map(named.map((server) => [identify(server), server])).values()];
   const describe = ({ layout, manifest }: (typeof found)[number]) =>
     texts.holdsNode(layout.root, manifest.nodeId, manifest.cluster);
   const servers = found.filter(({ manifest }) => manifest.cluster === (cluster ?? manifest.cluster));

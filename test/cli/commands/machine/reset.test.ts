@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { FakeVolume } from "../../../minio-import/support/fake-volume.ts";
@@ -21,8 +21,13 @@ test("Reset: it says that MinIO's buckets will be imported, also if they have no
 test("Reset: a directory that is named in two ways is reset once", async (t) => {
   const server = await InProcessServer.create(t);
   await (await server.open({})).lock.release();
+  // Like a bind mount, this has another real path.
+  const alias = join(server.directory, "alias");
+  mkdirSync(alias);
+  symlinkSync(join(server.directory, ".deposito"), join(alias, ".deposito"));
+  const names = [alias, server.directory, `${server.directory}/`];
 
-  const { code, stderr } = await runDeposito(["reset", server.directory, `${server.directory}/`, "--force"], {});
+  const { code, stderr } = await runDeposito(["reset", ...names, "--force"], {});
 
   assert.equal(code, 0, stderr);
 });
