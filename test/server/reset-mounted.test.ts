@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import files from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -39,7 +41,7 @@ test("Reset: it keeps a node whose disk was mounted while the operator confirmed
 
 function oneOfSeveralDisks(t: TestContext) {
   const layout = serverLayout(mkdtempSync(join(tmpdir(), "deposito-reset-")));
-  t.after(() => rmSync(layout.root, { recursive: true }));
+  t.after(() => rmSync(layout.root, { recursive: true, force: true }));
   mkdirSync(layout.data, { recursive: true });
   const disks = [{ nodeId: "n2", path: "/other", peerPort: 2 }];
   writeFileSync(layout.manifest, JSON.stringify({ ...JSON.parse(manifestOf("store")), disks }));
@@ -62,4 +64,21 @@ test("Reset: it succeeds if a start creates the new disk's folder first", async 
   await resetDirectory(confirmed);
 
   assert.deepEqual(readdirSync(confirmed.layout.root, { recursive: true }), [".deposito"]);
+});
+
+test("Reset: it does not create the directory again if its disk is unmounted after the deletion", async (t) => {
+  const confirmed = oneOfSeveralDisks(t);
+  const { root } = confirmed.layout;
+  const { mock } = t.mock.method(files, "rm", async (path: string) => {
+    if (existsSync(path)) rmSync(root, { recursive: true });
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    mock.restore();
+    syncBuiltinESMExports();
+  });
+
+  await assert.rejects(resetDirectory(confirmed), { code: "ENOENT", syscall: "mkdir" });
+
+  assert.equal(existsSync(root), false);
 });

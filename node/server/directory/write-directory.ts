@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
-import type { DiskLock } from "../../storage/disk/storage-disk.ts";
+import { type DiskLock, systemErrorCode } from "../../storage/disk/storage-disk.ts";
 import { replaceFile, syncFolder } from "../../storage/system/atomic-file.ts";
 import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
@@ -129,8 +129,10 @@ export async function resetDirectory({ layout, manifest }: ServerDirectory): Pro
   await rm(discarded, { recursive: true });
   // This marks one of several disks as new. A store that was founded by mistake may lie on a bare mount point.
   if (manifest.disks.length === 0 || manifest.formerMember !== undefined) return;
-  // The lock went with the old folder, so a start may have created the new one already.
-  await mkdir(layout.state, { recursive: true, mode: 0o700 });
+  await mkdir(layout.state, { mode: 0o700 }).catch((error: unknown) => {
+    // The lock went with the old folder, so a start may have created the new one already.
+    if (systemErrorCode(error) !== "EEXIST") throw error;
+  });
   // The server's user need not own the directory. If this fails, the server says what to do.
   if (process.getuid?.() === 0) await lchown(layout.state, uid, gid).catch(() => undefined);
 }
