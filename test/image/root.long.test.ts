@@ -346,9 +346,8 @@ void suite("Image and root", { concurrency: 2, skip: whyNoImage() }, () => {
     await first.healthy();
     for (const disk of ["d2", "d3"])
       await assertRuns(first, "sh", "-c", `until grep -qs /${disk} /data/d1/.deposito/server.json; do sleep 0.2; done`);
-    // At first only d1 votes. The write proves that the new set of voters is committed, so that they can do without it.
+    // At first only d1 votes. Resetting it then would destroy the only voter.
     await assertRuns(first, "sh", "-c", "until deposito status | grep -q '3 of 3 voters up'; do sleep 0.2; done");
-    await send(first, application, { method: "PUT", path: "" });
     await first.stop();
     const marker = join(volume, "d1/.deposito");
     await runOn(t, volume, "reset /data/d1 --force");

@@ -279,7 +279,7 @@ export const pages: Readonly<Record<string, Page>> = {
       export: `export DEPOSITO_SERVER_DIR=; for each in 1 2; do launch $each server ${peers}; done`,
       "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
     },
-    after: { "deposito login": "eventually status_is '.nodes | length == 3'" },
+    after: { "deposito login": threeVoters },
     cannotRun: { "tar -xzf": "it installs a release's archive, as root" },
   },
   "docs/upgrade.md": {

@@ -11,7 +11,9 @@ type Pages = Readonly<Record<string, Page>>;
 export async function pagesOf(release: Release): Promise<Pages> {
   if (release === "0.5.0") return adaptedTo050(await pagesOf("0.6.0"));
   const path = `${releases[release]}:test/manual/pages.ts`;
-  const source = execFileSync("git", ["show", path], { cwd: import.meta.dirname, encoding: "utf8" });
+  const released = execFileSync("git", ["show", path], { cwd: import.meta.dirname, encoding: "utf8" });
+  // 0.6.0 waits for the role, which a node gets before it votes. Emptying a disk in between can lose the majority.
+  const source = released.replaceAll('.role == "voter"', '.membership == "voter"');
   const url = `data:text/javascript,${encodeURIComponent(stripTypeScriptTypes(source))}`;
   const { pages } = (await import(url)) as { pages: Pages };
   const needsSources = "a build has no sources for npm start";
