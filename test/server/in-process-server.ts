@@ -59,6 +59,8 @@ export class InProcessServer {
   logged: string[] = [];
   /** The log lines of all starts. */
   readonly log: string[] = [];
+  /** Runs before the server goes on, so that a test can inject a fault at an exact step. */
+  onLog: ((message: string) => void) | undefined;
   /** The message with which the latest start has ended by itself. */
   failure: string | undefined;
   environment: Environment = { ...systemEnvironment, newMetrics: createMetrics };
@@ -220,7 +222,9 @@ export class InProcessServer {
     [this.printed, this.logged, this.#stop] = [[], [], new AbortController()];
     const write = (line: string) => {
       this.log.push(line);
-      this.logged.push(String(JSON.parse(line).msg));
+      const message = String(JSON.parse(line).msg);
+      this.logged.push(message);
+      this.onLog?.(message);
     };
     const die = (error: unknown) =>
       queueMicrotask(() => {

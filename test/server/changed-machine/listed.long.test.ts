@@ -161,6 +161,27 @@ describe("List of peers", { concurrency: 2 }, () => {
     assert.deepEqual(servers.map(nodeOf), ["n1", "n2", "n3"]);
   });
 
+  test("a removed node whose disk is unmounted just before it rejoins leaves the mount point blank", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const [, , server] = servers;
+    await unmount(server);
+    await site.launch(server);
+    await site.healthy();
+    await mount(server);
+    // This message is logged after the old node has stopped, and before the directory is locked again.
+    const isRejoin = (message: string) => message.includes("joining as a new node");
+    server.onLog = (message) => {
+      if (isRejoin(message)) replaceDirectory(server.directory);
+    };
+
+    await site.launch(server);
+
+    await until("it begins to rejoin", () => server.logged.some(isRejoin));
+    await until("it gives up or writes", () => server.failure !== undefined || !isBlank(server));
+    assert.deepEqual(readdirSync(server.directory), []);
+    assert.match(await refusalOf(server), /no longer holds its node/);
+  });
+
   test("a machine that has received nothing from a store that is gone is named, with the way out", async (t) => {
     const site = new Site(t);
     await site.list(2);
