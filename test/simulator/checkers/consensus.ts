@@ -27,6 +27,11 @@ interface NodeAcks {
   term: number;
   /** The highest index that was acknowledged and has not been overwritten since. */
   index: number;
+  /**
+   * The term in which `index` was acknowledged. An entry of a later term overwrites what was acknowledged beyond it,
+   * although no truncation shows that after a snapshot or a lost log.
+   */
+  indexTerm: number;
   /** The last acknowledged entry. Every later leader must have the entries committed up to it. */
   last: LogPosition;
   readonly votes: Map<Term, NodeId>;
@@ -91,7 +96,8 @@ export class ConsensusChecks {
     assertCheck("OneVotePerTerm", vote === undefined || hardState.votedFor === vote, () => {
       return `${node} voted for ${vote} in term ${hardState.term} and restarts with ${hardState.votedFor}`;
     });
-    const keepsAcks = lostAcks || lastIndex >= acks.index || logBase.index >= acks.index;
+    const lastTerm = (termRuns.at(-1) ?? logBase).term;
+    const keepsAcks = lostAcks || lastIndex >= acks.index || lastTerm > acks.indexTerm;
     assertCheck("PromisesSurvive", keepsAcks, () => {
       return `${node} acknowledged ${acks.index} but restarts with ${lastIndex}, and does not detect the loss`;
     });
@@ -193,13 +199,16 @@ export class ConsensusChecks {
     if (message.type === "append-response" && message.result.type === "matched") {
       acks.term = Math.max(acks.term, message.term);
       const { matchIndex } = message.result;
-      acks.index = Math.max(acks.index, matchIndex);
       // A response from an older term may refer to entries that were on disk but are being overwritten. Skip those.
       const coreState = this.#cores.get(from);
       const term = coreState?.term === message.term ? coreState.log.termAt(matchIndex) : undefined;
       assertCheck("AckAfterSync", term === undefined || this.#isDurableOn(from, matchIndex, term), () => {
         return `${from} acknowledges ${matchIndex}, which its disk may lose`;
       });
+      if (matchIndex >= acks.index || (term ?? 0) > acks.indexTerm) {
+        acks.index = matchIndex;
+        acks.indexTerm = Math.max(acks.indexTerm, message.term);
+      }
       if (term === undefined) return;
       const last = { index: matchIndex, term };
       if (isUpToDateWith(last, acks.last)) acks.last = last;
@@ -403,7 +412,7 @@ export class ConsensusChecks {
   #acksOf(node: NodeId): NodeAcks {
     let acks = this.#acks.get(node);
     if (acks === undefined) {
-      acks = { term: 0, index: 0, last: emptyPosition, votes: new Map() };
+      acks = { term: 0, index: 0, indexTerm: 0, last: emptyPosition, votes: new Map() };
       this.#acks.set(node, acks);
     }
     return acks;
