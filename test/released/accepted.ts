@@ -28,6 +28,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^sequences on [\w ]+: (?:list|listFolder|search|usage|versions|trash|history|past|pastChanges) by [\w ]+ \(refused\): 200 became 403 forbidden$/,
       /^sequences on [\w ]+: listV2 by a (?:key|user) with random rights \(refused\): 200 became 403 AccessDenied$/,
       /^sequences on [\w ]+: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
+      /^sequences on [\w ]+: revertFile by the key "\w+" outside its folders: 200 became 403 forbidden$/,
+      /^sequences on [\w ]+: (?:acl|makePrivate)OfVersion by a user with random rights \(open\): 404 NoSuchKey became 403 AccessDenied$/,
     ],
   },
   {
@@ -107,6 +109,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "S3 now reports every period that applies",
     matches: [
       /^sequences on [\w ]+: (?:after (?:rule|rename) by owner, reading lifecycle of \w+|get lifecycle by .*): (?:404 NoSuchLifecycleConfiguration became 200|changed LifecycleConfiguration\.Rule)$/,
+      /^sequences on [\w ]+: after createBucket by owner, reading lifecycle of \w+: 404 NoSuchLifecycleConfiguration became 200$/,
+      /^sequences on [\w ]+: after lifecycle by owner, reading lifecycle of \w+: changed LifecycleConfiguration\.Rule$/,
     ],
   },
   {
