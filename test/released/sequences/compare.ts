@@ -100,8 +100,8 @@ function onBoth<T>([released, candidate]: Both<Side>, work: (side: Side) => Prom
   return Promise.all([work(released), work(candidate)]);
 }
 
-/** The fields of the listings that say which files, versions and public folders there are. */
-const inventoryFields = /"(?:name|size)":[^,}]*|<(?:Name|Key|Size)>[^<]*/g;
+/** The fields that say which files, versions and public folders there are, and how long versions are kept. */
+const inventoryFields = /"(?:name|size|keepVersionsDays)":[^,}]*|<(?:Name|Key|Size)>[^<]*/g;
 
 class Pair<Step> {
   readonly #sequence: Sequence<Step>;
@@ -160,7 +160,8 @@ class Pair<Step> {
   }
 
   async #inventory(side: Side): Promise<string> {
-    const answers = await Promise.all(Object.values(this.#listings).map((request) => side.send(request)));
+    const requests = [...Object.values(this.#listings), http("GET", "rules")];
+    const answers = await Promise.all(requests.map((request) => side.send(request)));
     return answers.map(({ text }) => text.match(inventoryFields)?.toSorted()).join("\n");
   }
 

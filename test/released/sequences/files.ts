@@ -43,6 +43,8 @@ export function fileSequence(seed: number): Sequence<Step> {
 
 /** The leader expires, evicts and copies in its own time, so two servers would differ by chance. */
 function startsBackgroundWork(step: Step, number: number): boolean {
+  if (step.operation === "lifecycle")
+    return (step.filtered ?? []).some(({ deletes, days }) => deletes === "versions" && days === undefined);
   if (step.operation !== "rule") return step.operation === "quota";
   const { keepVersionsDays, replicas } = step.rules;
   return keepVersionsDays === 0 || (keepVersionsDays === null && number > 0) || Number(replicas) > 1;
