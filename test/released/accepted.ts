@@ -148,6 +148,18 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^request s3 (?:GET|HEAD) .*, with (?:header|query) x-amz-server-side-encryption-customer-[\w-]+: 20[06] became 400\b/,
     ],
   },
+  {
+    from: ["0.5.0"],
+    reason: "It told users who had service accounts that they had no keys.",
+    changelog: "`GET /v1/keys` left out a user's own service accounts",
+    matches: [/^sequences on a new store: keys by a user with random rights \(open\): changed keys$/],
+  },
+  {
+    from: ["0.5.0"],
+    reason: "It listed a folder as public in which nothing was published.",
+    changelog: "A failed copy with a public ACL put its bucket on the list of public folders",
+    matches: [/^sequences on a new store: after copyPublic by owner, reading public-folders: changed folders$/],
+  },
   // No comparison sends the requests of the remaining entries.
   {
     from: ["0.6.0"],
