@@ -156,8 +156,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     from: ["0.5.0"],
-    reason: "It listed a folder as public in which nothing was published.",
-    changelog: "A failed copy with a public ACL put its bucket on the list of public folders",
+    reason: "It listed a bucket as public because of an ACL that it was told to ignore.",
+    changelog: "Under `IgnorePublicAcls`, the public ACL of an upload is dropped",
     matches: [/^sequences on a new store: after copyPublic by owner, reading public-folders: changed folders$/],
   },
   // No comparison sends the requests of the remaining entries.
