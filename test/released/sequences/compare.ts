@@ -121,6 +121,7 @@ class Pair<Step> {
       records: http("GET", "records"),
       versions: http("GET", "versions?limit=1000"),
       "public-folders": http("GET", "public-folders"),
+      rules: http("GET", "rules"),
       uploads: s3("GET", "all-files?uploads"),
       ...Object.fromEntries(sequence.buckets.map((name) => [`versions of ${name}`, s3("GET", `${name}?versions`)])),
     };
@@ -160,8 +161,7 @@ class Pair<Step> {
   }
 
   async #inventory(side: Side): Promise<string> {
-    const requests = [...Object.values(this.#listings), http("GET", "rules")];
-    const answers = await Promise.all(requests.map((request) => side.send(request)));
+    const answers = await Promise.all(Object.values(this.#listings).map((request) => side.send(request)));
     return answers.map(({ text }) => text.match(inventoryFields)?.toSorted()).join("\n");
   }
 

@@ -25,7 +25,10 @@ const settings = [
 ];
 
 export function fileSequence(seed: number): Sequence<Step> {
-  const steps = fc.sample(sequence(length, operations), { seed, numRuns: 1, unbiased: true }).flat();
+  const steps = fc
+    .sample(sequence(length, operations), { seed, numRuns: 1, unbiased: true })
+    .flat()
+    .map(withoutExpiryByCount);
   const setUpCount = steps.findIndex((step) => "name" in step);
   // These two kinds of encryption hide a file's digests behind a random key.
   const digests = /sse-kms|sse-c/.test(JSON.stringify(steps)) && { opaque: /(?:etag|sha256|digest)$/i };
@@ -43,11 +46,18 @@ export function fileSequence(seed: number): Sequence<Step> {
 
 /** The leader expires, evicts and copies in its own time, so two servers would differ by chance. */
 function startsBackgroundWork(step: Step, number: number): boolean {
-  if (step.operation === "lifecycle")
-    return (step.filtered ?? []).some(({ deletes, days }) => deletes === "versions" && days === undefined);
   if (step.operation !== "rule") return step.operation === "quota";
   const { keepVersionsDays, replicas } = step.rules;
   return keepVersionsDays === 0 || (keepVersionsDays === null && number > 0) || Number(replicas) > 1;
+}
+
+/** A count of versions without days starts such work too, unless no file of a sequence can reach it. */
+function withoutExpiryByCount(step: Step): Step {
+  if (step.operation !== "lifecycle" || step.filtered === undefined) return step;
+  const filtered = step.filtered.map((rule) =>
+    rule.keeps !== undefined && rule.days === undefined ? { ...rule, keeps: length } : rule,
+  );
+  return { ...step, filtered };
 }
 
 function callerOf(step: Step, by: NonNullable<Request["by"]>): string {
@@ -71,7 +81,7 @@ function readsAfter(step: Step): Reads {
     };
   }
   return Object.fromEntries([
-    ...["rules", "buckets"].map((path) => [path, http("GET", path)] as const),
+    ["buckets", http("GET", "buckets")],
     ...buckets.flatMap((bucket) =>
       settings.map((each) => [`${each} of ${bucket}`, s3("GET", `${bucket}?${each}`)] as const),
     ),
