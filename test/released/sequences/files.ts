@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { VersionPage } from "../../../client/versions-wire.ts";
 import type { RecordPage } from "../../../client/wire.ts";
+import { maxKeptNewest } from "../../../node/catalog/tables/filtered-rules.ts";
 import { s3Listing, text } from "../../model/listings.ts";
 import { http, type Known, type KnownUpload, requestFor, s3 } from "../../model/requests.ts";
 import { type Credentials, type Request, restrictedKeys } from "../../model/server.ts";
@@ -55,7 +56,7 @@ function startsBackgroundWork(step: Step, number: number): boolean {
 function withoutExpiryByCount(step: Step): Step {
   if (step.operation !== "lifecycle" || step.filtered === undefined) return step;
   const filtered = step.filtered.map((rule) =>
-    rule.keeps !== undefined && rule.days === undefined ? { ...rule, keeps: length } : rule,
+    rule.keeps !== undefined && rule.days === undefined ? { ...rule, keeps: maxKeptNewest } : rule,
   );
   return { ...step, filtered };
 }
