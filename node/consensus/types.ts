@@ -85,4 +85,6 @@ export interface Gossip {
    * Whether a node is down. A node that has never sent anything counts as down once the liveness timeout has passed.
    */
   isSilent(node: NodeId): boolean;
+  /** This node's own status is cached briefly. After this call, it includes everything that has happened so far. */
+  refreshLocal(): void;
 }

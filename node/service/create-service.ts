@@ -109,7 +109,10 @@ export function createService(node: ServiceOptions): RunningService {
   });
   const fetched = new FetchedFacts(options);
   const tracker = new ProblemTracker();
-  const status = () => clusterStatus(options, gatherFacts(options, riskCounter, fetched.current), tracker);
+  const status = () => {
+    gossip.refreshLocal();
+    return clusterStatus(options, gatherFacts(options, riskCounter, fetched.current), tracker);
+  };
   registerStatusMetrics(options.metrics, status);
   registerJobMetrics(options.metrics, options.jobs);
   const ledger = new SpaceLedger(options);

@@ -112,8 +112,13 @@ test("Proxies: redirects and links use the configured console URL, and no forwar
 
 test("Proxies: an untrusted one is a problem once a policy has tested its address", async (t) => {
   const server = await InProcessServer.create(t);
+  const clock = { ...server.environment.clock };
+  server.environment = { ...server.environment, clock };
   await server.start();
   await server.client().put("docs/a", "a");
+  // Time stands still, so a status from the node's cache would be outdated on a machine of any speed.
+  const nowMs = clock.monotonicMs();
+  const frozen = t.mock.method(clock, "monotonicMs", () => nowMs);
   const isReportedAfter = async (Condition: object, headers: Record<string, string>) => {
     const Statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "*", Condition };
     const put = { method: "PUT", url: "/docs?policy", body: JSON.stringify({ Statement }) };
@@ -134,4 +139,5 @@ test("Proxies: an untrusted one is a problem once a policy has tested its addres
   assert.equal(await isReportedAfter({ Null: { "aws:Referer": "true" } }, forwarded), false);
   assert.equal(await isReportedAfter(byAddress, {}), false);
   assert.equal(await isReportedAfter(byAddress, forwarded), true);
+  frozen.mock.restore();
 });

@@ -443,6 +443,7 @@ export class InProcessCluster implements TestNetwork {
   #gossip(): Gossip {
     return {
       isSilent: (node) => this.isDown(node),
+      refreshLocal: () => undefined,
       of: (node) => {
         const found = this.#log.founding.members.find(({ id }) => id === node);
         const replica = this.nodes.find(({ id }) => id === node)?.replication;

@@ -77,6 +77,10 @@ export class GossipTable implements Gossip {
     return clock.monotonicMs() - (entry?.seenMs ?? this.#startedMs) >= livenessTimeoutMs;
   }
 
+  refreshLocal(): void {
+    this.#cachedStatus = undefined;
+  }
+
   /** This node's status, at most `localStatusCacheMs` old. */
   get localStatus(): NodeStatus {
     const nowMs = this.#options.clock.monotonicMs();

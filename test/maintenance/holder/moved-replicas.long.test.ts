@@ -46,7 +46,7 @@ async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise
 function yearlyCollector(at: number): GarbageCollector {
   const { id: self, replication, holder, service } = cluster.node(at);
   const { clock } = cluster;
-  const gossip = { of: () => undefined, isSilent: () => false };
+  const gossip = { of: () => undefined, refreshLocal: () => undefined, isSilent: () => false };
   const peers = new InProcessPeers(self, cluster);
   const logger = silentLogger;
   return new GarbageCollector({

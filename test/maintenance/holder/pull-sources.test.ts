@@ -19,7 +19,11 @@ test("Sources: if the record lists no present replica, every reachable member is
   const reports = [{ type: "lost", blobId }] as const;
   const membershipEpoch = logIndex(1);
   await replication.propose({ type: "report-replicas", node: n1, membershipEpoch, position: nextPosition(), reports });
-  const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as MaintenanceOptions["gossip"];
+  const gossip = {
+    of: () => undefined,
+    refreshLocal: () => undefined,
+    isSilent: (node) => node === n4,
+  } as MaintenanceOptions["gossip"];
   const sources = new PullSources({ self: n1, replication, gossip });
   const tried: NodeId[] = [];
   const search = (failure: (source: NodeId) => DepositoError) =>

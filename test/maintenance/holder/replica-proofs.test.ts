@@ -198,6 +198,7 @@ test("Proofs: each copy is deleted as soon as its proof arrives, without waiting
     self,
     replication,
     gossip: {
+      refreshLocal: () => undefined,
       isSilent: (node) => node === cluster.ids[2],
       of: (node) => ({ status: nodeStatus(node), lastSeenWallMs: 0, alive: node !== cluster.ids[2] }),
     },

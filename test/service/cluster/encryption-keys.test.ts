@@ -23,7 +23,7 @@ function nodeOf(log: InProcessLog, id: string, keys: readonly OperatorKey[]) {
   });
   const options = {
     replication,
-    gossip: { of, isSilent: () => false },
+    gossip: { of, refreshLocal: () => undefined, isSilent: () => false },
     random,
     operatorKey: keys[0],
     operatorKeys: keys,

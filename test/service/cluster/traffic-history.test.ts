@@ -26,6 +26,7 @@ function twoNodes() {
         })),
     },
     gossip: {
+      refreshLocal: () => undefined,
       isSilent: () => false,
       of: (id) => ({
         status: nodeStatus(id, { door: tallies.get(id)?.report() }),

@@ -23,7 +23,7 @@ test("Placement: a replica's verification time comes from its holder's scrub, an
   const verified = (blobId: typeof low, createdAt = 0) => {
     const blob = { blobId, sizeBytes: 1, sha256: "0".repeat(64) as never };
     const { placement } = healthOf(
-      { replication, gossip: { of, isSilent: () => false } },
+      { replication, gossip: { of, refreshLocal: () => undefined, isSilent: () => false } },
       { holders: [present("n2"), missing], blob, createdAt, replicas: 2 as never },
     );
     return placement.map(({ verifiedAt }) => verifiedAt);
