@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { seededRandom } from "../support/seeded-random.ts";
+import { temporaryFolder } from "../support/serve.ts";
 import { continueHistory } from "./support/continue-history.ts";
 import { afterImport, betweenRuns, goingOn, unexplained } from "./support/differences.ts";
 import { keyVariables } from "./support/encrypted-files.ts";
@@ -54,9 +54,8 @@ for (let seed = firstSeed; seed <= lastSeed; seed++) {
   const title = `MinIO import: history ${seed} on ${diskCount === 1 ? "one disk" : "four disks"}${hasKey ? " with a key" : ""} gets MinIO's responses, although the import is killed, and goes on as in MinIO`;
 
   test(title, { skip }, async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), "deposito-histories-"));
+    const folder = temporaryFolder(t);
     const directories = Array.from({ length: diskCount }, (_, at) => join(folder, `disk${at + 1}`));
-    t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 20 })); // after a failure, MinIO still runs
     const minio = await startRealMinio(t, directories, { ...historyVariables, ...key });
     const history = await writeHistory(minio, folder, seed, hasKey);
     const ofMinio = await recordResponses(minio.s3, history);

@@ -24,28 +24,12 @@ export interface StartupFailure extends Exit {
   readonly stderr: string;
 }
 
-const cleanupsByScope = new WeakMap<Scope, (() => Promise<void> | void)[]>();
-
-/** Cleanups run in reverse order, so that a process exits before its folder is removed. */
-function atEnd(scope: Scope, cleanup: () => Promise<void> | void): void {
-  const cleanups = cleanupsByScope.get(scope);
-  if (cleanups !== undefined) {
-    cleanups.push(cleanup);
-    return;
-  }
-  const first = [cleanup];
-  cleanupsByScope.set(scope, first);
-  scope.after(async () => {
-    for (const end of first.toReversed()) await end();
-  });
-}
-
 /** Starts one node, which is killed after the test. */
 export function serve(scope: Scope, options: ServeOptions): NodeProcess & { readonly logFile: string } {
   const folder = temporaryFolder(scope);
   const logFile = join(folder, "node.log");
   const node = NodeProcess.serve({ ...options, logFile, program: [bundled("main")] });
-  atEnd(scope, async () => {
+  scope.after(async () => {
     node.signal("SIGKILL");
     await node.exited;
   });
@@ -70,7 +54,9 @@ export async function startupFailureOf(scope: Scope, options: ServeOptions): Pro
 /** A folder that is removed after the test. */
 export function temporaryFolder(scope: Scope): string {
   const folder = mkdtempSync(join(tmpdir(), "deposito-serve-"));
-  atEnd(scope, () => rmSync(folder, { recursive: true, force: true }));
+  // A test's hooks run in the order in which they were added. This one goes to the end, so that whatever writes to the
+  // folder has stopped. A suite's hooks keep their order.
+  scope.after(() => scope.after(() => rmSync(folder, { recursive: true, force: true })));
   return folder;
 }
 

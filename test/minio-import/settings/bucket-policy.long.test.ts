@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
+import { temporaryFolder } from "../../support/serve.ts";
 import { ImportingServer } from "../support/importing-server.ts";
 import { lacks, startRealMinio } from "../support/real-minio.ts";
 import { root, type S3Port } from "../support/s3-port.ts";
@@ -44,8 +42,7 @@ async function allowed(s3: S3Port): Promise<readonly string[]> {
 test("Import: a bucket policy allows and denies what it did in real MinIO, so nothing to signed requests", {
   skip: lacks("minio", "mc"),
 }, async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "deposito-minio-policy-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const directory = temporaryFolder(t);
   const minio = await startRealMinio(t, [directory]);
   for (const [bucket, Statement] of Object.entries(policies)) {
     await minio.s3.call("PUT", `/${bucket}`);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { allRights } from "../../../node/catalog/model/rights.ts";
 import { Digest } from "../../../node/minio-import/digest.ts";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
 import { dayMs } from "../../../node/service/folders/lifecycle/folder-rules.ts";
+import { temporaryFolder } from "../../support/serve.ts";
 import { lacks, startRealMinio } from "../support/real-minio.ts";
 import { root } from "../support/s3-port.ts";
 import { documentOf, importSettings, secret } from "./system-volume.ts";
@@ -42,10 +42,9 @@ for (const diskCount of [1, 4])
   test(`Import: the usual settings of real MinIO are taken over without a problem (disks: ${diskCount})`, {
     skip: lacks("minio", "mc"),
   }, async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), "deposito-minio-settings-"));
+    const folder = temporaryFolder(t);
     const disks = Array.from({ length: diskCount }, (_, at) => join(folder, `disk${at}`));
     const open = () => openVolume(disks, (problem) => assert.fail(problem.reason));
-    t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
     const minio = await startRealMinio(t, disks);
     writeFileSync(join(folder, "docs.json"), JSON.stringify(documentOf("docs/*")));
     for (const line of usualSetUp(join(folder, "docs.json")).trim().split("\n")) await minio.mc(...line.split(" "));

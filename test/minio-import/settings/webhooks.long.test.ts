@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
+import { temporaryFolder } from "../../support/serve.ts";
 import { lacks, startRealMinio } from "../support/real-minio.ts";
 import { read } from "./system-volume.ts";
 
@@ -19,8 +17,7 @@ test("Import: stored webhooks and variables combine as in real MinIO", { skip: l
   await once(receiver.listen(0, "127.0.0.1"), "listening");
   t.after(() => receiver.close());
   const origin = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
-  const disk = mkdtempSync(join(tmpdir(), "deposito-minio-webhooks-"));
-  t.after(() => rmSync(disk, { recursive: true, force: true, maxRetries: 5 }));
+  const disk = temporaryFolder(t);
   const first = await startRealMinio(t, [disk]);
   for (const target of ["", ":token", ":moved", ":overruled", ":off enable=off"])
     await first.mc(
