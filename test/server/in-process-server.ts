@@ -74,7 +74,7 @@ export class InProcessServer {
     { isMissing = false } = {},
   ): Promise<InProcessServer> {
     const server = new InProcessServer();
-    // Not `temporaryFolder`, which would remove the folders of all servers while only the first has stopped.
+    // Not `temporaryFolder`, which waits for other cleanups only if `t` is a test.
     t.after(async () => {
       await server.stop();
       rmSync(server.folder, { recursive: true, force: true });

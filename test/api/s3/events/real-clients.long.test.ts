@@ -12,6 +12,7 @@ import { promisify } from "node:util";
 import { lacks, startRealMinio } from "../../../minio-import/support/real-minio.ts";
 import { pathOf, type RequestOptions, root, S3Port } from "../../../minio-import/support/s3-port.ts";
 import { InProcessServer, rootVariables, until } from "../../../server/in-process-server.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
 
 interface Delivery {
   readonly EventName: string;
@@ -196,7 +197,7 @@ test("Events: for the same requests, a webhook gets the records that it gets fro
 }, async (t) => {
   const ours = await startServer(t);
   const theirs = await startReceiver(t);
-  const minio = await startRealMinio(t, [join(ours.server.folder, "minio")], theirs.variables);
+  const minio = await startRealMinio(t, [temporaryFolder(t)], theirs.variables);
   const expected = await recordsOfChanges(minio.s3, theirs.received);
   await minio.stop("SIGKILL");
   const actual = await recordsOfChanges(ours.s3, ours.received);

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { globSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { globSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,12 +14,13 @@ import { signRequest } from "../../../api/s3/support/sign-request.ts";
 import { hangTimeoutMs } from "../../../support/cluster-options.ts";
 import { freePortRange } from "../../../support/free-ports.ts";
 import { bundled } from "../../../support/node-bundle.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
 
 /** The peer ports count up from the third. */
 const portCount = 12;
 
 export class TestMachine {
-  readonly folder = mkdtempSync(join(tmpdir(), "deposito-disks-"));
+  readonly folder: string;
   readonly s3Port: number;
   readonly apiPort: number;
   /** Of the latest start. */
@@ -39,15 +39,16 @@ export class TestMachine {
   #adminToken: string | undefined;
   readonly #stored: string[] = [];
 
-  private constructor(firstPort: number) {
+  private constructor(folder: string, firstPort: number) {
+    this.folder = folder;
     this.s3Port = firstPort;
     this.apiPort = firstPort + 1;
     this.#peerPort = firstPort + 2;
   }
 
   static async create(t: TestContext): Promise<TestMachine> {
-    const machine = new TestMachine(await freePortRange(portCount));
-    t.after(() => machine.#close());
+    const machine = new TestMachine(temporaryFolder(t), await freePortRange(portCount));
+    t.after(() => machine.stop());
     return machine;
   }
 
@@ -211,11 +212,6 @@ export class TestMachine {
 
   #directory(name: string) {
     return findServerDirectory(this.path(name));
-  }
-
-  async #close(): Promise<void> {
-    await this.stop();
-    rmSync(this.folder, { recursive: true, force: true });
   }
 }
 
