@@ -3,7 +3,7 @@
 set -euo pipefail
 namespace=$1 name=$2 replicas=$3 api_address=$4 first_surplus_address=$5
 
-options=(--silent --show-error --fail --max-time 10 --retry 2)
+options=(--silent --show-error --fail --max-time 10)
 authority=${MC_CONFIG_DIR:?}/certs/CAs/ca.crt
 if [ -e "$authority" ]; then options+=(--cacert "$authority"); fi
 if [ "${MC_INSECURE:?}" = true ]; then options+=(--insecure); fi
@@ -14,12 +14,21 @@ read_status() {
     curl "${options[@]}" --header @- "${STORE_SCHEME:?}://$api_address/v1/cluster"
 }
 
+# The Service leads to a removed or dead pod until its readiness probe has failed three times. Each attempt needs a new
+# connection to reach another pod, and curl's --retry would keep the old one.
+wait_for_status() {
+  until status=$(read_status); do
+    if ((SECONDS >= 30)); then return 1; fi
+    sleep 1
+  done
+}
+
 refuse() {
   echo "If this stops a rollback, Helm refuses upgrades until another rollback succeeds, such as to the deployed revision."
   exit 1
 }
 
-if ! status=$(read_status); then
+if ! wait_for_status; then
   # A rollback must be able to repair a store that is down. A pod has a name in DNS even while it is not ready.
   unknown_host=6 code=0
   curl --silent --output /dev/null --max-time 30 "$STORE_SCHEME://$first_surplus_address/livez" || code=$?
