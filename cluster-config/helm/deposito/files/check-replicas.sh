@@ -14,7 +14,7 @@ read_status() {
     curl "${options[@]}" --header @- "${STORE_SCHEME:?}://$api_address/v1/cluster"
 }
 
-# The Service leads to a removed or dead pod until its readiness probe has failed three times. Each attempt needs a new
+# The Service leads to a removed or hung pod until its readiness probe has failed three times. Each attempt needs a new
 # connection to reach another pod, and curl's --retry would keep the old one.
 wait_for_status() {
   until status=$(read_status); do
