@@ -5,7 +5,13 @@
 
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import { type FoundServer, findLocalServers, readRootKey, readVariables } from "../../node/server/server.ts";
+import {
+  type FoundServer,
+  findLocalServers,
+  isOnlyServerAt,
+  readRootKey,
+  readVariables,
+} from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Profile } from "../profile/profiles.ts";
 import { findClusterVariable } from "../profile/resolve-profile.ts";
@@ -39,6 +45,14 @@ export class LocalServers {
   isAt(endpoints: readonly string[]): boolean {
     const urls = endpoints.map((endpoint) => endpoint.replace("//localhost:", "//127.0.0.1:"));
     return this.#servers.some(({ apiUrl }) => endpoints.includes(apiUrl) || urls.includes(apiUrl));
+  }
+
+  /** Returns this user's server that listens at the endpoint, which may name any of this machine's addresses. */
+  ownAt(endpoint: string): FoundServer | undefined {
+    const url = new URL(endpoint);
+    const host = url.hostname.replaceAll(/[[\]]/g, "");
+    const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
+    return this.#servers.find((server) => isOnlyServerAt(server, { host, port }));
   }
 
   /**

@@ -16,9 +16,11 @@ export type RunningNode =
   | { readonly type: "file"; readonly config: string; readonly node: string; readonly secrets: string | undefined };
 
 /** Returns the nodes among the processes that this user may inspect; none on a system without /proc. */
-export function findRunningNodes(): readonly (RunningNode & User)[] {
+export function findRunningNodes(): readonly (RunningNode & User & { readonly pid: number })[] {
   const pids = ifReadable(() => readdirSync("/proc"))?.filter((name) => /^\d+$/.test(name)) ?? [];
-  return pids.flatMap((pid) => ifReadable(() => nodesWithUser(`/proc/${pid}`)) ?? []);
+  return pids
+    .map(Number)
+    .flatMap((pid) => ifReadable(() => nodesWithUser(`/proc/${pid}`))?.map((node) => ({ ...node, pid })) ?? []);
 }
 
 function nodesWithUser(folder: string): readonly (RunningNode & User)[] {
@@ -39,15 +41,33 @@ function realUserOf(folder: string): User {
   return { uid: Number(uid), gid: Number(gid) };
 }
 
-/** Returns the user of each socket that listens on the TCP port, at any address. */
-export function findListenerUids(port: number): readonly number[] {
+/** Returns each socket that listens on the TCP port, at any address. */
+export function findListeners(port: number): readonly { readonly uid: number; readonly file: string }[] {
   const listening = "0A";
   return ["tcp", "tcp6"]
     .flatMap((table) => ifReadable(() => readFileSync(`/proc/net/${table}`, "utf8").split("\n")) ?? [])
     .flatMap((line) => {
-      const [, address = "", , state, , , , uid] = line.trim().split(/\s+/);
-      return state === listening && Number.parseInt(address.split(":")[1] ?? "", 16) === port ? [Number(uid)] : [];
+      const [, address = "", , state, , , , uid, , inode] = line.trim().split(/\s+/);
+      return state === listening && Number.parseInt(address.split(":")[1] ?? "", 16) === port
+        ? [{ uid: Number(uid), file: `socket:[${inode}]` }]
+        : [];
     });
+}
+
+/** Returns the paths and sockets that a process has open; none if it has exited. */
+export function findOpenFiles(pid: number): readonly string[] {
+  return ifReadable(() => openFiles(`/proc/${pid}`)) ?? [];
+}
+
+export function findParent(pid: number): number | undefined {
+  const [, parent] = /^PPid:\s+(\d+)/m.exec(ifReadable(() => readFileSync(`/proc/${pid}/status`, "utf8")) ?? "") ?? [];
+  return parent === undefined ? undefined : Number(parent);
+}
+
+function openFiles(folder: string): readonly string[] {
+  return readdirSync(`${folder}/fd`).flatMap(
+    (descriptor) => ifReadable(() => readlinkSync(`${folder}/fd/${descriptor}`)) ?? [],
+  );
 }
 
 /** Empty if the process is another program. */
@@ -76,8 +96,7 @@ function nodesOf(folder: string, args: readonly string[]): readonly RunningNode[
 
 /** A server holds the lock of its directory, whether an argument or a variable named it. */
 function lockedDirectories(folder: string): readonly string[] {
-  const directories = readdirSync(`${folder}/fd`).flatMap((descriptor) => {
-    const path = ifReadable(() => readlinkSync(`${folder}/fd/${descriptor}`)) ?? "";
+  const directories = openFiles(folder).flatMap((path) => {
     const directory = path.slice(0, path.lastIndexOf(`/${stateFolder}/`) + 1);
     return directory !== "" && path.startsWith(serverLayout(directory).lock) ? [resolve(directory)] : [];
   });

@@ -8,7 +8,7 @@ export { findsMinioFiles } from "./directory/minio-state.ts";
 export { findServerDirectory, type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
 export { movedToken } from "./join/moved-token.ts";
 export { operatorLine, readLoan } from "./lend/loan.ts";
-export { type FoundServer, findLocalServers } from "./local-servers.ts";
+export { type FoundServer, findLocalServers, isOnlyServerAt } from "./local-servers.ts";
 export { exitText, mainFile, NodeProcess } from "./node-process.ts";
 export type { RecoveryTarget, Restored } from "./recovery/recover.ts";
 export type { RemoteBackup, RemoteSource } from "./recovery/remote-restore.ts";

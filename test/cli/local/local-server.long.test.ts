@@ -3,6 +3,8 @@ import { randomBytes } from "node:crypto";
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { LocalServers } from "../../../cli/local/local-server.ts";
+import { english } from "../../../cli/texts/english.ts";
 import { serverLayout } from "../../../node/server/directory/server-directory.ts";
 import { isOwnAddress } from "../../../node/server/local-servers.ts";
 import { TestMachine } from "../../server/disks/support/test-machine.ts";
@@ -71,6 +73,20 @@ test("Local server: commands find it without a login", { skip: lacksProc }, asyn
     assert.equal(isOwnAddress({ host: "elsewhere.invalid", port: machine.apiPort }), false);
   });
 
+  await t.test("another server that listens at the address in its directory is not taken for it", async () => {
+    const ownAt = (endpoint: string) =>
+      new LocalServers({ DEPOSITO_SERVER_DIR: machine.path("data") }, english).ownAt(endpoint);
+    for (const endpoint of [url, `http://localhost:${machine.apiPort}`]) assert.equal(ownAt(endpoint)?.apiUrl, url);
+    assert.equal(ownAt(`http://elsewhere.invalid:${machine.apiPort}`), undefined);
+    const { port } = (await startCliUser()).api;
+    const { lastStart } = serverLayout(machine.path("data"));
+    const stored = readFileSync(lastStart, "utf8");
+    writeFileSync(lastStart, JSON.stringify({ ...JSON.parse(stored), api: { host: "127.0.0.1", port } }));
+    const found = ownAt(`http://127.0.0.1:${port}`);
+    writeFileSync(lastStart, stored);
+    assert.equal(found, undefined);
+  });
+
   await t.test("it is not used if a variable says that another cluster was meant", async () => {
     for (const variable of [{ DEPOSITO_ENDPOINTS: "" }, { DEPOSITO_PROFILES: machine.path("typo.json") }])
       for (const line of ["rm a", "status", "login"]) {
@@ -123,4 +139,11 @@ test("Local server: files travel over TLS, whatever its name", { skip: lacksProc
   assert.ok(readFileSync(join(machine.folder, "copy")).equals(bytes));
   assert.match((await run("login")).stderr, new RegExp(`deposito login https://NAME:${machine.apiPort}`));
   assert.match(machine.stdout, /deposito rule set \/ --versions/, "a server with several disks offers the trash too");
+});
+
+test("Local server: one with several disks is recognized at its supervisor's port", { skip: lacksProc }, async (t) => {
+  const machine = await TestMachine.create(t);
+  await machine.start("data", "more");
+  const url = `http://127.0.0.1:${machine.apiPort}`;
+  assert.equal(new LocalServers({ DEPOSITO_SERVER_DIR: machine.path("data") }, english).ownAt(url)?.apiUrl, url);
 });

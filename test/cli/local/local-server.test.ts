@@ -16,6 +16,7 @@ function found(directory: string, nodeId: string, port: number): FoundServer {
     apiUrl,
     s3Url: apiUrl,
     isOwn: true,
+    pid: 1,
   };
 }
 
