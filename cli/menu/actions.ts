@@ -7,15 +7,17 @@ import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, posix } from "node:path";
 import { sizeText } from "../../client/display/sizes.ts";
+import { type Destination, destinationFor, statTargetFile } from "../download/destination.ts";
 import { retrieveFile } from "../download/retrieve-file.ts";
 import { hashFile } from "../fs/local-files.ts";
-import { localPath } from "../fs/local-path.ts";
+import { sanitize } from "../output/terminal-text.ts";
 import { homeFolder } from "../profile/app-folders.ts";
 import { readRemotesOf, warnIfCold } from "../remote/cold-warning.ts";
 import { presentReplicas, replicasText, waitForReplicas } from "../remote/replica-status.ts";
 import type { Session } from "../session.ts";
 import { depositFile } from "../upload/deposit-file.ts";
 import { withRecords } from "../upload/remote-records.ts";
+import { chooseFile } from "./choose-file.ts";
 
 /** Limits the wait for replicas, because a node that is down never creates its replica. */
 const waitMs = 10_000;
@@ -44,28 +46,42 @@ export async function depositOne(session: Session): Promise<void> {
   }
 }
 
-/** Prompts for a name and downloads that file into the current folder. */
+/** Prompts for one of the client's files and for where to save it, and downloads it. */
 export async function retrieveOne(session: Session): Promise<void> {
   const { output } = session;
   const { texts } = output;
-  const { input, confirm } = await texts.prompts();
-  const name = await input({ message: texts.menu.nameOrBack });
-  if (name === "") return;
-  const path = localPath(name, posix.basename(name));
-  if (existsSync(path) && !(await confirm({ message: texts.menu.overwrite(path), default: false }))) return;
+  const name = await chooseFile(session);
+  if (name === undefined) return;
+  const destination = await promptDestination(session, name);
+  if (destination === undefined) return;
+  const { path } = destination;
   const progress = await output.openProgress(1, undefined);
-  const { size, isNew } = await retrieveFile(session, { name, path }, undefined, progress.start(name));
+  const { size, isNew } = await retrieveFile(session, destination, undefined, progress.start(name));
   const outcome = texts.outcomes[isNew ? "retrieved" : "unchanged"];
-  output.result({ name, path, size }, `${outcome}  ./${path}  ${sizeText(size, texts.locale)}`);
+  output.result({ name, path, size }, `${outcome}  ${path}  ${sizeText(size, texts.locale)}`);
 }
 
-/** Prompts for a name and a replica count, and shows the progress of replication. */
+/** Prompts for a path or a folder. Returns undefined if a file is there, and the user keeps it. */
+async function promptDestination({ output }: Session, name: string): Promise<Destination | undefined> {
+  const { menu, prompts } = output.texts;
+  const { input, confirm } = await prompts();
+  const suggested = sanitize(`./${posix.basename(name)}`, process.stdout);
+  const typed = await input({ message: menu.saveTo, default: suggested });
+  // The suggestion comes from the cluster, so it does not get the trust of a path that the user has typed.
+  const chosen = typed === suggested ? undefined : parseTypedPath(typed) || undefined;
+  const destination = await destinationFor(name, name, chosen === "-" ? "./-" : chosen, false);
+  const { path } = destination;
+  if (path === undefined || (await statTargetFile(path)) === undefined) return destination;
+  const message = sanitize(menu.overwrite(path), process.stdout);
+  return (await confirm({ message, default: false })) ? destination : undefined;
+}
+
+/** Prompts for one of the client's files and a replica count, and shows the progress of replication. */
 export async function changeReplicaCount(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
-  const { input } = await texts.prompts();
-  const name = await input({ message: texts.menu.nameOrBack });
-  if (name === "") return;
+  const name = await chooseFile(session);
+  if (name === undefined) return;
   const { replicas: before, size } = await session.client().stat(name, { signal });
   const replicas = await promptReplicaCount(session, name, before);
   const record = await session.client().edit(name, { replicas }, { signal });
@@ -90,15 +106,17 @@ export async function listAll(session: Session): Promise<void> {
 /** Prompts for a count between 1 and the number of nodes that can store replicas, plus one for the file's remote. */
 async function promptReplicaCount(session: Session, name: string, current?: number): Promise<number> {
   const { output, signal } = session;
-  const { menu, prompts } = output.texts;
+  const { menu, joining, prompts } = output.texts;
   const { nodes } = await session.client().cluster({ signal });
   const remotes = await readRemotesOf(session, [name]);
   const maxReplicas = nodes.filter(({ membership }) => membership !== "leaving").length + Math.min(1, remotes.length);
   const text = await (await prompts()).input({
     message: menu.replicas,
     default: String(current ?? Math.min(2, maxReplicas)),
-    validate: (typed) =>
-      (/^\d+$/.test(typed) && Number(typed) >= 1 && Number(typed) <= maxReplicas) || menu.integerRange(1, maxReplicas),
+    validate: (typed) => {
+      if (!/^\d+$/.test(typed) || Number(typed) < 1) return menu.invalidReplicas;
+      return Number(typed) <= maxReplicas || menu.tooFewServers(maxReplicas, joining.menu.invite, joining.menu.join);
+    },
   });
   await warnIfCold(session, Number(text), [name]);
   return Number(text);

@@ -1,21 +1,19 @@
 /** The client side of the interactive menu: logs in to a server, then offers the actions in `actions.ts`. */
 
 import { isIPv6 } from "node:net";
-import type { ClientOptions, ConnectionOptions, RegisteredClient } from "../../client/index.ts";
+import type { ClientOptions } from "../../client/index.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { parseClientId } from "../../node/base/ids.ts";
 import { parseKeyName } from "../../node/catalog/model/key-names.ts";
-import { CommandError } from "../errors/command-error.ts";
 import { loadCaCertificates, trustCaCertificates } from "../profile/certificate-authority.ts";
 import { discoverNodes, shortRetry } from "../profile/node-discovery.ts";
 import { parseEndpoints } from "../profile/parse-endpoints.ts";
 import { isSameLogin } from "../profile/profiles.ts";
-import { register } from "../profile/register.ts";
 import { findSavedSecret } from "../profile/saved-secret.ts";
 import { Session } from "../session.ts";
-import type { Texts } from "../texts/texts.ts";
 import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 import { runLendMenu } from "./lend-menu.ts";
+import { registerNewClient } from "./new-client.ts";
 
 /** Typed to register a new client when the prompt defaults to an existing id. */
 const newClient = "-";
@@ -60,7 +58,7 @@ async function connect(outer: Session): Promise<Session> {
 /** Logs in and saves the client in a profile, so that its id alone is enough to reconnect. */
 async function promptLogin(session: Session): Promise<Session> {
   const { output, profiles, signal } = session;
-  const { menu, joining, prompts, questions } = output.texts;
+  const { menu, prompts, questions } = output.texts;
   const { input, password } = await prompts();
   const currentProfile = profiles.current === undefined ? undefined : profiles.find(profiles.current);
   const defaultUrl = new URL(
@@ -82,12 +80,8 @@ async function promptLogin(session: Session): Promise<Session> {
     validate: (text) => text === "" || text === newClient || isIdentifier(text) || menu.invalidClientId,
   });
   const wantsNew = typed === "" || typed === newClient;
-  const registered = wantsNew ? await registerIfOpen(connection, output.texts) : undefined;
-  const clientId =
-    registered?.clientId ??
-    (wantsNew
-      ? await input({ message: joining.menu.rootUser, validate: (text) => isIdentifier(text) || menu.invalidClientId })
-      : typed);
+  const registered = wantsNew ? await registerNewClient(session, connection) : undefined;
+  const clientId = registered?.clientId ?? typed;
   const clientOptions: ClientOptions = {
     ...connection,
     clientId,
@@ -113,15 +107,4 @@ async function promptLogin(session: Session): Promise<Session> {
 
 function isIdentifier(text: string): boolean {
   return (parseClientId(text) ?? parseKeyName(text)) !== undefined;
-}
-
-/** Returns undefined if only operators can register clients, as on every `deposito server`, and no admin token is set. */
-async function registerIfOpen(connection: ConnectionOptions, texts: Texts): Promise<RegisteredClient | undefined> {
-  const adminToken = process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined;
-  try {
-    return await register({ ...connection, adminToken }, texts);
-  } catch (error) {
-    if (error instanceof CommandError && adminToken === undefined) return undefined;
-    throw error;
-  }
 }

@@ -33,13 +33,12 @@ export const englishJoining = {
     token: "Invitation",
     invalidToken: "Paste the whole invitation, which starts with dep1",
     rootKey: (user: string, password: string) =>
-      `Clients sign in as ${user} with the password ${password}\nWrite both down: they are shown only this once.`,
+      `The root user is ${user} with the password ${password}\nThey manage the cluster, and register clients from other machines.\nWrite both down: they are shown only this once.`,
     dataLocation: (folder: string) => `Its files are in ${folder}.`,
     invite: "invite another server",
     stop: "stop this server",
     invited: (until: string) => `Give this invitation to the other server's menu. It works once, until ${until}.`,
     serverExited: "The server has exited; its last message is above",
-    rootUser: "Registration is closed. Root user of the server",
   },
 };
 
@@ -76,12 +75,11 @@ export const portugueseJoining: typeof englishJoining = {
     token: "Convite",
     invalidToken: "Cole o convite inteiro, que começa com dep1",
     rootKey: (user, password) =>
-      `Os clientes entram como ${user} com a senha ${password}\nAnote os dois: eles são mostrados só desta vez.`,
+      `O usuário root é ${user} com a senha ${password}\nEles servem para administrar o cluster e registrar clientes de outras máquinas.\nAnote os dois: eles são mostrados só desta vez.`,
     dataLocation: (folder) => `Os arquivos estão em ${folder}.`,
     invite: "convidar outro servidor",
     stop: "encerrar este servidor",
     invited: (until) => `Informe este convite no menu do outro servidor. Ele vale uma vez, até ${until}.`,
     serverExited: "O servidor encerrou; sua última mensagem está acima",
-    rootUser: "O registro está fechado. Usuário root do servidor",
   },
 };

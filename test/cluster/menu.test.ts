@@ -1,12 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { planCluster } from "../../cli/local/cluster-file.ts";
-import { type Cluster, startCluster } from "../support/cluster.ts";
+import { Profiles } from "../../cli/profile/profiles.ts";
+import { english, type Texts } from "../../cli/texts/english.ts";
+import { portuguese } from "../../cli/texts/portuguese.ts";
+import { DepositoClient } from "../../client/index.ts";
+import { findLocalServers, waitUntilStoppable } from "../../node/server/server.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import { Terminal } from "../support/terminal.ts";
+import { Terminal, type TerminalOptions } from "../support/terminal.ts";
 
 /** Simulates a user's machine: a home directory and a working directory. */
 function userIn(folder: string, locale: string) {
@@ -19,18 +25,6 @@ function userIn(folder: string, locale: string) {
       LC_ALL: locale,
     },
   };
-}
-
-async function connectTo(
-  terminal: Terminal,
-  cluster: Cluster,
-  words: { readonly host: string; readonly port: string },
-) {
-  await terminal.waitFor(`? ${words.host}`);
-  terminal.press("enter");
-  await terminal.waitFor(`? ${words.port}`);
-  terminal.press("backspace", "backspace", "backspace", "backspace");
-  terminal.enter(new URL(cluster.node(0).api).port);
 }
 
 /** An API port that is reserved for this test, as are its peer and S3 ports, 100 and 200 higher. */
@@ -56,131 +50,137 @@ async function openServerMenu(t: TestContext, folder: string, port: number): Pro
   return terminal;
 }
 
+/** Adds a server with an invitation from the menu of `inviter`. */
+async function addServer(t: TestContext, folder: string, inviter: Terminal, port: number): Promise<Terminal> {
+  await inviter.choose("What next?", "invite another server");
+  const token = await inviter.waitFor(/(dep1[\w-]+)\n\? What next/);
+  const server = await openServerMenu(t, folder, port);
+  await server.choose("Cluster", "join a cluster");
+  await server.answer("Invitation", token);
+  await server.waitFor(`The server is listening at http://127.0.0.1:${port}`);
+  return server;
+}
+
+interface Person extends TerminalOptions {
+  readonly texts: Texts;
+  /** The content of this person's letter.bin. */
+  readonly bytes: Buffer;
+}
+
+function personWith(t: TestContext, texts: Texts, variables: TerminalOptions["environment"]): Person {
+  const { folder, environment } = userIn(temporaryFolder(t), texts.locale);
+  const bytes = randomBytes(19_000);
+  writeFileSync(join(folder, "letter.bin"), bytes);
+  return { folder, environment: { ...environment, ...variables }, texts, bytes };
+}
+
+async function openClientMenu(t: TestContext, person: Person, port: number, identifier: string): Promise<Terminal> {
+  const { menu } = person.texts;
+  const terminal = Terminal.open(t, [], person);
+  await terminal.choose(menu.role, menu.client);
+  await terminal.answer(menu.host, "127.0.0.1");
+  await terminal.answer(menu.port, String(port));
+  await terminal.answer(menu.clientId.replace(/\(.*/, ""), identifier);
+  return terminal;
+}
+
+async function depositLetter(terminal: Terminal, { texts: { menu } }: Person, replicas: number): Promise<void> {
+  await terminal.choose(menu.action, menu.deposit);
+  await terminal.answer(menu.path, "letter.bin");
+  await terminal.answer(menu.name);
+  await terminal.answer(menu.replicas, String(replicas));
+}
+
+async function quit(terminal: Terminal, { texts: { menu } }: Person): Promise<void> {
+  await terminal.choose(menu.action, menu.quit);
+  assert.equal(await terminal.exited, 0, terminal.text);
+}
+
+const lacksProc = process.platform !== "linux" && "servers are found in /proc";
+
 describe("Menu", () => {
-  test("a new client deposits, changes the replica count and retrieves in English, then reconnects and lists in Portuguese", async (t) => {
-    const cluster = await startCluster(t);
-    const folder = temporaryFolder(t);
-    const bytes = "what was deposited\n".repeat(1000);
-    writeFileSync(join(folder, "letter.txt"), bytes);
-
-    const terminal = Terminal.open(t, [], userIn(folder, "en_US.UTF-8"));
-    await terminal.waitFor("? Run as");
-    terminal.press("down", "enter");
-    await connectTo(terminal, cluster, { host: "Host", port: "Port" });
-    await terminal.waitFor("? User or client identifier, to reconnect");
-    terminal.press("enter");
-    const clientId = await terminal.waitFor(/You are client ([0-9a-f-]{36})/);
-
-    await terminal.waitFor("? What next?");
-    terminal.press("enter");
-    await terminal.waitFor("? Path of the file");
-    terminal.enter("nothing.txt");
-    await terminal.waitFor("No such file");
-    terminal.press(...Array.from("nothing.txt", () => "backspace" as const));
-    terminal.enter("letter.txt");
-    await terminal.waitFor("? Name of the file (letter.txt)");
-    terminal.press("enter");
-    await terminal.waitFor("? Number of replicas (2)");
-    terminal.enter("4");
-    await terminal.waitFor("Enter a whole number from 1 to 3");
-    terminal.press("backspace", "enter");
-    await terminal.waitFor(/Size 18\.6 KiB, hash [0-9a-f]{64}/);
-    await terminal.waitFor("created  letter.txt  2 replicas");
-
-    await terminal.waitFor(/replicas\n\? What next\?/);
-    terminal.press("down", "down", "enter");
-    await terminal.waitFor("? Name of the file (empty: back)");
-    terminal.enter("letter.txt");
-    await terminal.waitFor("? Number of replicas (2)");
-    terminal.enter("3");
-    await terminal.waitFor("letter.txt  3 replicas");
-
-    rmSync(join(folder, "letter.txt"));
-    await terminal.waitFor(/letter\.txt {2}3 replicas\n\? What next\?/);
-    terminal.press("down", "enter");
-    await terminal.waitFor("? Name of the file (empty: back)");
-    terminal.enter("letter.txt");
-    await terminal.waitFor("retrieved  ./letter.txt");
-    assert.equal(readFileSync(join(folder, "letter.txt"), "utf8"), bytes);
-
-    await terminal.waitFor(/KiB\n\? What next\?/);
-    terminal.press("up", "enter");
-    assert.equal(await terminal.exited, 0, terminal.text);
-
-    const again = Terminal.open(t, [], userIn(folder, "pt_BR.UTF-8"));
-    await again.waitFor("? Executar como");
-    again.press("down", "enter");
-    await connectTo(again, cluster, { host: "Host", port: "Porta" });
-    await again.waitFor("? Usuário ou identificador do cliente, para reconectar");
-    again.enter(clientId);
-    await again.waitFor(`Bem-vindo de volta, cliente ${clientId}`);
-    await again.waitFor("? O que deseja fazer?");
-    again.press("down", "down", "down", "enter");
-    await again.waitFor(/18,6 KiB +3\/3 +letter\.txt/);
-    await again.waitFor(/letter\.txt\n\? O que deseja fazer\?/);
-    again.press("ctrl-c");
-    assert.equal(await again.exited, 130, again.text);
-  });
-
-  test("three servers form a cluster, and a client signs in with the root key and deposits with three replicas", async (t) => {
-    const folder = temporaryFolder(t);
-    writeFileSync(join(folder, "letter.txt"), "what was deposited");
-    const [port, ...otherPorts] = [await freeServerPort(), await freeServerPort(), await freeServerPort()];
-    const first = await openServerMenu(t, folder, port);
-    await first.waitFor("start a new cluster, for this machine only");
-    first.press("enter");
-    const user = await first.waitFor(/Clients sign in as (\S+) with/);
+  test("two new clients keep their own files on three servers, of which one is killed", {
+    skip: lacksProc,
+  }, async (t) => {
+    // Ana runs the servers. Bruno's menu finds none of them, as on another machine.
+    const ana = personWith(t, english, { DEPOSITO_SERVER_DIR: undefined });
+    const bruno = personWith(t, portuguese, { DEPOSITO_SERVER_DIR: "" });
+    const ports = [await freeServerPort(), await freeServerPort(), await freeServerPort()] as const;
+    const first = await openServerMenu(t, ana.folder, ports[0]);
+    await first.choose("Cluster", "start a new cluster, for this machine only");
+    const root = await first.waitFor(/The root user is (\S+) with/);
     const password = await first.waitFor(/with the password (\S+)\n/);
-    const servers = [first];
-    for (const otherPort of otherPorts) {
-      const inviter = servers.at(-1) ?? first;
-      await inviter.waitFor("invite another server");
-      inviter.press("enter");
-      const token = await inviter.waitFor(/(dep1[\w-]+)\n\? What next/);
-      const server = await openServerMenu(t, folder, otherPort);
-      await server.waitFor("join a cluster, with an invitation");
-      server.press("up", "enter");
-      await server.waitFor("? Invitation");
-      server.enter(token);
-      await server.waitFor(`The server is listening at http://127.0.0.1:${otherPort}`);
-      servers.push(server);
+    const second = await addServer(t, ana.folder, first, ports[1]);
+    const third = await addServer(t, ana.folder, second, ports[2]);
+    const { apiUrl, layout, manifest, secrets, pid } =
+      findLocalServers(join(ana.folder, "data", "deposito", `server-${ports[0]}`))[0] ?? assert.fail(first.text);
+
+    const anas = await openClientMenu(t, ana, ports[0], "");
+    const anaId = await anas.waitFor(/You are client ([0-9a-f-]{36})/);
+    const brunos = await openClientMenu(t, bruno, ports[0], "");
+    await brunos.answer("Usuário root", root);
+    await brunos.answer("Senha", password);
+    const brunoId = await brunos.waitFor(/Você é o cliente ([0-9a-f-]{36})/);
+    assert.equal(new Set([root, anaId, brunoId]).size, 3);
+    await assert.rejects(DepositoClient.register({ endpoints: [apiUrl] }), { slug: "unauthenticated" });
+
+    await depositLetter(anas, ana, 1);
+    await anas.waitFor(/Size 18\.6 KiB, hash [0-9a-f]{64}[^]*created {2}letter\.bin {2}1 replica/);
+    await depositLetter(brunos, bruno, 2);
+    await brunos.waitFor("criado  letter.bin  2 réplicas");
+    await depositLetter(anas, ana, 2);
+    await anas.waitFor("replicas changed  letter.bin  2 replicas");
+    await brunos.choose("O que deseja fazer?", "alterar a quantidade de réplicas");
+    await brunos.choose("Qual arquivo?", "letter.bin");
+    await brunos.answer("Quantidade de réplicas (2)", "3");
+    await brunos.waitFor("letter.bin  3 réplicas");
+    await Promise.all([quit(anas, ana), quit(brunos, bruno)]);
+
+    const [secret = ""] = new Profiles(bruno.environment).secretsOf(brunoId);
+    const clientAt = (port: number): DepositoClient =>
+      new DepositoClient({
+        endpoints: [`http://127.0.0.1:${port}`],
+        clientId: brunoId,
+        secret,
+        retry: { timeoutMs: hangTimeoutMs },
+      });
+    const { placement } = await clientAt(ports[0]).stat("letter.bin");
+    assert.ok(placement.some(({ node, state }) => node === manifest.nodeId && state === "present"));
+    // A server that has just joined may not vote yet.
+    await waitUntilStoppable(layout.root, hangTimeoutMs);
+    process.kill(pid, "SIGKILL");
+    await first.waitFor("The server has exited");
+
+    for (const [person, id, port, row] of [
+      [ana, anaId, ports[1], /18\.6 KiB +\d\/2 +letter\.bin/],
+      [bruno, brunoId, ports[2], /18,6 KiB +\d\/3 +letter\.bin/],
+    ] as const) {
+      const { menu } = person.texts;
+      await clientAt(port).stat("letter.bin"); // waits for the election
+      const terminal = await openClientMenu(t, person, port, id);
+      await terminal.waitFor(menu.knownClient(id));
+      await terminal.choose(menu.action, menu.list);
+      await terminal.waitFor(row);
+      await terminal.choose(menu.action, menu.retrieve);
+      await terminal.waitFor(`? ${menu.whichFile}\n❯ letter.bin\n  ${menu.back}`);
+      await terminal.choose(menu.whichFile, "letter.bin");
+      await terminal.answer(menu.saveTo, "copy.bin");
+      await quit(terminal, person);
+      assert.deepEqual(readFileSync(join(person.folder, "copy.bin")), person.bytes);
+      const saved = readFileSync(new Profiles(person.environment).file, "utf8");
+      for (const text of [root, password, ...Object.values(secrets)]) assert.ok(!saved.includes(text ?? ""), saved);
     }
 
-    const client = Terminal.open(t, [], userIn(folder, "C"));
-    await client.waitFor("? Run as");
-    client.press("down", "enter");
-    await client.waitFor("? Host");
-    client.press("enter");
-    await client.waitFor("? Port");
-    client.enter(String(port));
-    await client.waitFor("? User or client identifier");
-    client.press("enter");
-    await client.waitFor("? Registration is closed. Root user");
-    client.enter(user);
-    await client.waitFor("? Password");
-    client.enter(password);
-    await client.waitFor("? What next?");
-    client.press("enter");
-    await client.waitFor("? Path of the file");
-    client.enter("letter.txt");
-    await client.waitFor("? Name of the file (letter.txt)");
-    client.press("enter");
-    await client.waitFor("? Number of replicas (2)");
-    client.enter("3");
-    await client.waitFor(/created {2}letter\.txt {2}3 replicas/);
-
-    const third = servers.pop() ?? first;
-    await third.waitFor("stop this server");
-    third.press("down", "enter");
+    const restarted = await openServerMenu(t, ana.folder, ports[0]);
+    await restarted.waitFor(`The server is listening at ${apiUrl}.`);
+    await third.choose("What next?", "stop this server");
     assert.equal(await third.exited, 0, third.text);
-    const restarted = await openServerMenu(t, folder, otherPorts.at(-1) ?? 0);
-    await restarted.waitFor(`The server is listening at http://127.0.0.1:${otherPorts.at(-1)}.`);
-    for (const server of [restarted, ...servers]) {
+    for (const server of [restarted, second]) {
       await server.waitFor("stop this server");
       server.press("ctrl-c");
       assert.equal(await server.exited, 0, server.text);
     }
-    await assert.rejects(fetch(`http://127.0.0.1:${port}/readyz`));
+    await assert.rejects(fetch(`${apiUrl}/readyz`));
   });
 
   test("a server folder with a configuration file, as releases made it, still serves and exits on Ctrl-C", async (t) => {

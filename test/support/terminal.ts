@@ -8,8 +8,13 @@ import { bundled } from "./node-bundle.ts";
 /** The sequences that a terminal sends for these keys. */
 const keys = { enter: "\r", down: "\x1b[B", up: "\x1b[A", "ctrl-c": "\x03", backspace: "\x7f" } as const;
 
+function literal(text: string): string {
+  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
+}
+
 export interface TerminalOptions {
-  readonly environment: Readonly<Record<string, string>>;
+  /** Added to the environment of this process. Undefined removes a variable. */
+  readonly environment: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
   readonly columns?: number;
   readonly rows?: number;
@@ -32,7 +37,9 @@ export class Terminal {
       rows,
       cwd: folder,
       name: "xterm-256color",
-      env: { ...process.env, ...environment },
+      env: Object.fromEntries(
+        Object.entries({ ...process.env, ...environment }).filter(([, value]) => value !== undefined),
+      ),
     });
     this.#process.onData((data) => {
       this.#written += data;
@@ -68,8 +75,7 @@ export class Terminal {
 
   /** Waits until the screen shows `expected`, and returns the match. @throws on timeout, with the screen's content. */
   async waitFor(expected: string | RegExp): Promise<string> {
-    const pattern =
-      typeof expected === "string" ? new RegExp(expected.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&")) : expected;
+    const pattern = typeof expected === "string" ? new RegExp(literal(expected)) : expected;
     const limit = AbortSignal.timeout(hangTimeoutMs);
     for (;;) {
       const found = pattern.exec(this.text);
@@ -77,6 +83,33 @@ export class Terminal {
       if (limit.aborted) throw new Error(`the terminal does not show ${pattern}, but:\n${this.text}`);
       await this.#untilChanged(limit);
     }
+  }
+
+  /** Waits for the prompt that starts with `question`, and enters a line. */
+  async answer(question: string, line = ""): Promise<void> {
+    await this.waitFor(`? ${question}`);
+    await this.#submit(line);
+  }
+
+  /** Waits for the list that starts with `question`, moves down to the entry that starts with `choice`, and selects it. */
+  async choose(question: string, choice: string): Promise<void> {
+    const cursor = `\\? ${literal(question)}[^]*?\\n[❯>] `;
+    const seen = new Set<string>();
+    let current = await this.waitFor(new RegExp(`${cursor}(.+)\\n`));
+    while (!current.startsWith(choice)) {
+      if (seen.has(current)) throw new Error(`the terminal does not offer ${choice}, but:\n${this.text}`);
+      seen.add(current);
+      this.press("down");
+      current = await this.waitFor(new RegExp(`${cursor}(?!${literal(current)}\\n)(.+)\\n`));
+    }
+    await this.#submit("");
+  }
+
+  /** Returns once the prompt is ticked off, so that it cannot be taken for the next one with the same question. */
+  async #submit(line: string): Promise<void> {
+    const answered = this.text.match(/[✔√]/g)?.length ?? 0;
+    this.enter(line);
+    await this.waitFor(new RegExp(`^(?:[^✔√]*[✔√]){${answered + 1}}`));
   }
 
   type(text: string): void {
