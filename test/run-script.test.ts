@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { temporaryFolder } from "./support/serve.ts";
+import { until } from "./support/until.ts";
 
 /** A fake npm that installs nothing, since the test project has no dependencies. */
 const npm = `#!/bin/sh
@@ -52,8 +52,7 @@ test("Scripts: a script receives SIGTERM even if the same run installed the pack
 test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", async (t) => {
   const { root, run, exited } = start(t, slowNpm);
   const file = join(root, "npm.pid");
-  while (!existsSync(file) || readFileSync(file, "utf8") === "")
-    await Promise.race([once(run.stderr, "data"), delay(20)]);
+  await until("npm has started", () => readFileSync(file, "utf8") !== "");
   const pid = Number(readFileSync(file, "utf8"));
   run.kill("SIGINT");
   const [code] = await exited;

@@ -5,6 +5,7 @@ import { afterEach, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { hasCode } from "../../node/base/errors.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { until } from "../support/until.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection, rawRequest, waitForNoConnections } from "./support/raw-http.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
@@ -22,7 +23,7 @@ describe("misbehaving connections", async () => {
   afterEach(async () => {
     assert.equal((await rawRequest(port, head("GET /livez HTTP/1.1", "Host: x"))).status, 200, "the node is alive");
     await waitForNoConnections(api.server);
-    while (service.depositsInFlight > 0) await delay(1); // no deposit stays in flight
+    await until("no deposit is in flight", () => service.depositsInFlight === 0);
     assert.equal(api.cluster.node(0).replication.totals().files, 0, "nothing is stored");
     assert.deepEqual(api.fatal, []);
   });
@@ -74,10 +75,10 @@ describe("misbehaving connections", async () => {
     for (const fields of [["Content-Length: 10"], ["Transfer-Encoding: chunked"]]) {
       const connection = await RawConnection.open(port);
       connection.write(`${put("aborted", ...fields)}${fields[0]?.startsWith("C") ? "abc" : "3\r\nabc\r\n"}`);
-      while (service.depositsInFlight === 0) await delay(1);
+      await until("the deposit starts", () => service.depositsInFlight > 0);
       connection.socket.destroy();
       await waitForNoConnections(api.server);
-      while (service.depositsInFlight > 0) await delay(1);
+      await until("no deposit is in flight", () => service.depositsInFlight === 0);
       assert.ok(hasCode(service.depositErrors.at(-1), "upload-aborted"));
     }
   });
@@ -200,7 +201,7 @@ describe("misbehaving connections", async () => {
     const path = (method: string) =>
       head(`${method} /v1/files/a HTTP/1.1`, "Host: x", `Authorization: ${client.basic}`);
     connection.write(`${put("a", "Content-Length: 5")}bytes${path("GET")}${path("DELETE")}`);
-    while (service.depositsInFlight === 0) await delay(1);
+    await until("the deposit starts", () => service.depositsInFlight > 0);
     await delay(20);
     resolve();
     const replies = [await connection.reply(), await connection.reply(), await connection.reply()];
@@ -232,7 +233,7 @@ describe("misbehaving connections", async () => {
     service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
     connection.write(`${put("first", "Content-Length: 5")}bytes and more than declared\r\n\r\n`);
-    while (service.depositsInFlight === 0) await delay(1);
+    await until("the deposit starts", () => service.depositsInFlight > 0);
     connection.write("which goes on\r\n\r\n");
     await delay(20);
     resolve();
@@ -254,7 +255,7 @@ test("a JSON body that trickles in must be complete within the idle timeout", as
   const send = async (text: string): Promise<void> => {
     sent += text;
     connection.write(text);
-    while (socket.bytesRead < sent.length) await delay(1);
+    await until("the server has read the bytes", () => socket.bytesRead >= sent.length);
     // The node accepts connections first, so a request starts a few ticks after it arrives.
     for (let ticks = 0; ticks < 10; ticks++) await new Promise(setImmediate);
   };
@@ -276,7 +277,7 @@ describe("more requests in flight than the node allows", async () => {
     connection.write(
       head("PUT /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 5"),
     );
-    while (api.service.depositsInFlight === 0) await delay(1);
+    await until("the deposit starts", () => api.service.depositsInFlight > 0);
     const get = (path: string, authorization = api.client.basic) =>
       rawRequest(api.port, head(`GET ${path} HTTP/1.1`, "Host: x", `Authorization: ${authorization}`));
     const refused = await get("/v1/records");
@@ -310,14 +311,14 @@ describe("more requests in flight than the node allows", async () => {
       const connection = await RawConnection.open(port);
       held.push(connection);
       connection.write(head(`PUT /v1/files/${held.length} HTTP/1.1`, ...from(...args), "Content-Length: 5"));
-      while (service.depositsInFlight < held.length) await delay(1);
+      await until("the deposit starts", () => service.depositsInFlight >= held.length);
     };
     await hold("10.0.0.1");
     await hold("10.0.0.1", other);
     assert.match(assertProblem(await list("10.0.0.1"), "too-many-requests"), /address/);
     assert.equal((await list("10.0.0.2")).status, 200);
     held.pop()?.socket.destroy();
-    while (service.depositsInFlight > 1) await delay(1);
+    await until("at most one deposit is left", () => service.depositsInFlight <= 1);
     await hold("10.0.0.2");
     assert.match(assertProblem(await list("10.0.0.3"), "too-many-requests"), /client/);
     assert.equal((await list("10.0.0.3", other)).status, 200);
@@ -345,11 +346,11 @@ describe("more requests in flight than the node allows", async () => {
       service.beforeDecision = promise;
       const connection = await RawConnection.open(port);
       connection.write(`${put}bytes${page}`);
-      while (service.depositsInFlight === 0) await delay(1);
+      await until("the deposit starts", () => service.depositsInFlight > 0);
       connection.socket.destroy();
       await waitForNoConnections(server);
       resolve();
-      while (service.depositsInFlight > 0) await delay(1);
+      await until("no deposit is in flight", () => service.depositsInFlight === 0);
     }
     assert.equal((await rawRequest(port, page)).status, 200);
   });

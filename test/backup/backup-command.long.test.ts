@@ -16,7 +16,6 @@ import { type FileHandle, open } from "node:fs/promises";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { backup } from "../../cli/node/commands.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
@@ -37,6 +36,7 @@ import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { bundled } from "../support/node-bundle.ts";
+import { until } from "../support/until.ts";
 import { backupOf, catalogWith, rowsOf } from "./support.ts";
 
 const fails = (code: ErrorCode, text: RegExp) => (error: unknown) => hasCode(error, code) && text.test(error.message);
@@ -279,7 +279,7 @@ test("Backup and restore: running as root leaves no files in the data directory 
   const args = ["--config", configOf(options), "--node", "n1", "--out", out];
   const command = spawn(process.execPath, [bundled("main"), "backup", ...args, "--offline"]);
   const exited = once(command, "exit");
-  while (filesOf(options).length === 1 && command.exitCode === null) await delay(1); // until it writes
+  await until("the backup writes", () => filesOf(options).length !== 1 || command.exitCode !== null, { pollMs: 1 });
   command.kill("SIGTERM");
   await exited;
   assert.deepEqual(ownedByOthers(), [], "after SIGTERM during the backup");

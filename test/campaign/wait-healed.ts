@@ -1,6 +1,6 @@
 /** Waits for a campaign's cluster to recover after the last fault. */
 
-import { setTimeout as delay } from "node:timers/promises";
+import { until } from "../support/until.ts";
 import type { Testbed } from "./testbed.ts";
 
 const healTimeoutMs = 180_000;
@@ -13,17 +13,12 @@ const retryDelayMs = 200;
  * @throws with the unmet condition after three minutes.
  */
 export async function waitHealed({ cluster }: Testbed): Promise<void> {
-  const deadline = performance.now() + healTimeoutMs;
-  for (;;) {
-    try {
-      await cluster.waitReady(cluster.members, attemptTimeoutMs);
-      await cluster.waitForLeader(undefined, attemptTimeoutMs);
-      await cluster.waitConnected(attemptTimeoutMs);
-      await cluster.waitFullyReplicated(Math.max(attemptTimeoutMs, deadline - performance.now()));
-      return;
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-      await delay(retryDelayMs);
-    }
-  }
+  const isHealed = async () => {
+    await cluster.waitReady(cluster.members, attemptTimeoutMs);
+    await cluster.waitForLeader(undefined, attemptTimeoutMs);
+    await cluster.waitConnected(attemptTimeoutMs);
+    await cluster.waitFullyReplicated(attemptTimeoutMs);
+    return true;
+  };
+  await until("the cluster has healed", isHealed, { pollMs: retryDelayMs, timeoutMs: healTimeoutMs });
 }

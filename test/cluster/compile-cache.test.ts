@@ -1,11 +1,10 @@
-import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
-import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { serve, temporaryFolder, writeConfig } from "../support/serve.ts";
+import { until } from "../support/until.ts";
 
 test("Startup: a node writes its compile cache while it is running, because it may be killed later", async (t) => {
   const folder = temporaryFolder(t);
@@ -16,12 +15,7 @@ test("Startup: a node writes its compile cache while it is running, because it m
   // Tests use their own compile cache directory, which may already be populated.
   const environment = { XDG_CACHE_HOME: cache, NODE_COMPILE_CACHE: "" };
   const node = serve(t, { id: "n1", configFile, environment });
-  const giveUpAt = performance.now() + hangTimeoutMs;
   const isCached = () =>
     existsSync(cache) && readdirSync(cache, { recursive: true, withFileTypes: true }).some((each) => each.isFile());
-  while (!isCached()) {
-    assert.ok(performance.now() < giveUpAt, "no compile cache was written");
-    assert.ok(node.isRunning, node.stderr);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await until("a compile cache is written", isCached, { hasEnded: () => !node.isRunning, details: () => node.stderr });
 });

@@ -10,6 +10,7 @@ import { Recorder } from "../linearizability/recorder.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { pick, seededRandom } from "../support/seeded-random.ts";
+import { until } from "../support/until.ts";
 
 const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? Date.now() % 1_000_000);
 
@@ -107,5 +108,5 @@ async function pausedWhile(member: ClusterMember, act: () => Promise<void>): Pro
 async function answered(recorder: Recorder, more: number): Promise<void> {
   const count = () => recorder.history.filter(({ outcome }) => outcome !== undefined).length;
   const enough = count() + more;
-  while (count() < enough) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until("more operations are answered", () => count() >= enough);
 }

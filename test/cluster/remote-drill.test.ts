@@ -7,15 +7,15 @@ import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { TestMachine } from "../server/disks/support/test-machine.ts";
 import { runDeposito } from "../support/run-deposito.ts";
+import { until } from "../support/until.ts";
 
 const isFull = process.env["DEPOSITO_DRILL"] === "full";
 const [fileCount, largeMiB] = isFull ? [10_000, 1024] : [300, 24];
-const deadlineMs = isFull ? 1_800_000 : 180_000;
+const polling = { timeoutMs: isFull ? 1_800_000 : 180_000, pollMs: 200, rethrows: true };
 const tagging = "<Tagging><TagSet><Tag><Key>kept</Key><Value>yes</Value></Tag></TagSet></Tagging>";
 const disks = ["d1", "d2", "d3"];
 
@@ -39,12 +39,16 @@ test("Drill: every disk is erased, and the remote alone gives back all files, ve
   await lost.s3("PUT", "/files/0.txt?tagging", tagging);
   const expected = await inventoryOf(client);
   await timed(t, "finish the uploads", () =>
-    until(async () => (await operator.remotes.list())[0]?.stored.files === expected.contents.length),
+    until(
+      "the remote has every file",
+      async () => (await operator.remotes.list())[0]?.stored.files === expected.contents.length,
+      polling,
+    ),
   );
   await client.put("elsewhere/local.txt", "in a folder without a remote", { replicas: 3 });
   await timed(t, "back up", () => operator.remotes.backUp("offsite"));
   await client.put("files/late.txt", "after the last backup");
-  await until(async () => (await operator.remotes.list())[0]?.pending.files === 0);
+  await until("no upload is pending", async () => (await operator.remotes.list())[0]?.pending.files === 0, polling);
   await lost.stop();
   for (const disk of disks) rmSync(lost.path(disk), { recursive: true });
 
@@ -71,7 +75,7 @@ test("Drill: every disk is erased, and the remote alone gives back all files, ve
   };
   await Promise.all([
     timed(t, `compare ${expected.contents.length} files and versions`, () => compareBytes(again, expected.contents)),
-    timed(t, "meanwhile, refill the disk", () => until(isRefilled)),
+    timed(t, "meanwhile, refill the disk", () => until("the disk is refilled", isRefilled, polling)),
   ]);
   assert.equal((await again.stat("elsewhere/local.txt")).state, "lost");
   await assert.rejects(again.stat("files/late.txt"), { status: 404 });
@@ -144,9 +148,4 @@ async function timed<Result>(t: TestContext, what: string, work: () => Promise<R
   const result = await work();
   t.diagnostic(`${what}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
   return result;
-}
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const deadline = AbortSignal.timeout(deadlineMs);
-  while (!(await condition())) await delay(200, undefined, { signal: deadline });
 }

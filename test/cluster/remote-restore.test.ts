@@ -11,9 +11,10 @@ import { newKeyring } from "../../node/remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../node/remote/format/recovery-key.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { runServer } from "../../node/server/run-server.ts";
-import { InProcessServer, root, rootVariables, until } from "../server/in-process-server.ts";
+import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
 import { startCluster } from "../support/cluster.ts";
 import { runDeposito } from "../support/run-deposito.ts";
+import { until } from "../support/until.ts";
 
 const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
 const awsVariables = { AWS_ACCESS_KEY_ID: root.id, AWS_SECRET_ACCESS_KEY: root.secret };

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import { localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
-import { until } from "../server/in-process-server.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { serve, temporaryFolder, writeConfig } from "../support/serve.ts";
+import { until } from "../support/until.ts";
 
 /** Returns a function that starts the node, signs in as operator with the password, and stops it. */
 async function oneNode(t: TestContext) {

@@ -14,6 +14,7 @@ import { DepositLoad } from "../support/deposit-load.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { stagesIn } from "../support/replicas-on-disk.ts";
 import { type StartupFailure, serve, startupFailureOf, temporaryFolder, writeConfig } from "../support/serve.ts";
+import { until } from "../support/until.ts";
 
 const secrets = newSecrets();
 const nodeIds = ["n1", "n2", "n3"] as const;
@@ -51,14 +52,6 @@ async function occupy(t: TestContext, port: number): Promise<void> {
   server.listen(port, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close());
-}
-
-async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
-  const giveUpAt = performance.now() + hangTimeoutMs;
-  while (!(await isMet())) {
-    if (performance.now() > giveUpAt) throw new Error(`timed out waiting until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }
 
 function empty(dataDir: string): void {

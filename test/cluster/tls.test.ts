@@ -4,7 +4,6 @@ import { randomBytes } from "node:crypto";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { connect, getCACertificates, setDefaultCACertificates } from "node:tls";
 import { promisify } from "node:util";
 import { localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
@@ -16,6 +15,7 @@ import { testTimings } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { type CommandResult, runDeposito } from "../support/run-deposito.ts";
 import { serve, temporaryFolder } from "../support/serve.ts";
+import { until } from "../support/until.ts";
 
 /** Starts three nodes that share one TLS certificate, and whose listen addresses differ from their advertised ones. */
 async function startSecured(t: TestContext) {
@@ -76,7 +76,10 @@ async function serialAt(endpoint: string): Promise<string> {
 }
 
 async function renewed(endpoints: readonly string[], previousSerial: string): Promise<void> {
-  for (const endpoint of endpoints) while ((await serialAt(endpoint)) === previousSerial) await delay(50);
+  for (const endpoint of endpoints)
+    await until("the new certificate is served", async () => (await serialAt(endpoint)) !== previousSerial, {
+      rethrows: true,
+    });
 }
 
 test("TLS: curl, the library and the command line work with a private CA, also across a certificate renewal", {

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage, until } from "./support/fake-page.ts";
+import { until } from "../support/until.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: selection and batch actions", async (t) => {
   const page = await FakePage.open();
@@ -63,7 +64,7 @@ test("Console: selection and batch actions", async (t) => {
     setSelection(rows.value.slice(0, 1), true);
     await remove();
     assert.deepEqual(left(), ["ab", "c"]);
-    await until(() => rows.value.length === 2);
+    await until("both rows are listed", () => rows.value.length === 2);
   });
 
   await t.test(
@@ -76,7 +77,7 @@ test("Console: selection and batch actions", async (t) => {
       page.refuses = () => false;
       assert.ok(batchProgress.value?.error instanceof Error);
       assert.deepEqual([batchProgress.value.done, batchProgress.value.isFinished], [4, true]);
-      await until(() => names().join() === left().join());
+      await until("the remaining files are listed", () => names().join() === left().join());
     },
   );
 
@@ -89,13 +90,13 @@ test("Console: selection and batch actions", async (t) => {
       const held = Promise.withResolvers<void>();
       page.before = (method) => (method === "POST" ? held.promise : undefined);
       const removing = remove();
-      await until(() => isBatchRunning.value);
+      await until("the batch runs", () => isBatchRunning.value);
       end();
       held.resolve();
       await removing;
       assert.ok(left().length >= 2000, `${left().length} are left`);
     }
-    await until(() => batchProgress.value === undefined);
+    await until("the batch ends", () => batchProgress.value === undefined);
     assert.deepEqual(names(), []);
   });
 });

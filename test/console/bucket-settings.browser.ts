@@ -6,8 +6,8 @@ import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
 import { S3Port } from "../minio-import/support/s3-port.ts";
-import { until } from "../server/in-process-server.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
+import { until } from "../support/until.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { FakePage, until } from "./support/fake-page.ts";
+import { until } from "../support/until.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: a hidden tab closes its event stream, and reports missed changes when it is shown again", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
@@ -20,32 +21,32 @@ test("Console: a hidden tab closes its event stream, and reports missed changes 
   };
   followCluster();
   await signInClient({ clientId: "ann", secret: page.secret });
-  await until(() => page.streams.size === 1);
+  await until("the event stream is open", () => page.streams.size === 1);
   emit("up");
   emit("down");
-  await until(() => eventLog.value.length === 1);
+  await until("the events are logged", () => eventLog.value.length === 1);
 
   show(false);
-  await until(() => page.streams.size === 0);
+  await until("the event stream is closed", () => page.streams.size === 0);
   for (const [isCutOff, seen] of [
     [true, "lost"],
     [false, "live"],
   ] as const) {
     page.isOffline = isCutOff;
     t.mock.timers.tick(30_000);
-    await until(() => connection.value === seen); // the tab title shows this state
+    await until("the connection's state is shown", () => connection.value === seen); // the tab title shows this state
   }
   show(true);
-  await until(() => page.streams.size === 1);
+  await until("the event stream is open", () => page.streams.size === 1);
   emit("up");
-  await until(() => eventLog.value.length === 2);
+  await until("the events are logged", () => eventLog.value.length === 2);
   assert.deepEqual(
     eventLog.value.map(({ event }) => event.type === "node" && event.state),
     ["up", "down"],
   );
 
   signOut();
-  await until(() => page.streams.size === 0);
+  await until("the event stream is closed", () => page.streams.size === 0);
   assert.deepEqual(eventLog.value, []);
 });
 

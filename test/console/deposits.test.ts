@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage, until } from "./support/fake-page.ts";
+import { until } from "../support/until.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: deposits", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
@@ -27,7 +28,7 @@ test("Console: deposits", async (t) => {
       assert.deepEqual([deposits.value.length, listing.value], [0, undefined]);
       held.resolve();
       depositFiles([pickedFile("his")]);
-      await until(() => stages().every((stage) => stage === "done"));
+      await until("every deposit is done", () => stages().every((stage) => stage === "done"));
       assert.deepEqual(
         [...page.files.keys()].filter((key) => key.startsWith("bob")),
         ["bob his"],
@@ -42,9 +43,9 @@ test("Console: deposits", async (t) => {
     depositFiles(["a", "b", "c", "d"].map((name) => pickedFile(name)));
     page.secret = "new";
     held.resolve();
-    await until(() => hasExpired.value);
+    await until("the session has expired", () => hasExpired.value);
     await signIn("bob");
-    await until(() => stages().join() === "done,done,done,done");
+    await until("every deposit is done", () => stages().join() === "done,done,done,done");
     assert.ok(["a", "b", "c", "d"].every((name) => page.files.has(`bob ${name}`)));
   });
 
@@ -53,16 +54,16 @@ test("Console: deposits", async (t) => {
     page.store("bob", "plan", "old");
     depositFiles([pickedFile("plan", "mine")]);
     const isNewer = () => deposits.value.map(({ stage }) => stage.type === "exists" && stage.isNewer);
-    await until(() => stages().join() === "exists");
+    await until("the name is reported as taken", () => stages().join() === "exists");
     assert.deepEqual(isNewer(), [false]);
     page.store("bob", "plan", "somebody else's");
     retry(deposits.value);
-    await until(() => stages().join() === "exists");
+    await until("the name is reported as taken", () => stages().join() === "exists");
     assert.deepEqual(isNewer(), [true], "the user is asked again, with the reason");
     assert.equal(page.files.get("bob plan")?.bytes, "somebody else's");
     page.files.delete("bob plan");
     retry(deposits.value);
-    await until(() => stages().join() === "done");
+    await until("every deposit is done", () => stages().join() === "done");
     assert.equal(page.files.get("bob plan")?.bytes, "mine");
   });
 
@@ -70,7 +71,7 @@ test("Console: deposits", async (t) => {
     deposits.value = [];
     page.store("bob", "standing", "old");
     depositFiles([pickedFile("standing", "mine")]);
-    await until(() => stages().join() === "exists");
+    await until("the name is reported as taken", () => stages().join() === "exists");
     const held = Promise.withResolvers<void>();
     page.before = (method) => (method === "PUT" ? held.promise : undefined);
     depositFiles(Array.from({ length: 1500 }, (_, at) => pickedFile(`mistake ${at}`)));
@@ -88,7 +89,7 @@ test("Console: deposits", async (t) => {
     const { version } = page.store("bob", "photo", "as it was");
     page.store("bob", "list", "1, 2");
     depositFiles([pickedFile("photo", "as it was"), pickedFile("list", "1, 3")]);
-    await until(() => stages().join() === "done,exists");
+    await until("the name is reported as taken", () => stages().join() === "done,exists");
     assert.deepEqual(deposits.value[0]?.stage, { type: "done", outcome: "unchanged" });
     assert.equal(page.files.get("bob photo")?.version, version);
   });
@@ -97,11 +98,11 @@ test("Console: deposits", async (t) => {
     deposits.value = [];
     page.initialReplicas = 1;
     depositFiles([pickedFile("seen"), pickedFile("deleted")]);
-    await until(() => stages().join() === "replicating,replicating");
+    await until("the deposits replicate", () => stages().join() === "replicating,replicating");
     assert.equal(finished.value.length, 2, "they are deposited, and can be dismissed");
     page.store("bob", "seen", "seen");
     page.files.delete("bob deleted");
     t.mock.timers.tick(5000);
-    await until(() => stages().join() === "done,done");
+    await until("every deposit is done", () => stages().join() === "done,done");
   });
 });

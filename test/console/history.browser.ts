@@ -5,13 +5,14 @@ import { text as readText } from "node:stream/consumers";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { signRequest } from "../api/s3/support/sign-request.ts";
+import { until } from "../support/until.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
 /** Returns a time after all finished changes and before all later ones. The node shares this machine's clock. */
 async function instant(): Promise<string> {
   const timeMs = Date.now();
-  while (Date.now() <= timeMs) await new Promise(setImmediate);
+  await until("that time has passed", () => Date.now() > timeMs);
   return new Date(timeMs).toISOString();
 }
 

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage, until } from "./support/fake-page.ts";
+import { until } from "../support/until.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: the folder listing", async (t) => {
   const page = await FakePage.open();
@@ -23,7 +24,7 @@ test("Console: the folder listing", async (t) => {
 
   await t.test("sorts by size, with folders first and ordered by their total size", async () => {
     await fill({ a: "333", b: "1", c: "22", "small/1": "1", "large/1": "1234", "large/2": "1234" });
-    await until(() => folderUsage.value.has("large/"));
+    await until("the folder's usage is known", () => folderUsage.value.has("large/"));
     sortOrder.value = { by: "size", isReversed: true };
     assert.deepEqual(names(), ["large/", "small/", "a", "c", "b"]);
     sortOrder.value = { by: "size", isReversed: false };
@@ -60,7 +61,7 @@ test("Console: the folder listing", async (t) => {
     assert.ok(record !== undefined);
     applyChange("a", undefined);
     applyChange("new/b", { ...record, name: "new/b" });
-    await until(() => names().join() === "new/,b");
+    await until("the change is listed", () => names().join() === "new/,b");
     held.resolve();
     await reading;
     assert.deepEqual(names(), ["new/", "b"]);
@@ -73,11 +74,11 @@ test("Console: the folder listing", async (t) => {
     await fill({ a: "1" });
     const before = listing.value;
     const stops = [followEvents(() => undefined), followListing()];
-    await until(() => page.streams.size === 1 && listing.value !== before);
+    await until("the listing is reloaded", () => page.streams.size === 1 && listing.value !== before);
     page.store("ann", "b", "2");
     const change = JSON.stringify({ event: "ObjectCreated:Put", name: "b", at: new Date().toISOString() });
     for (const stream of page.streams) stream.write(`event: change\ndata: ${change}\n\n`);
-    await until(() => names().join() === "a,b");
+    await until("the change is listed", () => names().join() === "a,b");
     for (const stop of stops) stop();
   });
 

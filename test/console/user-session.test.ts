@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { presetActions, type Right } from "../../client/base/rights.ts";
 import { InProcessServer } from "../server/in-process-server.ts";
-import { FakePage, until } from "./support/fake-page.ts";
+import { until } from "../support/until.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 const page = await FakePage.open();
 const state = await import("../../console/state/session.ts");
@@ -82,6 +83,6 @@ test("Console: a user's session", async (t) => {
     state.endpoints.value = [location.origin];
     state.signOut();
     assert.equal(state.owner.value, undefined);
-    await until(() => state.isSignOutUnconfirmed.value);
+    await until("the sign-out is reported as unconfirmed", () => state.isSignOutUnconfirmed.value);
   });
 });

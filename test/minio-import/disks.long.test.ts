@@ -46,8 +46,8 @@ test("Import: no disk serves if most of the set is missing, or if MinIO has writ
   const machine = await TestMachine.create(t);
   fill(machine);
   machine.launch(["d1", "--import-skip", "missing-disk"]);
-  assert.equal(await machine.exited, 1);
-  assert.match(machine.stderr, /has 4 disks, and only 1 of them are here/);
+  assert.equal(await machine.server.exited(), 1);
+  assert.match(machine.server.stderr, /has 4 disks, and only 1 of them are here/);
   await machine.start(...names);
   await machine.stop();
   for (const name of names) {
@@ -57,8 +57,8 @@ test("Import: no disk serves if most of the set is missing, or if MinIO has writ
 
   machine.launch(names);
 
-  assert.equal(await machine.exited, 1);
-  assert.match(machine.stderr, /--import-skip changes/);
+  assert.equal(await machine.server.exited(), 1);
+  assert.match(machine.server.stderr, /--import-skip changes/);
   await machine.start(...names, "--import-skip", "changes");
   assert.equal(await machine.s3("GET", "/photos/7"), photo(7));
 });
@@ -74,7 +74,7 @@ test("Import: a disk that was reset joins again, although it has MinIO's files",
   await machine.start(...names);
 
   await machine.eventually("d3 is a member", () => machine.nodeId("d3") !== undefined);
-  assert.doesNotMatch(machine.stdout, /Importing/);
+  assert.doesNotMatch(machine.server.stdout, /Importing/);
 });
 
 test("Import: a dead disk in the command costs no object, and does not keep MinIO's files from being removed", async (t) => {
@@ -85,7 +85,7 @@ test("Import: a dead disk in the command costs no object, and does not keep MinI
 
   await machine.start(...names);
 
-  assert.match(machine.stdout, /This MinIO has 4 disks, and only 3 .*warning: \S+d1: deposito cannot use it/s);
+  assert.match(machine.server.stdout, /This MinIO has 4 disks, and only 3 .*warning: \S+d1: deposito cannot use it/s);
   await machine.settled(names.slice(1));
   const { clientId, secret } = machine.rootKey;
   const variables = { DEPOSITO_PROFILES: "none", MINIO_ROOT_USER: clientId, MINIO_ROOT_PASSWORD: secret };

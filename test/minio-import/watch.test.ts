@@ -8,7 +8,8 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { importMinio } from "../../node/minio-import/run.ts";
 import { minioStamp } from "../../node/server/directory/minio-state.ts";
 import { MinioWatch } from "../../node/server/directory/minio-watch.ts";
-import { InProcessServer, root as rootKey, rootVariables, until } from "../server/in-process-server.ts";
+import { InProcessServer, root as rootKey, rootVariables } from "../server/in-process-server.ts";
+import { until } from "../support/until.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
 
 const startMs = Date.UTC(2100, 0, 1);

@@ -11,6 +11,7 @@ import { decodeMessage, encodeMessage, type Message } from "../../node/peers/rpc
 import { SocketConnection } from "../../node/peers/transport/connection.ts";
 import { encodeFrame, type Frame, frameTypes } from "../../node/peers/transport/frames.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { until } from "../support/until.ts";
 import { MemoryHolder } from "./support/memory-holder.ts";
 import { blobInfoOf, type NodeOverrides, nodeId, ok, PeerCluster, type TestNode } from "./support/nodes.ts";
 import { atEnd, bytesOf, start } from "./support/pair.ts";
@@ -166,7 +167,7 @@ test("Peer port: a connection reset in the middle of a blob leaves nothing store
     await ready;
     socket.resetAndDestroy();
   }
-  while (node.holder.aborted < sent.length) await new Promise<void>((resolve) => setImmediate(resolve));
+  await until("every transfer is aborted", () => node.holder.aborted >= sent.length);
   assert.equal(node.holder.blobs.size, 0);
 });
 
@@ -200,7 +201,7 @@ test("Peer port: a blob is closed again if the caller disconnected while it was 
   await requested.promise;
   assert.equal(await connectionsOf(node), 1);
   socket.destroy();
-  while ((await connectionsOf(node)) > 0) await new Promise<void>((resolve) => setImmediate(resolve));
+  await until("no connection is open", async () => (await connectionsOf(node)) === 0, { rethrows: true });
   opened.resolve();
   await closed.promise;
 });

@@ -6,7 +6,8 @@ import { OperatorClient } from "../../client/index.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
-import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
+import { until } from "../support/until.ts";
+import { InProcessServer, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 

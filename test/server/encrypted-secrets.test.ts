@@ -21,7 +21,8 @@ import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { environmentOf, runCommand } from "../support/run-deposito.ts";
-import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
+import { until } from "../support/until.ts";
+import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 

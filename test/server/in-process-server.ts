@@ -10,7 +10,6 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import { pino } from "pino";
 import type { z } from "zod";
 import { DepositoClient } from "../../client/index.ts";
@@ -33,6 +32,7 @@ import { readServerSettings, type ServerSettings } from "../../node/server/setti
 import { type Environment, systemEnvironment } from "../../node/startup/environment.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { freePortRange, freePorts } from "../support/free-ports.ts";
+import { until } from "../support/until.ts";
 
 export const root: RootKey = { id: "admin", secret: "first password" };
 
@@ -255,9 +255,9 @@ export class InProcessServer {
 
   /** Like the function `until`, but fails with the log, and at once if this node has ended. */
   async until(what: string, condition: () => Promise<boolean>): Promise<void> {
-    const failWith = (reason: unknown) => assert.fail(`${String(reason)}\n${this.log.slice(-10).join("")}`);
-    await until(what, () => this.failure !== undefined || condition()).catch(failWith);
-    if (this.failure !== undefined) failWith(this.failure);
+    const hasEnded = () => this.failure !== undefined;
+    const details = () => `${this.failure ?? ""}\n${this.log.slice(-10).join("")}`;
+    await until(what, async () => (await condition()) && !hasEnded(), { details, hasEnded });
   }
 
   /** Sends one signed request, without retries, on a connection of its own. */
@@ -303,17 +303,4 @@ export async function mapApiPort(t: TestContext, server: InProcessServer): Promi
   t.after(() => proxy.close());
   await once(proxy, "listening");
   return `http://127.0.0.1:${port}`;
-}
-
-/** Polls until `condition` holds. A rejection counts as false. */
-export async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = AbortSignal.timeout(120_000);
-  while (
-    !(await Promise.resolve()
-      .then(condition)
-      .catch(() => false))
-  ) {
-    if (deadline.aborted) throw new Error(`timed out waiting until ${what}`);
-    await setTimeout(25);
-  }
 }

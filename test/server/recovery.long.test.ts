@@ -14,7 +14,8 @@ import {
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
+import { until } from "../support/until.ts";
+import { InProcessServer, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 

@@ -7,7 +7,8 @@ import { test } from "node:test";
 import type { ClusterStatusJson } from "../../client/wire.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
-import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
+import { until } from "../support/until.ts";
+import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 

@@ -15,7 +15,8 @@ import { readServerDirectory } from "../../node/server/directory/server-director
 import { saveBackup, withStoredCatalog } from "../../node/server/recovery/backup.ts";
 import { backupSourceOf, restoreServer } from "../../node/server/recovery/server-recovery.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
-import { InProcessServer, rootVariables, until } from "./in-process-server.ts";
+import { until } from "../support/until.ts";
+import { InProcessServer, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { setImmediate, setTimeout } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import { Difference, Violation } from "../model/findings.ts";
 import { temporaryFolder } from "../support/serve.ts";
+import { until } from "../support/until.ts";
 import { soakParts } from "./parts.ts";
 import { summarize } from "./report.ts";
 import { type Job, type JobResult, type Part, runParts } from "./run-parts.ts";
@@ -47,8 +48,7 @@ async function runAfterHang(t: TestContext, printed: string, jobs: readonly Job[
     onResult,
   });
   const hungPid = () => (existsSync(join(root, "hung")) ? Number(readFileSync(join(root, "hung"), "utf8")) : 0);
-  do await setTimeout(20);
-  while (outcomes.length < jobs.length || hungPid() === 0);
+  await until("only the hung job runs", () => outcomes.length >= jobs.length && hungPid() !== 0);
   // The event loop reads pipes before it runs immediates, so what the job printed before it wrote the file arrives.
   await setImmediate();
   end.abort();

@@ -5,7 +5,8 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
-import { InProcessServer, rootVariables, until } from "../server/in-process-server.ts";
+import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
+import { until } from "../support/until.ts";
 
 test("Prepare: a sole voter that cannot finish keeps S3 closed, reports why, and can be stopped", async (t) => {
   const server = await InProcessServer.create(t);

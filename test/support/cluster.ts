@@ -3,7 +3,6 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { Agent, request } from "undici";
 import { type Credentials, clusterStatus, readiness, registerClient } from "../../cli/local/cluster-api.ts";
 import {
@@ -24,6 +23,7 @@ import { freePorts } from "./free-ports.ts";
 import { bundled, mapToSource } from "./node-bundle.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import { type ReplicaOnDisk, replicasIn } from "./replicas-on-disk.ts";
+import { until } from "./until.ts";
 
 /** The parts of node:test's context that are needed: a cleanup hook, and whether the test passed. */
 interface TestScope {
@@ -32,7 +32,6 @@ interface TestScope {
 }
 
 const statusTimeoutMs = 2000;
-const pollMs = 25;
 /** Keeps the folders and logs, for inspecting a failed test. */
 const keepFolders = process.env["DEPOSITO_TEST_KEEP"] !== undefined;
 
@@ -306,16 +305,13 @@ export class Cluster {
     details: () => string | Promise<string> = () => "",
     timeoutMs = hangTimeoutMs,
   ): Promise<T> {
-    const deadlineMs = performance.now() + timeoutMs;
-    for (;;) {
-      const checkedMs = performance.now();
-      const result = await check();
-      if (result !== undefined) return result;
-      if (performance.now() > deadlineMs)
-        throw new Error(`not within ${timeoutMs} ms: ${description}. ${await details()}`);
-      // Leave at least half of the time to the nodes.
-      await delay(Math.max(pollMs, performance.now() - checkedMs));
-    }
+    let result: T | undefined;
+    const hasResult = async () => {
+      result = await check();
+      return result !== undefined;
+    };
+    await until(description, hasResult, { details, timeoutMs, rethrows: true });
+    return result as T;
   }
 
   async registerClient(via: string | number = 0): Promise<ApiClient> {

@@ -1,15 +1,14 @@
 /** Puts real nginx in front of a node's ports, configured with the `location` block of the manual. */
 
-import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import { lacksOpenssl, TestAuthority } from "./certificates.ts";
 import { freePorts } from "./free-ports.ts";
+import { until } from "./until.ts";
 
 /** The skip reason for tests that need nginx; false if they can run. */
 export const lacksNginx: string | false =
@@ -50,10 +49,9 @@ export async function startNginx(t: Pick<TestContext, "after">, sites: readonly 
     rmSync(folder, { recursive: true, force: true });
   });
   // nginx writes this file after it has opened its ports.
-  while (!existsSync(join(folder, "nginx.pid"))) {
-    assert.equal(nginx.exitCode ?? nginx.signalCode, null, "nginx has exited");
-    await setTimeout(25);
-  }
+  await until("nginx listens", () => existsSync(join(folder, "nginx.pid")), {
+    hasEnded: () => nginx.exitCode !== null || nginx.signalCode !== null,
+  });
   const urlOf = ({ isPlain = false, path = "" }: Site, at: number) =>
     `${isPlain ? "http://127.0.0.1" : "https://files.test"}:${ports[at]}${path}`;
   return { urls: sites.map(urlOf) };

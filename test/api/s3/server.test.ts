@@ -9,6 +9,7 @@ import { hiddenPrefix, parseFileName } from "../../../node/catalog/model/names.t
 import { grantTo } from "../../support/grants.ts";
 import { someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
+import { until } from "../../support/until.ts";
 import { elements, uploadIdOf } from "./support/responses.ts";
 import { S3Client, type S3Response } from "./support/s3-client.ts";
 import { startS3Server } from "./support/start-server.ts";
@@ -563,8 +564,9 @@ test("S3: a client that predates S3 support is accepted after it has used its se
   const refused = await send("GET", "/", { as });
   assert.match(refused.text, /use it once with the HTTP API/);
   await service.authenticate({ clientId, secret });
-  let status = 0;
-  while (status !== 200) ({ status } = await send("GET", "/", { as }));
+  await until("the signature is accepted", async () => (await send("GET", "/", { as })).status === 200, {
+    rethrows: true,
+  });
 });
 
 test("S3: DeleteObjects deletes several objects, and a missing key is not an error", async () => {

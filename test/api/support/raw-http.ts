@@ -4,7 +4,8 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import { connect, type Socket } from "node:net";
 import { after } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
+import { until } from "../../support/until.ts";
 import type { ReceivedResponse } from "./problem-assertions.ts";
 
 /** A bare socket to a server, for requests that no HTTP library would send. */
@@ -93,13 +94,8 @@ export function head(...lines: readonly string[]): string {
 
 /** Resolves when the server has no open connections. */
 export async function waitForNoConnections(server: Server): Promise<void> {
-  for (;;) {
-    const count = await new Promise<number>((resolve, reject) =>
-      server.getConnections((error, open) => (error === null ? resolve(open) : reject(error))),
-    );
-    if (count === 0) return;
-    await delay(5);
-  }
+  const count = promisify(server.getConnections.bind(server));
+  await until("no connection is open", async () => (await count()) === 0);
 }
 
 function takeResponse(text: string, hasBody: boolean): { reply: ReceivedResponse; length: number } | undefined {

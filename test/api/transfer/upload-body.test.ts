@@ -10,6 +10,7 @@ import type { Clock } from "../../../node/base/clock.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { freeTransient } from "../../../node/base/transient-buffers.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { until } from "../../support/until.ts";
 import { head, RawConnection } from "../support/raw-http.ts";
 
 /** A clock whose timers fire only when the test calls them. */
@@ -56,7 +57,7 @@ describe("an upload's body", async () => {
       const { connection, request, clock, body } = await receiveUpTo(maxBytes, "Content-Length: 6");
       connection.write("abc");
       connection.write("def");
-      while (!request.complete) await delay(1);
+      await until("the request is complete", () => request.complete);
       const chunks = body[Symbol.asyncIterator]();
       const first = chunks.next();
       assert.equal(clock.armed.size, 0);
@@ -72,9 +73,9 @@ describe("an upload's body", async () => {
   test("a body that arrived in several chunks before the first read is complete", async () => {
     const { connection, request, body } = await receive("Content-Length: 6");
     connection.write("abc");
-    while (request.readableLength < 3) await delay(1);
+    await until("the first bytes arrive", () => request.readableLength >= 3);
     connection.write("def");
-    while (!request.complete) await delay(1);
+    await until("the request is complete", () => request.complete);
     const chunks = await Array.fromAsync(body);
     assert.equal(Buffer.concat(chunks).toString(), "abcdef");
   });
@@ -82,9 +83,9 @@ describe("an upload's body", async () => {
   test("the first read fails at once if the client sent everything and then disconnected", async () => {
     const { connection, request, clock, body } = await receive("Content-Length: 6");
     connection.write("abcdef");
-    while (!request.complete) await delay(1);
+    await until("the request is complete", () => request.complete);
     connection.socket.destroy();
-    while (!request.closed) await delay(1);
+    await until("the request is closed", () => request.closed);
     const first = body[Symbol.asyncIterator]().next();
     assert.equal(clock.armed.size, 0);
     await assert.rejects(first, { code: "upload-aborted" });
@@ -111,9 +112,9 @@ describe("an upload's body", async () => {
     connection.write("abc");
     assert.equal(String((await first).value), "abc");
     connection.write("de");
-    while (request.readableLength < 2) await delay(1);
+    await until("the first bytes arrive", () => request.readableLength >= 2);
     connection.socket.destroy();
-    while (!request.closed) await delay(1);
+    await until("the request is closed", () => request.closed);
     assert.equal(String((await chunks.next()).value), "de");
     await assert.rejects(chunks.next(), { code: "upload-aborted" });
   });
@@ -199,7 +200,7 @@ describe("an upload's body", async () => {
     for (let megabyte = 0; megabyte < 64; megabyte++) connection.write(sending);
     await chunks.next();
     // Data in flight still arrives before the socket pauses.
-    while (request.readableLength === 0) await delay(1);
+    await until("the first bytes arrive", () => request.readableLength > 0);
     const taken = request.socket.bytesRead;
     await delay(50);
     assert.equal(request.socket.bytesRead, taken, "nothing is read while the reader is paused");

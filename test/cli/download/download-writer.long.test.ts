@@ -24,6 +24,7 @@ import { DepositoClient } from "../../../client/index.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { runCommand, runShell, startDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+import { until } from "../../support/until.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
 describe("Command line: no local file is lost or truncated, and no deposit mixes two versions", async () => {
@@ -234,7 +235,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     };
     const { folder } = inFolder(t);
     const { child, ended } = startDeposito(t, ["get", "slow"], environment, folder);
-    while (readdirSync(folder).length === 0) await new Promise(setImmediate);
+    await until("the download starts", () => readdirSync(folder).length > 0, { pollMs: 1 });
     // Send several signals, so that at least two are delivered separately.
     for (let count = 0; count < 20 && child.exitCode === null; count++) {
       child.kill("SIGINT");
@@ -266,7 +267,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     const { folder } = inFolder(t);
     const { child, ended } = startDeposito(t, ["put", "-", "--name", "silent"], environment, folder);
     child.stdin.write(Buffer.alloc(100_000)); // enough to start the upload
-    while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
+    await until("the deposit starts", () => api.service.depositsInFlight > 0);
     child.kill("SIGINT");
     assert.equal((await ended).code, 130);
   });
@@ -275,7 +276,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     const { folder } = inFolder(t);
     const { child, ended } = startDeposito(t, ["put", "-", "--name", "cut off"], environment, folder);
     child.stdin.write(Buffer.alloc(100_000));
-    while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
+    await until("the deposit starts", () => api.service.depositsInFlight > 0);
     // Mimics a busy machine, where the producer exits before this command sees its own signal.
     child.kill("SIGSTOP");
     child.stdin.end();

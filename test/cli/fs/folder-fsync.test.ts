@@ -4,9 +4,9 @@ import { type FileHandle, open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
-import { setImmediate } from "node:timers/promises";
 import { DownloadWriter } from "../../../cli/download/download-writer.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+import { until } from "../../support/until.ts";
 
 test("Concurrent downloads into a new folder share its syncs, and none completes before the folder's name is durable", async (t) => {
   const above = temporaryFolder(t);
@@ -16,7 +16,7 @@ test("Concurrent downloads into a new folder share its syncs, and none completes
   t.mock.method(Object.getPrototypeOf(handle), "sync", async function (this: FileHandle) {
     const { ino } = await this.stat();
     // The first sync of the folder lasts until all files have been renamed into place.
-    while (ino === statSync(folder).ino && !names.every((name) => existsSync(name))) await setImmediate();
+    if (ino === statSync(folder).ino) await until("all files exist", () => names.every((name) => existsSync(name)));
     synced.push(ino);
   });
   await handle.close();

@@ -138,7 +138,11 @@ test("Local server: files travel over TLS, whatever its name", { skip: lacksProc
 
   assert.ok(readFileSync(join(machine.folder, "copy")).equals(bytes));
   assert.match((await run("login")).stderr, new RegExp(`deposito login https://NAME:${machine.apiPort}`));
-  assert.match(machine.stdout, /deposito rule set \/ --versions/, "a server with several disks offers the trash too");
+  assert.match(
+    machine.server.stdout,
+    /deposito rule set \/ --versions/,
+    "a server with several disks offers the trash too",
+  );
 });
 
 test("Local server: one with several disks is recognized at its supervisor's port", { skip: lacksProc }, async (t) => {

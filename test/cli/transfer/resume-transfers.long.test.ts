@@ -13,12 +13,12 @@ import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { basename, join } from "node:path";
 import { describe, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import type * as LocalParts from "../../../cli/fs/partial-files.ts";
 import { claimPartial, cleanUpPartials, newPartialPath } from "../../../cli/fs/partial-files.ts";
 import { PausedUploads } from "../../../cli/upload/paused-uploads.ts";
 import { startDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+import { until } from "../../support/until.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
 const mebibyte = 1024 * 1024;
@@ -37,7 +37,7 @@ describe("Command line: the same command resumes an interrupted transfer", () =>
     const first = temporaryFolder(t);
     const { child, ended } = startDeposito(t, ["get", "film"], environment, first);
     const partIn = (folder: string) => join(folder, readdirSync(folder)[0] ?? "");
-    while (statSync(partIn(first)).size < keptBytes) await delay(10);
+    await until("the first bytes are saved", () => statSync(partIn(first)).size >= keptBytes);
     child.kill("SIGINT");
     const { code, stderr } = await ended;
     assert.equal(code, 130);

@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { inParallel } from "../../../cli/transfer/in-parallel.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { hangTimeoutMs } from "../../support/cluster-options.ts";
+import { until } from "../../support/until.ts";
 import { type Machine, Network } from "./machines.ts";
 
 const [folder = "", main = "", filesText = ""] = process.argv.slice(2);
@@ -62,7 +63,8 @@ await timed("from the first invitation until the status says that no failure cos
     await timed(`${machine.host} joins`, () => machine.start(line));
     usedLine = line;
   }
-  while ((await client.cluster()).failureCost?.costsNothing !== true) await delay(100);
+  const costsNothing = async () => (await client.cluster()).failureCost?.costsNothing === true;
+  await until("no failure costs anything", costsNothing, { pollMs: 100, rethrows: true, timeoutMs: 2 * hangTimeoutMs });
 });
 isWriting = false;
 await writing;

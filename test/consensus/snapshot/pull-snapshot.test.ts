@@ -18,6 +18,7 @@ import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogStore, OpenedStores } from "../../../node/storage/types.ts";
 import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
+import { until } from "../../support/until.ts";
 import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as NodeId[] as [NodeId, NodeId];
@@ -106,10 +107,6 @@ async function withPull(
   );
 }
 
-async function until(isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await new Promise((resolve) => setImmediate(resolve));
-}
-
 function unreachable(): DepositoError {
   return new DepositoError("peer-unreachable", "gone");
 }
@@ -139,7 +136,7 @@ describe("pulling a snapshot", () => {
       async ({ pull, requests, catalogs }) => {
         const stop = new AbortController();
         const waiting = pull({ self: { id: n3, incarnation: newIncarnation() }, signal: stop.signal });
-        await until(() => requests.length > 2);
+        await until("the pull has been retried", () => requests.length > 2);
         stop.abort(new Error("enough"));
         await assert.rejects(waiting, /enough/);
         assert.deepEqual(requests.slice(0, 3), ["n2 begin", "n3 begin", "n2 begin"]);

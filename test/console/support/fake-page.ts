@@ -224,11 +224,6 @@ export class FakePage {
   }
 }
 
-/** Polls until the condition holds. */
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
-
 function etagOf(file: StoredFile | undefined): string {
   return file === undefined ? "" : `"${createHash("sha256").update(file.bytes).digest("hex")}"`;
 }

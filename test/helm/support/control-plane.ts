@@ -8,13 +8,12 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout } from "node:timers/promises";
 import { Agent, request } from "undici";
 import { locate } from "../../image/support/image.ts";
 import type { Exit } from "../../image/support/sandbox.ts";
-import { hangTimeoutMs } from "../../support/cluster-options.ts";
 import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { until } from "../../support/until.ts";
 import type { Data, KeyReference } from "./objects.ts";
 
 export const chartFolder = join(import.meta.dirname, "..", "..", "..", "cluster-config", "helm", "deposito");
@@ -251,10 +250,7 @@ export class Namespace {
   }
 }
 
-export async function waitUntil(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = AbortSignal.timeout(hangTimeoutMs);
-  while (!(await condition())) {
-    assert.ok(!deadline.aborted, `timed out waiting until ${what}`);
-    await setTimeout(200);
-  }
+/** Polls slowly, because a check may start a program. An error fails the wait at once. */
+export function waitUntil(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
+  return until(what, condition, { pollMs: 200, rethrows: true });
 }

@@ -1,11 +1,9 @@
 /** Runs the image as Docker Compose runs a service. The root file system is always read-only. */
 
-import assert from "node:assert/strict";
 import { chmodSync, chownSync, mkdtempSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
-import { hangTimeoutMs } from "../../support/cluster-options.ts";
+import { until } from "../../support/until.ts";
 import { defaultPath, type Image } from "./image.ts";
 import type { Network } from "./network.ts";
 import { type Exit, type Mount, type Program, type Sandbox, startSandbox } from "./sandbox.ts";
@@ -91,13 +89,19 @@ export async function startContainer(
     job: (script, environment) =>
       sandbox.exec({ argv: ["sh", "-c", script], user: "0:0", environment: { PATH: defaultPath, ...environment } }),
     async healthy() {
-      const deadline = AbortSignal.timeout(hangTimeoutMs);
-      for (;;) {
-        const { code, output } = await exec(...(service.healthcheck ?? image.healthcheck));
-        if (code === 0) return output;
-        assert.ok(sandbox.isRunning() && !deadline.aborted, `not healthy: ${output}\n${sandbox.output()}`);
-        await setTimeout(200);
-      }
+      let output = "";
+      const isHealthy = async () => {
+        const result = await exec(...(service.healthcheck ?? image.healthcheck));
+        output = result.output;
+        return result.code === 0;
+      };
+      await until("the container is healthy", isHealthy, {
+        details: () => `${output}\n${sandbox.output()}`,
+        hasEnded: () => !sandbox.isRunning(),
+        pollMs: 200,
+        rethrows: true,
+      });
+      return output;
     },
     stop() {
       sandbox.signal("SIGTERM");

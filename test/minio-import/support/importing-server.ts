@@ -4,11 +4,8 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
-import { until } from "../../server/in-process-server.ts";
-import { freePorts } from "../../support/free-ports.ts";
-import { mapToSource } from "../../support/node-bundle.ts";
-import { startDeposito } from "../../support/run-deposito.ts";
+import { hangTimeoutMs } from "../../support/cluster-options.ts";
+import { ServerProcess } from "../../support/server-process.ts";
 import { root, S3Port } from "./s3-port.ts";
 
 const pollMs = 15;
@@ -16,24 +13,20 @@ const pollMs = 15;
 export class ImportingServer {
   readonly s3: S3Port;
   readonly #api: S3Port;
-  readonly #args: readonly string[];
   readonly #directories: readonly string[];
   readonly #variables: Readonly<Record<string, string>>;
-  readonly #t: TestContext;
+  readonly #server: ServerProcess;
 
   private constructor(
-    t: TestContext,
+    server: ServerProcess,
     directories: readonly string[],
-    [s3 = 0, api = 0, peer = 0]: readonly number[],
     variables: Readonly<Record<string, string>>,
   ) {
-    this.s3 = new S3Port(s3);
-    this.#api = new S3Port(api);
-    const flags = Object.entries({ address: s3, "console-address": api, "peer-address": peer });
-    this.#args = ["server", ...directories, ...flags.map(([flag, port]) => `--${flag}=127.0.0.1:${port}`)];
+    this.s3 = new S3Port(server.ports.s3);
+    this.#api = new S3Port(server.ports.api);
     this.#directories = directories;
     this.#variables = variables;
-    this.#t = t;
+    this.#server = server;
   }
 
   static async create(
@@ -41,7 +34,7 @@ export class ImportingServer {
     directories: readonly string[],
     variables: Readonly<Record<string, string>> = {},
   ): Promise<ImportingServer> {
-    return new ImportingServer(t, directories, await freePorts(3), variables);
+    return new ImportingServer(await ServerProcess.create(t), directories, variables);
   }
 
   /** The sizes of the files in `.deposito`, on all disks. */
@@ -63,33 +56,28 @@ export class ImportingServer {
 
   /** Starts the server, calls `use` when it is ready, and stops it. */
   serve<T>(use: () => Promise<T>): Promise<T> {
-    return this.#run("SIGTERM", async (hasEnded) => {
+    return this.#run("SIGTERM", async () => {
       await this.#watch(() => false);
-      await until(
-        "it is ready",
-        async () => hasEnded() || (await this.#status(this.s3, "/minio/health/ready")) === 200,
-      );
+      await this.#server.until("it is ready", async () => (await this.#status(this.s3, "/minio/health/ready")) === 200);
       // Earlier connections may lead to a disk that is still starting, which closes them once another disk is ready.
       this.s3.close();
       return await use();
     });
   }
 
-  async #run<T>(signal: NodeJS.Signals, use: (hasEnded: () => boolean) => Promise<T>): Promise<T> {
+  async #run<T>(signal: NodeJS.Signals, use: () => Promise<T>): Promise<T> {
     const variables = { MINIO_ROOT_USER: root.clientId, MINIO_ROOT_PASSWORD: root.secret, ...this.#variables };
-    const { child, ended } = startDeposito(this.#t, this.#args, variables);
-    const hasEnded = () => child.exitCode !== null || child.signalCode !== null;
+    this.#server.launch(this.#directories, { variables });
     const stop = () => {
       for (const port of [this.s3, this.#api]) port.close();
-      child.kill(signal);
-      return ended;
+      return this.#server.stop(signal);
     };
     try {
-      await until("it listens", async () => hasEnded() || (await this.#status(this.s3, "/minio/health/live")) > 0);
-      return await use(hasEnded);
+      await this.#server.until("it listens", async () => (await this.#status(this.s3, "/minio/health/live")) > 0);
+      return await use();
     } catch (cause) {
-      const { stdout, stderr } = await stop();
-      throw new Error(`deposito server has printed:\n${mapToSource(stdout + stderr)}`, { cause });
+      await stop();
+      throw new Error(this.#server.report, { cause });
     } finally {
       await stop();
     }
@@ -97,7 +85,7 @@ export class ImportingServer {
 
   /** Checks again and again that the server is live and not ready, until `isEnough` or the end of the import. */
   async #watch(isEnough: () => boolean): Promise<void> {
-    do {
+    const isOver = async () => {
       const statuses = await Promise.all([
         this.#status(this.#api, "/livez"),
         this.#status(this.s3, "/minio/health/live"),
@@ -105,10 +93,15 @@ export class ImportingServer {
         this.#status(this.s3, "/minio/health/ready"),
         this.#status(this.s3, "/public/fixed"),
       ]);
-      if (this.isFinished) return;
+      if (this.isFinished) return true;
       assert.deepEqual(statuses, [200, 200, 503, 503, 503]);
-      await setTimeout(pollMs); // the import needs the processor
-    } while (!isEnough());
+      return isEnough();
+    };
+    await this.#server.until("the import has got far enough", isOver, {
+      pollMs,
+      rethrows: true,
+      timeoutMs: 3 * hangTimeoutMs,
+    });
   }
 
   /** 0 if there is no response. */

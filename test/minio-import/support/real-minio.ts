@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { until } from "../../support/until.ts";
 import { root, S3Port } from "./s3-port.ts";
 
 export interface RealMinio {
@@ -77,10 +77,10 @@ export async function startRealMinio(
 
   // Buckets and users are loaded separately, after the port opens.
   for (const url of ["/", "/minio/admin/v3/list-canned-policies"]) {
-    while ((await s3.send("GET", url).catch(() => undefined))?.status !== 200) {
-      if (child.exitCode !== null || child.signalCode !== null) throw new Error(`minio has exited:\n${output}`);
-      await setTimeout(50);
-    }
+    await until(`MinIO answers ${url}`, async () => (await s3.send("GET", url)).status === 200, {
+      details: () => output,
+      hasEnded: () => child.exitCode !== null || child.signalCode !== null,
+    });
   }
   const mc = async (...args: readonly string[]) =>
     (await promisify(execFile)("mc", args, { env, maxBuffer: 2 ** 28 })).stdout;

@@ -8,6 +8,7 @@ import type { BlobSink } from "../../../node/storage/local-holder.ts";
 import { examples } from "../../support/long-form.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { retainedBytes } from "../../support/retained-bytes.ts";
+import { until } from "../../support/until.ts";
 import { blobInfoOf, ok } from "../support/nodes.ts";
 import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, rawServer } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
@@ -124,7 +125,7 @@ test("openSink: an aborted blob is not kept, and may be aborted twice", async ()
   await sink.abort();
   await sink.abort();
   await aborted.promise;
-  while (holder.holder.aborted === 0) await new Promise(setImmediate);
+  await until("the holder aborts", () => holder.holder.aborted > 0);
   assert.equal(holder.holder.blobs.size, 0);
   await assert.rejects(sink.write([bytesOf("more")]), failsWith("peer-unreachable"));
 });

@@ -5,7 +5,8 @@ import type { TestContext } from "node:test";
 import { OperatorClient } from "../../../client/index.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
-import { InProcessServer, root, until } from "../../server/in-process-server.ts";
+import { InProcessServer, root } from "../../server/in-process-server.ts";
+import { until } from "../../support/until.ts";
 import { bytesOf, noiseBytes } from "./bytes.ts";
 
 const { signal } = new AbortController();

@@ -12,9 +12,10 @@ import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { runLoan } from "../../../node/server/lend/lend.ts";
 import { openLoan, readLendSettings } from "../../../node/server/lend/open-loan.ts";
-import { InProcessServer, until } from "../../server/in-process-server.ts";
+import { InProcessServer } from "../../server/in-process-server.ts";
 import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { until } from "../../support/until.ts";
 
 const credentials = { accessKeyId: "lender", secretAccessKey: "a-secret-for-tests" };
 

@@ -10,7 +10,8 @@ import { readServerDirectory } from "../../../node/server/directory/server-direc
 import { slowHash } from "../../../node/service/access/chosen-secrets.ts";
 import { node } from "../../storage/support.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
-import { root, until } from "../in-process-server.ts";
+import { until } from "../../support/until.ts";
+import { root } from "../in-process-server.ts";
 import { refusalOf, replaceDirectory, siteOf } from "./site.ts";
 
 test("Changed machine: a voter that was rolled back and has run alone gives way to the newer machine", async (t) => {

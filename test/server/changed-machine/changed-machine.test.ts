@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
-import { until } from "../in-process-server.ts";
+import { until } from "../../support/until.ts";
 import { replaceDirectory, siteOf } from "./site.ts";
 
 useCheapKeyDerivation();

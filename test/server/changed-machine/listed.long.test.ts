@@ -5,7 +5,8 @@ import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
-import { type InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
+import { until } from "../../support/until.ts";
+import { type InProcessServer, root, rootVariables } from "../in-process-server.ts";
 import { nodeOf, refusalOf, replaceDirectory, Site } from "./site.ts";
 
 useCheapKeyDerivation();

@@ -9,7 +9,8 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { serverLayout } from "../../../node/server/directory/server-directory.ts";
 import { restoreServer } from "../../../node/server/recovery/server-recovery.ts";
 import { streamFile } from "../../../node/storage/system/atomic-file.ts";
-import { type InProcessServer, until } from "../in-process-server.ts";
+import { until } from "../../support/until.ts";
+import { type InProcessServer } from "../in-process-server.ts";
 import { nodeOf, refusalOf, replaceDirectory, Site, siteOf } from "./site.ts";
 
 const secretsOf = ({ directory }: InProcessServer) => serverLayout(directory).secrets;

@@ -8,7 +8,8 @@ import { OperatorClient } from "../../../client/index.ts";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
 import type { ServerFlags } from "../../../node/server/flags.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
-import { InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
+import { until } from "../../support/until.ts";
+import { InProcessServer, root, rootVariables } from "../in-process-server.ts";
 
 type ClusterJson = Awaited<ReturnType<OperatorClient["cluster"]>>;
 

@@ -5,8 +5,9 @@ import { renameSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
 import { type FullDisk, fullDisk } from "../../support/full-disk.ts";
+import { until } from "../../support/until.ts";
 import { TestMachine } from "../disks/support/test-machine.ts";
-import { type InProcessServer, root, until } from "../in-process-server.ts";
+import { type InProcessServer, root } from "../in-process-server.ts";
 import { type Endpoint, nodeOf, quickRepair, refusalOf, replaceDirectory, Site } from "./site.ts";
 
 const newKey = { id: root.id, secret: "second password" };
@@ -127,7 +128,7 @@ const returns: Readonly<Record<string, Return>> = {
     },
     async disk(_site, { machine, restart }) {
       await restart(() => {
-        machine.host = "127.0.0.2";
+        machine.server.host = "127.0.0.2";
       });
     },
   },
@@ -236,7 +237,7 @@ async function startDisks(t: TestContext): Promise<Disks> {
     b: machine.path("b"),
     directory: machine.path("a"),
     get apiUrl() {
-      return `http://${machine.host}:${machine.apiPort}`;
+      return `http://${machine.server.host}:${machine.apiPort}`;
     },
     restart: async (change) => {
       await machine.stop();
@@ -246,7 +247,7 @@ async function startDisks(t: TestContext): Promise<Disks> {
     problem: async () => {
       const line = /\/b is not in use: ([^\n]*)"\}/;
       await machine.logged(line);
-      return line.exec(machine.stderr)?.[1] ?? "";
+      return line.exec(machine.server.stderr)?.[1] ?? "";
     },
   };
 }

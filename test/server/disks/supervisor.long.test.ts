@@ -35,9 +35,9 @@ test("Disks: the same port reads and writes while each disk in turn is lost, and
     machine.mount(name);
     await machine.logged(new RegExp(`${name} is in use again`));
   }
-  assert.match(machine.stderr, /d1, \S+d2, \S+d3 are on one file system/);
+  assert.match(machine.server.stderr, /d1, \S+d2, \S+d3 are on one file system/);
   assert.equal(await machine.stop(), 0);
-  assert.equal(machine.stdout.match(/ is ready/g)?.length, 1);
+  assert.equal(machine.server.stdout.match(/ is ready/g)?.length, 1);
 });
 
 test("Disks: an empty mount point is left alone at the start, until it is marked as a new disk", async (t) => {
@@ -101,7 +101,7 @@ test("Disks: a crashed node is restarted, a frozen one is passed over, and none 
     await machine.writeAndReadAll();
   } finally {
     // After 30 s the supervisor has killed it.
-    if (!machine.stderr.includes("has not responded")) process.kill(frozen, "SIGCONT");
+    if (!machine.server.stderr.includes("has not responded")) process.kill(frozen, "SIGCONT");
   }
   assert.equal(await machine.stop("SIGKILL"), null);
 });
@@ -131,7 +131,7 @@ test("Disks: an upload in flight at SIGTERM is finished, and the next start chan
     const signed = machine.signedHeaders("GET", "/files/late");
     return (await machine.send(machine.s3Port, "GET", "/files/late", signed)).text === body;
   });
-  assert.doesNotMatch(machine.stderr, /is not in use: (?!it does not respond)/);
+  assert.doesNotMatch(machine.server.stderr, /is not in use: (?!it does not respond)/);
 });
 
 test("Disks: with TLS every node serves, and one scrape has the metrics of all", { skip: lacksOpenssl }, async (t) => {
@@ -192,8 +192,11 @@ test("Disks: one that hangs or cannot be read does not stop a member, and the se
   await machine.writeAndReadAll();
 
   machine.unmount("d1");
-  assert.equal(await machine.exited, 1);
-  assert.match(machine.stderr, /^deposito: no disk can run\. \S+hung: .*; \S+file: .* is not a directory.*; \S+d1: /m);
+  assert.equal(await machine.server.exited(), 1);
+  assert.match(
+    machine.server.stderr,
+    /^deposito: no disk can run\. \S+hung: .*; \S+file: .* is not a directory.*; \S+d1: /m,
+  );
 });
 
 test("Disks: one invitation admits all disks of a machine, and the token may stay in the command", async (t) => {
@@ -254,9 +257,9 @@ test("Disks: wrong guesses do not lock out a program that has signed in through 
 });
 
 test("Disks: a disk that a supervisor of another release starts is refused, and founds no server", async (t) => {
-  const directory = (await TestMachine.create(t)).path("d1");
-  const args = ["server", directory, "--address", "127.0.0.1:0", "--console-address", "127.0.0.1:0"];
-  const { code, stderr } = await runDeposito(args, { DEPOSITO_DISK_PROCESS: "1" });
-  assert.deepEqual([code, existsSync(`${directory}/.deposito`)], [1, false]);
-  assert.match(stderr, /was installed while another release was running: restart the server/);
+  const machine = await TestMachine.create(t);
+  machine.variables = { DEPOSITO_DISK_PROCESS: "1" };
+  const refusal = await machine.refusal("d1");
+  assert.equal(existsSync(machine.path("d1/.deposito")), false);
+  assert.match(refusal, /was installed while another release was running: restart the server/);
 });

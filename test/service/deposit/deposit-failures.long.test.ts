@@ -6,6 +6,7 @@ import { chunksOf, InProcessCluster, minFreeBytes, someBytes } from "../../suppo
 import { type HolderCall, unreachable } from "../../support/in-process-peers.ts";
 import { examples } from "../../support/long-form.ts";
 import { retainedBytes } from "../../support/retained-bytes.ts";
+import { until } from "../../support/until.ts";
 
 const megabyte = 1024 * 1024;
 const cluster = await InProcessCluster.start({ nodes: 5 });
@@ -273,7 +274,7 @@ test("Deposit: when many clients disconnect at once, only a few deposits are abo
     cluster.deposit(0, `left/${at}`, new Uint8Array(), { replicas: 3, body: broken(), declaredBytes: 300_000 }),
   );
   const ended = Promise.all(deposits.map((each) => assert.rejects(each, { code: "upload-aborted" })));
-  while (sent < count) await new Promise((resolve) => setImmediate(resolve));
+  await until("every body has started", () => sent >= count);
   next();
   disconnected.resolve();
   await ended;

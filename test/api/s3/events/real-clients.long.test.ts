@@ -11,8 +11,9 @@ import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { lacks, startRealMinio } from "../../../minio-import/support/real-minio.ts";
 import { pathOf, type RequestOptions, root, S3Port } from "../../../minio-import/support/s3-port.ts";
-import { InProcessServer, rootVariables, until } from "../../../server/in-process-server.ts";
+import { InProcessServer, rootVariables } from "../../../server/in-process-server.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
+import { until } from "../../../support/until.ts";
 
 interface Delivery {
   readonly EventName: string;

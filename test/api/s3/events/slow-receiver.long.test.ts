@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { root, S3Port } from "../../../minio-import/support/s3-port.ts";
-import { InProcessServer, rootVariables, until } from "../../../server/in-process-server.ts";
+import { InProcessServer, rootVariables } from "../../../server/in-process-server.ts";
+import { until } from "../../../support/until.ts";
 
 /** Prints its port, and then the key of each event that it has worked on. */
 const program = `

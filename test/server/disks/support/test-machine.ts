@@ -1,55 +1,39 @@
 /** Runs `deposito server` on several directories as real processes, and talks to it through its one pair of ports. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
 import { globSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { parseEnv } from "node:util";
 import { Agent, request } from "undici";
 import type { ClusterNodeJson } from "../../../../client/index.ts";
 import { findServerDirectory } from "../../../../node/server/directory/server-directory.ts";
 import { signRequest } from "../../../api/s3/support/sign-request.ts";
-import { hangTimeoutMs } from "../../../support/cluster-options.ts";
-import { freePortRange } from "../../../support/free-ports.ts";
-import { bundled } from "../../../support/node-bundle.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-
-/** The peer ports count up from the third. */
-const portCount = 12;
+import { type LaunchOptions, ServerProcess } from "../../../support/server-process.ts";
 
 export class TestMachine {
   readonly folder: string;
   readonly s3Port: number;
   readonly apiPort: number;
-  /** Of the latest start. */
-  stdout = "";
-  stderr = "";
-  exited: Promise<number | null> = Promise.resolve(null);
+  readonly server: ServerProcess;
   /** Further variables for the next start. */
   variables: NodeJS.ProcessEnv = {};
   rootKey = { clientId: "root-user", secret: "root-password" };
   /** Set it to speak TLS. */
   ca: string | undefined;
-  host = "127.0.0.1";
-  readonly #peerPort: number;
-  #supervisor: ChildProcess | undefined;
-  #hasExited = true;
   #adminToken: string | undefined;
   readonly #stored: string[] = [];
 
-  private constructor(folder: string, firstPort: number) {
+  private constructor(folder: string, server: ServerProcess) {
     this.folder = folder;
-    this.s3Port = firstPort;
-    this.apiPort = firstPort + 1;
-    this.#peerPort = firstPort + 2;
+    this.server = server;
+    this.s3Port = server.ports.s3;
+    this.apiPort = server.ports.api;
   }
 
   static async create(t: TestContext): Promise<TestMachine> {
-    const machine = new TestMachine(temporaryFolder(t), await freePortRange(portCount));
-    t.after(() => machine.stop());
-    return machine;
+    return new TestMachine(temporaryFolder(t), await ServerProcess.create(t));
   }
 
   path(name: string): string {
@@ -58,37 +42,22 @@ export class TestMachine {
 
   /** `args` are names of directories in `folder`, and further flags. */
   launch(args: readonly string[]): void {
-    const ports = { "--address": this.s3Port, "--console-address": this.apiPort, "--peer-address": this.#peerPort };
-    const addresses = Object.entries(ports).flatMap(([flag, port]) => [flag, `${this.host}:${port}`]);
-    const env = {
-      ...process.env,
+    this.server.launch(args, this.#launchOptions);
+  }
+
+  get #launchOptions(): LaunchOptions {
+    const variables = {
       DEPOSITO_ROOT_USER: this.rootKey.clientId,
       DEPOSITO_ROOT_PASSWORD: this.rootKey.secret,
       DEPOSITO_BUCKETS: "files",
       DEPOSITO_LOG_LEVEL: "info",
       ...this.variables,
     };
-    const child = spawn(process.execPath, [bundled("main"), "server", ...args, ...addresses], {
-      cwd: this.folder,
-      env,
-    });
-    this.#supervisor = child;
-    this.stdout = this.stderr = "";
-    this.#hasExited = false;
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (this.stdout += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
-    // The disks' processes share the pipes, so this waits for them too.
-    this.exited = new Promise((resolve) =>
-      child.on("close", (code) => {
-        this.#hasExited = true;
-        resolve(code);
-      }),
-    );
+    return { variables, folder: this.folder };
   }
 
   async start(...args: readonly string[]): Promise<void> {
-    this.launch(args);
-    await this.eventually("the server is ready", () => this.stdout.includes(" is ready"));
+    await this.server.start(args, this.#launchOptions);
     const [secrets] = globSync(join(this.folder, "*/.deposito/secrets.env"));
     this.#adminToken = parseEnv(readFileSync(secrets as string, "utf8"))["DEPOSITO_ADMIN_TOKEN"];
   }
@@ -96,15 +65,14 @@ export class TestMachine {
   /** Returns the error line of a start that must fail. */
   async refusal(...args: readonly string[]): Promise<string> {
     this.launch(args);
-    await this.eventually("the server exits", () => this.#hasExited || this.stdout !== "");
-    assert.equal(this.stdout, "");
-    assert.equal(await this.exited, 1);
-    return /^deposito: .*/m.exec(this.stderr)?.[0] ?? this.stderr;
+    await this.eventually("the server exits", () => !this.server.isRunning || this.server.stdout !== "");
+    assert.equal(this.server.stdout, "");
+    assert.equal(await this.server.exited(), 1);
+    return /^deposito: .*/m.exec(this.server.stderr)?.[0] ?? this.server.stderr;
   }
 
   stop(signal: NodeJS.Signals = "SIGTERM"): Promise<number | null> {
-    this.#supervisor?.kill(signal);
-    return this.exited;
+    return this.server.stop(signal);
   }
 
   nodeId(name: string): string | undefined {
@@ -113,7 +81,9 @@ export class TestMachine {
 
   /** The latest process of a disk. */
   pid(name: string): number {
-    const line = this.stderr.split("\n").findLast((each) => each.includes(`"directory":"${this.path(name)}","pid"`));
+    const line = this.server.stderr
+      .split("\n")
+      .findLast((each) => each.includes(`"directory":"${this.path(name)}","pid"`));
     assert.ok(line !== undefined, `no process for ${name}`);
     return (JSON.parse(line) as { readonly pid: number }).pid;
   }
@@ -131,7 +101,7 @@ export class TestMachine {
   /** Each request has a connection of its own, and so reaches any node. */
   async send(port: number, method: string, path: string, headers: Readonly<Record<string, string>>, body = "") {
     const dispatcher = new Agent({ connect: this.ca === undefined ? {} : { ca: this.ca } });
-    const url = `${this.ca === undefined ? "http" : "https"}://${this.host}:${port}${path}`;
+    const url = `${this.ca === undefined ? "http" : "https"}://${this.server.host}:${port}${path}`;
     try {
       const response = await request(url, { method, headers, body, dispatcher, signal: AbortSignal.timeout(10_000) });
       return { status: response.statusCode, text: await response.body.text() };
@@ -186,17 +156,11 @@ export class TestMachine {
   }
 
   async logged(pattern: RegExp): Promise<void> {
-    await this.eventually(`the log has ${pattern}`, () => pattern.test(this.stderr));
+    await this.eventually(`the log has ${pattern}`, () => pattern.test(this.server.stderr));
   }
 
   async eventually(what: string, check: () => boolean | Promise<boolean>, details = () => ""): Promise<void> {
-    const deadlineMs = performance.now() + hangTimeoutMs;
-    for (;;) {
-      const isTooLate = this.#hasExited || performance.now() > deadlineMs;
-      if (await check()) return;
-      if (isTooLate) assert.fail(`never happened: ${what}. ${details()}\n${this.stderr.slice(-4000)}`);
-      await delay(100);
-    }
+    await this.server.until(what, check, { details, pollMs: 100, rethrows: true });
   }
 
   async #succeed(send: () => ReturnType<TestMachine["send"]>): Promise<string> {

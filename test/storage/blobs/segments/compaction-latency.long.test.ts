@@ -5,6 +5,7 @@ import { systemClock } from "../../../../node/base/clock.ts";
 import { BackgroundThrottle } from "../../../../node/base/flow/background-throttle.ts";
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
 import { findEventLoopStalls } from "../../../support/event-loop-stalls.ts";
+import { until } from "../../../support/until.ts";
 import { blobHarness } from "../blob-harness.ts";
 import { blobOf } from "../builders.ts";
 
@@ -22,7 +23,9 @@ test("Segments: compacting thousands of blobs does not stall the event loop", as
   const first = join(dataDir, "segments", "00000001");
   const stalls = await findEventLoopStalls(limitMs, async () => {
     for (let at = 0; at < removedIds.length; at += 256) await store.remove(removedIds.slice(at, at + 256));
-    while ((await systemDisk.sizeAt(first)) !== undefined) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined, {
+      rethrows: true,
+    });
   });
   assert.deepEqual(stalls, []);
   await harness.close();

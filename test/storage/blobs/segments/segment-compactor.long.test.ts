@@ -13,6 +13,7 @@ import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
 import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
+import { until } from "../../../support/until.ts";
 import { spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
 import { blobOf, readBack, type TestBlob } from "../builders.ts";
@@ -36,11 +37,6 @@ async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<r
   return writeSequence;
 }
 
-/** Polls until the condition holds, because compaction runs in the background. */
-async function until(isTrue: () => Promise<boolean>): Promise<void> {
-  while (!(await isTrue())) await new Promise((resolve) => setImmediate(resolve));
-}
-
 test("Segments: compaction reclaims the space of removed blobs and leaves the others unchanged, also after a restart", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
@@ -52,7 +48,7 @@ test("Segments: compaction reclaims the space of removed blobs and leaves the ot
   const kept = blobs.filter((_, at) => at % 10 === 0);
   await store.remove(blobs.filter((_, at) => at % 10 !== 0).map(({ info }) => info.blobId));
   const limit = before / 4;
-  await until(async () => (await segmentBytes(harness)) < limit);
+  await until("the space is reclaimed", async () => (await segmentBytes(harness)) < limit);
   const check = async (currentStore: BlobStore) => {
     for (const { info, bytes } of kept) assert.ok((await readBack(currentStore, info.blobId)).equals(bytes));
     const listed = await currentStore.list(undefined, 1000);
@@ -76,7 +72,7 @@ test("Segments: a blob with a damaged payload is still detected as damaged after
   await harness.damage(blobId, "bytes");
   const first = join(harness.dataDir, "segments", "00000001");
   await store.remove(others.map(({ info }) => info.blobId));
-  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined);
   await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
   await harness.close();
 });
@@ -105,7 +101,7 @@ test("Segments: a transient misread during compaction does not corrupt the recor
   isMisreading = true;
   await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
-  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined);
   isMisreading = false;
   assert.ok(readBefore.size > 0);
   assert.ok((await readBack(store, kept!.info.blobId)).equals(kept!.bytes));
@@ -133,7 +129,7 @@ test("Segments: a transient misread of an index row during the count loses no bl
   assert.ok(hasMisread);
   await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
-  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined);
   assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes));
   await harness.close();
 });
@@ -158,7 +154,7 @@ for (const [kind, schemeFor] of [
     await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
     const first = join(harness.dataDir, "segments", "00000001");
     await store.remove(others.map(({ info }) => info.blobId));
-    await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+    await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined);
     assert.ok((await readBack(store, blobId)).equals(damaged.bytes));
     assert.deepEqual(
       (await store.list(undefined, 10)).map((blob) => blob.writeSequence),
@@ -183,7 +179,7 @@ test("Segments: if the newer of a blob's two records is damaged, compaction keep
   await harness.damage(blobId, "bytes");
   await store.remove(others.map((other) => other.info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
-  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  await until("the first segment is removed", async () => (await systemDisk.sizeAt(first)) === undefined);
   assert.ok((await readBack(store, blobId)).equals(twice.bytes));
   assert.ok((await readBack(await harness.reopen(), blobId)).equals(twice.bytes));
   await harness.close();
@@ -210,12 +206,16 @@ test("Segments: a removed blob that reappears is kept after ensureDurable, despi
     (await systemDisk.sizeAt(join(harness.dataDir, "segments", segment))) === undefined;
   const [first = [], second = [], third = []] = others;
   await store.remove(first);
-  await until(() => isGone("00000001"));
+  await until("the segment is removed", () => isGone("00000001"));
   await store.remove(second.slice(0, 8));
-  await until(async () => (await store.list(undefined, 100)).some((blob) => blob.blobId === blobId));
+  await until(
+    "the blob is listed",
+    async () => (await store.list(undefined, 100)).some((blob) => blob.blobId === blobId),
+    { rethrows: true },
+  );
   await store.ensureDurable(blobId);
   await store.remove(third.slice(0, 8));
-  await until(() => isGone("00000003"));
+  await until("the segment is removed", () => isGone("00000003"));
   assert.ok((await readBack(store, blobId)).equals(twice.bytes));
   assert.ok((await readBack(await harness.reopen(), blobId)).equals(twice.bytes));
   await harness.close();
@@ -230,7 +230,7 @@ test("Segments: a full disk prevents copying blobs, but segments without live bl
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
   await store.remove(blobs.slice(1).map(({ info }) => info.blobId));
-  await until(async () => (await segmentBytes(harness)) < before / 2);
+  await until("the space is reclaimed", async () => (await segmentBytes(harness)) < before / 2);
   assert.ok((await systemDisk.names(join(harness.dataDir, "segments"))).includes("00000001"));
   assert.equal(await store.eraseRemoved(), false);
   assert.equal(store.reclaimableBytes(), 0, "eviction must not wait for space that cannot be reclaimed");
@@ -249,7 +249,7 @@ test("Segments: when space is low, mostly live segments are compacted too, and n
   const limit = 0.85 * before;
   assert.ok((await segmentBytes(harness)) > limit, "normally these segments are not worth compacting");
   store.reclaimSpace(Number.MAX_SAFE_INTEGER);
-  await until(async () => (await segmentBytes(harness)) < limit);
+  await until("the space is reclaimed", async () => (await segmentBytes(harness)) < limit);
   const check = async (currentStore: BlobStore) => {
     for (const { info, bytes } of blobs.filter(isKept))
       assert.ok((await readBack(currentStore, info.blobId)).equals(bytes));
@@ -298,7 +298,7 @@ test("Segments: on a separate volume, compaction goes by the free space of that 
   const before = await segmentBytes(harness);
   await store.remove(blobs.filter((_, at) => at % 4 === 0).map(({ info }) => info.blobId));
   store.reclaimSpace(1_000_000);
-  await until(async () => (await segmentBytes(harness)) < 0.85 * before);
+  await until("the space is reclaimed", async () => (await segmentBytes(harness)) < 0.85 * before);
   await harness.close();
 });
 
@@ -338,7 +338,7 @@ test("Segments: blobs removed while space is being reclaimed are compacted too, 
   await spaceRequested.promise;
   await store.remove(blobs.map(({ info }) => info.blobId));
   spaceReleased.resolve();
-  await until(async () => (await segmentBytes(harness)) < before / 2);
+  await until("the space is reclaimed", async () => (await segmentBytes(harness)) < before / 2);
   await harness.close();
 });
 
@@ -377,7 +377,7 @@ test("Segments: removed blobs stay removed after a power cut, even if the segmen
     await storeAll(store, shortLived!);
     const removed = [full![0]!, ...shortLived!].map(({ info }) => info.blobId);
     await store.remove(removed);
-    await until(async () => machine.filesIn("/data/segments").length === 1);
+    await until("one segment is left", async () => machine.filesIn("/data/segments").length === 1);
     machine.crash("power-cut");
     const after = await openHarness();
     const left = (await after.store.list(undefined, 100)).map(({ blobId }) => blobId);
@@ -400,7 +400,7 @@ test("Segments: a write that fails while the compactor seals a sparse segment is
 
   await store.remove([blob.info.blobId]);
 
-  await until(async () => fatal.length > 0);
+  await until("the error is reported", async () => fatal.length > 0);
   await new Promise(setImmediate); // lets the failure reach the compactor's job
   assert.deepEqual(fatal.map(String), ["DepositoError: sealing a segment: EIO: injected"]);
 });

@@ -8,6 +8,7 @@ import { BufferAccount } from "../../../../node/base/buffer-pool.ts";
 import { FairSharePool } from "../../../../node/base/flow/fair-share-pool.ts";
 import { newBlobId } from "../../../../node/base/ids.ts";
 import { BlockChecksums, blockBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { until } from "../../../support/until.ts";
 import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, stream } from "../builders.ts";
@@ -128,7 +129,7 @@ describe("File blob store: reading", () => {
     const chunkBytes = value?.length ?? 0;
     const isRead = () =>
       disk.done.some(({ operation, bytes }) => operation === "read" && bytes === 2_000_000 - chunkBytes);
-    while (!isRead()) await new Promise((resolve) => setImmediate(resolve));
+    await until("the rest is read", isRead);
     assert.ok(blob.bytes.subarray(0, chunkBytes).equals(value ?? Buffer.alloc(0)));
     await chunks.return?.();
   });

@@ -6,6 +6,7 @@ import type { NodeId, Version } from "../../../../../node/base/ids.ts";
 import type { FileName } from "../../../../../node/catalog/model/names.ts";
 import type { ClusterEvent, ReplicaEvent } from "../../../../../node/service/types.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
+import { until } from "../../../../support/until.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { head, RawConnection } from "../../../support/raw-http.ts";
 import { adminToken, newClient, startApi } from "../../../support/running-api.ts";
@@ -45,7 +46,7 @@ describe("GET /v1/cluster/events", async () => {
     return connection;
   };
   const waitForNoListeners = async (): Promise<void> => {
-    while (listeners.size > 0) await new Promise((resolve) => setImmediate(resolve));
+    await until("no listener is left", () => listeners.size === 0);
   };
   const emitNodeEvents = (count: number): void => {
     for (const listener of listeners)
