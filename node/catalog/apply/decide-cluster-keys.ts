@@ -2,6 +2,7 @@
 
 import type { CommandOf } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
+import { refuseLosingKey } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { encodeClusterKeys, readClusterKeys } from "../tables/cluster-keys.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -12,7 +13,7 @@ export function decideSetClusterKeys(draft: Draft, { revision, keys }: CommandOf
   const before = readClusterKeys(draft);
   if (revision !== before.revision + 1) return refuse("node-busy", "the encryption keys have just changed: try again");
   if (before.keys.some(({ id }, index) => keys[index]?.id !== id) || keys.some(({ wraps }) => wraps.length === 0))
-    return refuse("precondition-failed", "the change would lose an encryption key");
+    return refuseLosingKey();
   draft.write(clusterKeysKey, encodeClusterKeys({ revision, keys }));
   return { type: "done" };
 }

@@ -11,9 +11,18 @@ import { withAttributes } from "../model/attributes.ts";
 import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
 import { expiryTime } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
-import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "../model/preconditions.ts";
+import { refuseByRecord, refuseOutdatedCommand } from "../model/preconditions.ts";
 import { originOf, updateRecord } from "../model/record-updates.ts";
 import { sizeOf } from "../model/seal.ts";
+import {
+  refuseChangedFile,
+  refuseDiscardedVersion,
+  refuseLostSource,
+  refuseMissingFile,
+  refuseMovedVersion,
+  refuseS3Version,
+  refuseTakenFileName,
+} from "../model/stored-refusals.ts";
 import type { CatalogView, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { hasReplica } from "../placement/remote-replica.ts";
 import { maxReplicaCount, recountHolders, refuseByCount } from "../placement/replica-count.ts";
@@ -107,15 +116,14 @@ export function decideRestore(draft: Draft, context: FileContext, restore: Comma
   const clientRefusal = refuseByClient(client, restore);
   if (clientRefusal !== undefined) return clientRefusal;
   const source = readVersionByBlob(draft, blobId);
-  if (source?.clientId !== clientId) return refuse("file-not-found", "this version is not kept any more");
+  if (source?.clientId !== clientId) return refuseDiscardedVersion();
   if (source.name === name) return { type: "edited", record: source };
   const sourceName = originalName(source.name) ?? source.name;
   if (sourceName !== name && (restore.within === undefined || !sourceName.startsWith(restore.within)))
-    return refuse("precondition-failed", "this version was moved meanwhile");
-  if (staysInHistory(source, rulesOfClient(draft, client, sourceName), restore))
-    return refuse("precondition-failed", "this has become a version of S3 meanwhile");
+    return refuseMovedVersion();
+  if (staysInHistory(source, rulesOfClient(draft, client, sourceName), restore)) return refuseS3Version();
   if (restore.seen !== undefined && current !== undefined && originOf(current).version > restore.seen)
-    return refuse("precondition-failed", "the file was changed meanwhile");
+    return refuseChangedFile();
   return (
     refuseLossyRevert(target) ??
     refuseMove(draft, target, source, { isCopied: false, pending: draft.totalsDelta }) ??
@@ -163,8 +171,7 @@ export function refuseMove(
   source: FileRecord,
   { isCopied, pending }: { readonly isCopied: boolean; readonly pending?: TotalsDelta },
 ): Outcome | undefined {
-  if (target.current !== undefined && !hasReplica(source))
-    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
+  if (target.current !== undefined && !hasReplica(source)) return refuseLostSource();
   const incoming = { sizeBytes: sizeOf(source), source: isCopied ? undefined : source };
   return (
     refuseLeadingSlash(view, target) ??
@@ -210,5 +217,5 @@ export function refuseByNewName(
 ): Outcome | undefined {
   const mayConflict = noOverwrite === true && newName !== name;
   if (!mayConflict || readFile(view, clientId, newName) === undefined) return undefined;
-  return refuse("precondition-failed", `a file of the new name is there already: ${newName}`);
+  return refuseTakenFileName(newName);
 }

@@ -4,6 +4,7 @@ import type { LogIndex, NodeId } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { dueEncryption } from "../folders/encryption.ts";
 import { refuse } from "../model/preconditions.ts";
+import { refuseEditedVersion, refuseNeedlessEncryption } from "../model/stored-refusals.ts";
 import type { CatalogView, FileRecord, MemberRecord, Outcome, Refusal } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
 import { machineOf } from "../placement/machines.ts";
@@ -70,9 +71,8 @@ export function decideEncryptBlob(draft: Draft, command: CommandOf<"encrypt-blob
   const { plainId, blobId, sizeBytes, sha256, seal, digests } = command;
   const { members } = draft.cluster;
   const file = readFileByBlob(draft, plainId);
-  if (file === undefined || dueEncryption(draft, file) === undefined)
-    return refuse("file-not-found", "the version is gone, or need not be encrypted any more");
-  if (file.version !== command.version) return refuse("precondition-failed", "the version was edited meanwhile");
+  if (file === undefined || dueEncryption(draft, file) === undefined) return refuseNeedlessEncryption();
+  if (file.version !== command.version) return refuseEditedVersion();
   const leaving = refuseLeavingRemote(draft, file);
   if (leaving !== undefined) return leaving;
   // A replica on a remote is sealed with its blob's id, so the new blob is uploaded again.

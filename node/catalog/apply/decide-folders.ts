@@ -5,7 +5,7 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import type { CommandOf, FolderCommand } from "../commands/command-types.ts";
-import { subscriptionsChanged, subscriptionsDigest } from "../events/subscriptions.ts";
+import { subscriptionsDigest } from "../events/subscriptions.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
@@ -17,6 +17,15 @@ import { hasFeature } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { sizeOf } from "../model/seal.ts";
+import {
+  refuseChangedRules,
+  refuseChangedSubscriptions,
+  refuseLockWithoutVersioning,
+  refuseNonEmptyBucket,
+  refuseRemoteInRule,
+  refuseTakenPublicName,
+  refuseUncountedQuota,
+} from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { refuseByCount } from "../placement/replica-count.ts";
 import { readRemote, remoteByRule } from "../remotes/read-remotes.ts";
@@ -110,12 +119,8 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
     case "set-bucket": {
       const { seenSubscriptions } = command;
       if (seenSubscriptions !== undefined && seenSubscriptions !== subscriptionsDigest(before.settings?.subscriptions))
-        return refuse("precondition-failed", subscriptionsChanged);
-      if (typeof command.change.quotaBytes === "number" && !areBucketsCounted(draft))
-        return refuse(
-          "precondition-failed",
-          "the buckets are still being counted after the upgrade, so a quota could not be enforced: set it once `deposito ls` shows their sizes",
-        );
+        return refuseChangedSubscriptions();
+      if (typeof command.change.quotaBytes === "number" && !areBucketsCounted(draft)) return refuseUncountedQuota();
       const { createdAt = command.at } = before;
       return [{ ...before, createdAt, settings: applyPatch(before.settings, command.change) }];
     }
@@ -157,9 +162,7 @@ function inheritedRemote(draft: Draft, { clientId, folder }: CommandOf<"set-rule
 function refuseByRemote(draft: Draft, id: Rules["remote"]): Outcome | undefined {
   if (id === undefined || id === "none") return undefined;
   const remote = readRemote(draft, id);
-  if (remote?.state === "active") return undefined;
-  const problem = remote === undefined ? "the remote does not exist" : `the remote ${remote.name} is being removed`;
-  return refuse("precondition-failed", `${problem}: name another one`);
+  return remote?.state === "active" ? undefined : refuseRemoteInRule(remote?.name);
 }
 
 /**
@@ -169,9 +172,8 @@ function refuseByRemote(draft: Draft, id: Rules["remote"]): Outcome | undefined 
 export function refuseByVersioning(after: Rules | undefined, change: RulesChange): Outcome | undefined {
   if (after?.hasLocks !== true || after.s3Versions === "enabled") return undefined;
   if (change.hasLocks === undefined && change.s3Versions === undefined) return undefined;
-  return refuse("precondition-failed", lockNeedsVersioning);
+  return refuseLockWithoutVersioning();
 }
-export const lockNeedsVersioning = "object lock needs versioning to be enabled, and to stay so";
 
 /**
  * Replaces the rules of all folders in a bucket atomically, because an S3 lifecycle configuration spans several
@@ -179,8 +181,7 @@ export const lockNeedsVersioning = "object lock needs versioning to be enabled, 
  */
 function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
   const before = foldersIn(draft, clientId, folder);
-  if (rulesDigest(rulesIn(before)) !== seen)
-    return refuse("precondition-failed", "the rules were changed meanwhile: read them again");
+  if (rulesDigest(rulesIn(before)) !== seen) return refuseChangedRules();
   const after = new Map<string, Folder>(before.map((row) => [row.prefix, { ...row, rules: undefined }]));
   for (const { folder: prefix, ...folderFields } of rules) {
     if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
@@ -197,7 +198,7 @@ function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: Command
 function publish(draft: Draft, index: LogIndex, before: Folder, change: PublicationChange): Decision {
   const { name } = change;
   if (typeof name === "string" && name !== before.publication?.name && readPublicNameOwner(draft, name) !== undefined)
-    return refuse("precondition-failed", `the public name ${name} is taken`);
+    return refuseTakenPublicName(name);
   const { name: publicName, ...access }: Partial<PublicationSettings> =
     applyPatch<PublicationSettings>(before.publication, change) ?? {};
   // A publication that grants no access is removed, which releases its public name.
@@ -249,8 +250,7 @@ function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: Co
   const rows = foldersIn(draft, clientId, folder);
   const marker = markerFile(draft, command);
   if (rows.length === 0 && marker === undefined) return [];
-  if ((bucket.unchangedSince ?? Number.POSITIVE_INFINITY) > emptyAt)
-    return refuse("precondition-failed", "the bucket is not empty: something has arrived in it meanwhile");
+  if ((bucket.unchangedSince ?? Number.POSITIVE_INFINITY) > emptyAt) return refuseNonEmptyBucket();
   return (marker && refuseDestruction(marker, command)) ?? rows.map(({ prefix }) => ({ prefix }));
 }
 

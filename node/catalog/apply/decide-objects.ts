@@ -10,8 +10,13 @@
 import type { BlobId, LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { CheckedBlob, WrittenBlob } from "../commands/remote-commands.ts";
-import { refuse } from "../model/preconditions.ts";
 import type { RemoteId, RemoteLocation, RemoteRecord, RemoteReplica } from "../model/remote-types.ts";
+import {
+  refuseFinishedObject,
+  refuseInactiveRemote,
+  refuseNeededObject,
+  refuseUnorderedEntries,
+} from "../model/stored-refusals.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import { isDamagedOnRemote } from "../placement/remote-replica.ts";
 import {
@@ -39,9 +44,10 @@ export function decideAssignRemote(draft: Draft, { blobIds }: CommandOf<"assign-
 
 export function decideBeginObject(draft: Draft, remote: RemoteRecord, command: CommandOf<"begin-object">): Outcome {
   const { remoteId, objectId, keyNumber, at } = command;
-  if (remote.state !== "active") return refuse("precondition-failed", `the remote ${remote.name} is being removed`);
+  if (remote.state !== "active") return refuseInactiveRemote(remote.name);
   const before = readObject(draft, remoteId, objectId);
-  if (before !== undefined && (before.state !== "uploading" || before.keyNumber !== keyNumber)) return refuseEnded();
+  if (before !== undefined && (before.state !== "uploading" || before.keyNumber !== keyNumber))
+    return refuseFinishedObject();
   changeObject(draft, before, {
     remoteId,
     objectId,
@@ -60,13 +66,13 @@ export function decideBeginObject(draft: Draft, remote: RemoteRecord, command: C
 export function decideFinishObject(draft: Draft, index: LogIndex, command: CommandOf<"finish-object">): Outcome {
   const { remoteId, objectId, sizeBytes, entries, at } = command;
   const object = readObject(draft, remoteId, objectId);
-  if (object?.state !== "uploading") return refuseEnded();
+  if (object?.state !== "uploading") return refuseFinishedObject();
   const written = entries.map((entry, position) => ({
     ...entry,
     sealedBytes: (entries[position + 1]?.offset ?? sizeBytes) - entry.offset,
   }));
   if (written.some(({ sealedBytes }) => sealedBytes <= 0) || new Set(entries.map(blobIdOf)).size < entries.length)
-    return refuse("precondition-failed", "an object's entries must be distinct blobs, in the order of their offsets");
+    return refuseUnorderedEntries();
   let [liveBlobs, liveBytes] = [0, 0];
   for (const entry of written) {
     const file = readFileByBlob(draft, entry.blobId);
@@ -102,10 +108,6 @@ function blobIdOf({ blobId }: WrittenBlob): BlobId {
 function awaits({ remote }: FileRecord, remoteId: RemoteId, { from }: WrittenBlob): boolean {
   if (remote?.id !== remoteId) return false;
   return from === undefined ? remote.state === "missing" : remote.location?.objectId === from;
-}
-
-function refuseEnded(): Outcome {
-  return refuse("precondition-failed", "the object's upload has been finished or given up");
 }
 
 export function decideReportRemote(draft: Draft, command: CommandOf<"report-remote">): Outcome {
@@ -146,8 +148,7 @@ export function decideRetireObjects(draft: Draft, { remoteId, objectIds }: Comma
   const objects = [...new Set(objectIds)].flatMap((objectId) => readObject(draft, remoteId, objectId) ?? []);
   const retired = objects.filter(({ state }) => state !== "deleting");
   const needed = retired.find((object) => object.liveBlobs > 0 || isNeededByBackup(draft, object));
-  if (needed !== undefined)
-    return refuse("precondition-failed", `a file or a retained backup needs the object ${needed.objectId}`);
+  if (needed !== undefined) return refuseNeededObject(needed.objectId);
   for (const object of retired) changeObject(draft, object, { ...object, state: "deleting" });
   return done;
 }

@@ -16,6 +16,19 @@ import {
   type RemoteInfo,
   type RemoteRecord,
 } from "../model/remote-types.ts";
+import {
+  refuseChangedRemote,
+  refuseExpiredBackup,
+  refuseInactiveRemote,
+  refuseLostRemote,
+  refuseOvertakenBackup,
+  refuseRemoteInUse,
+  refuseRemovedRemote,
+  refuseTakenRemoteName,
+  refuseTakenRemotePrefix,
+  refuseTooManyBackups,
+  refuseTooManyRemotes,
+} from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import {
   countRemoteFiles,
@@ -48,10 +61,7 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     return { type: "done" };
   }
   const remote = readRemote(draft, command.remoteId);
-  if (remote === undefined)
-    return command.type === "forget-remote"
-      ? { type: "done" }
-      : refuse("precondition-failed", "the remote has been removed");
+  if (remote === undefined) return command.type === "forget-remote" ? { type: "done" } : refuseRemovedRemote();
   switch (command.type) {
     case "set-remote":
       return setRemote(draft, index, remote, command);
@@ -144,17 +154,15 @@ function addRemote(draft: Draft, index: LogIndex, info: RemoteInfo): Outcome {
     return refuse("node-busy", "the cluster is converting its catalog after an upgrade: retry when that is done");
   const { name } = info;
   if (readRemoteByName(draft, name) !== undefined || draft.cluster.members.some(({ id }) => id === name.toLowerCase()))
-    return refuse("precondition-failed", `a remote or a node is named ${name} already: choose another name`);
-  if (readRemotes(draft).length >= maxRemotes)
-    return refuse("precondition-failed", `a cluster can have ${maxRemotes} remotes: remove one first`);
+    return refuseTakenRemoteName(name);
+  if (readRemotes(draft).length >= maxRemotes) return refuseTooManyRemotes(maxRemotes);
   const id = index as number as RemoteId;
   return putUnlessShared(draft, { ...info, id, state: "active", changedBy: index, backups: [] });
 }
 
 function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: CommandOf<"set-remote">): Outcome {
-  if (change.seen !== undefined && change.seen !== before.changedBy)
-    return refuse("precondition-failed", `the remote ${before.name} was changed meanwhile: try again`);
-  if (before.state === "lost") return refuse("precondition-failed", `the remote ${before.name} has been given up`);
+  if (change.seen !== undefined && change.seen !== before.changedBy) return refuseChangedRemote(before.name);
+  if (before.state === "lost") return refuseLostRemote(before.name);
   const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, caCertificate, ...fields } = change;
   const { state = before.state } = change;
   const outcome = putUnlessShared(draft, {
@@ -174,8 +182,7 @@ function putUnlessShared(draft: Draft, remote: RemoteRecord): Outcome {
     ({ id, url, bucket, prefix }) =>
       id !== remote.id && url === remote.url && bucket === remote.bucket && prefix === remote.prefix,
   );
-  if (other !== undefined)
-    return refuse("precondition-failed", `the remote ${other.name} uses this bucket and prefix: choose another prefix`);
+  if (other !== undefined) return refuseTakenRemotePrefix(other.name);
   putRemote(draft, remote.id, remote);
   return { type: "done" };
 }
@@ -191,11 +198,7 @@ function forgetRemote(
   const files = countRemoteFiles(totals);
   if (files + totals.objects === 0 && (acceptLoss || remote.state !== "active" || totals.rules === 0))
     putRemote(draft, id, undefined);
-  else if (!acceptLoss)
-    return refuse(
-      "precondition-failed",
-      `the remote ${name} has ${files} files and ${totals.objects} objects, and ${totals.rules} rules name it: drain it first`,
-    );
+  else if (!acceptLoss) return refuseRemoteInUse(name, files, totals.objects, totals.rules);
   else if (remote.state !== "lost") {
     putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [] });
     putRemoteScanDue(draft, index);
@@ -210,10 +213,8 @@ function noteBackup(
   { begin, finish, expire = [], damaged }: CommandOf<"note-backup">,
 ): Outcome {
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
-  if (finish !== undefined && !kept.some(({ id }) => id === finish.id))
-    return refuse("precondition-failed", "the backup expired before it was finished");
-  if (overtakenBackups(kept).some(({ id }) => id === finish?.id))
-    return refuse("precondition-failed", "later backups have overtaken this one: see deposito remote ls");
+  if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
+  if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
   const backups = kept.map((backup) =>
     backup.id === finish?.id
       ? { ...backup, ...finish, finishedAtIndex: index }
@@ -222,9 +223,8 @@ function noteBackup(
         : backup,
   );
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
-    if (remote.state !== "active") return refuse("precondition-failed", `the remote ${remote.name} is being removed`);
-    if (backups.length >= maxRemoteBackups)
-      return refuse("precondition-failed", `a remote can keep ${maxRemoteBackups} backups: keep fewer`);
+    if (remote.state !== "active") return refuseInactiveRemote(remote.name);
+    if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
     backups.push({ ...begin, index, sizeBytes: undefined });
   }
   putRemote(draft, remote.id, { ...remote, backups });

@@ -9,8 +9,16 @@ import { dueRuleAction } from "../folders/rule-actions.ts";
 import { cancelBucketDeletion } from "../folders/write-folders.ts";
 import { expiryTime } from "../model/locks.ts";
 import type { FileName } from "../model/names.ts";
-import { refuse, refuseByFile, refuseMissingFile } from "../model/preconditions.ts";
+import { refuseByFile } from "../model/preconditions.ts";
 import { ageStartOf, modifiedAtOf, originOf } from "../model/record-updates.ts";
+import {
+  refuseChangedHistory,
+  refuseMissingEntry,
+  refuseMissingFile,
+  refuseOtherVersion,
+  refuseRenewedFile,
+  refuseUnexpiredVersion,
+} from "../model/stored-refusals.ts";
 import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
@@ -63,14 +71,11 @@ export function decideRemove(draft: Draft, context: FileContext, remove: Remove)
  * Refuses the removal if the file is not the version that the proposer saw, or is not due for deletion by its age rule.
  */
 function refuseIfChanged({ rules }: WriteTarget, file: FileRecord, remove: Remove): Outcome | undefined {
-  if (remove.blobId !== undefined && remove.blobId !== file.blob.blobId)
-    return refuse("precondition-failed", "the name has another version now");
+  if (remove.blobId !== undefined && remove.blobId !== file.blob.blobId) return refuseOtherVersion();
   if (remove.agesFrom === undefined) return undefined;
   const isDue =
     dueRuleAction(rules, file, { nowMs: expiryTime(remove) })?.type === "remove" && ageStartOf(file) <= remove.agesFrom;
-  return isDue
-    ? undefined
-    : refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
+  return isDue ? undefined : refuseRenewedFile();
 }
 
 function destroy(draft: Draft, file: FileRecord, remove: Remove): Outcome {
@@ -85,7 +90,7 @@ function refuseUnexpired(draft: Draft, file: FileRecord, remove: Remove): Outcom
   if (remove.isExpiry !== true) return undefined;
   const periodMs = periodOf(draft, file, countNewer(draft, file, remove.newer));
   const isExpired = file.ended !== undefined && expiresAt(file.ended.at, periodMs) <= expiryTime(remove);
-  return isExpired ? undefined : refuse("precondition-failed", "this version has not expired");
+  return isExpired ? undefined : refuseUnexpiredVersion();
 }
 
 function markDeleted(draft: Draft, change: WriteTarget): Outcome {
@@ -107,13 +112,13 @@ export function decideRemoveEntry(draft: Draft, { index }: FileContext, command:
   const clientRefusal = refuseByClient(readClient(draft, clientId), command);
   if (clientRefusal !== undefined) return clientRefusal;
   const entry = readEntry(draft, clientId, name, command.entry);
-  if (entry?.type !== command.entry.type) return refuse("file-not-found", "the history has no such entry");
+  if (entry?.type !== command.entry.type) return refuseMissingEntry();
   const locked = entry.type === "version" ? refuseDestruction(entry.record, command) : undefined;
   if (locked !== undefined) return locked;
   const isLatest = entry.type === "version" ? entry.record.ended === undefined : isLatestMarker(draft, command);
   const next = isLatest && command.next !== undefined ? readEntry(draft, clientId, name, command.next) : undefined;
   const isStale = next?.type !== command.next?.type || (next?.type === "version" && !isMigrated(next.record));
-  if (isLatest && isStale) return refuse("precondition-failed", "the history has changed meanwhile");
+  if (isLatest && isStale) return refuseChangedHistory();
   if (entry.type === "version") draft.changeFile(migrateVersion(draft, entry.record), undefined);
   else changeEvent(draft, entry, undefined);
   if (next?.type === "version") draft.changeFile(next.record, asCurrent(next.record, name, index, command));

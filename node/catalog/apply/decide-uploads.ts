@@ -6,7 +6,7 @@ import { isUploadExpired } from "../folders/idle-uploads.ts";
 import { hasFeature } from "../model/level.ts";
 import { expiryTime } from "../model/locks.ts";
 import { allUploadsPrefix } from "../model/multipart-names.ts";
-import { refuse } from "../model/preconditions.ts";
+import { refuseEarlyUploadExpiry } from "../model/stored-refusals.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { storeSettingsKey } from "../tables/keys.ts";
@@ -27,5 +27,5 @@ export function refuseUnexpiredUpload(
   if (remove.isExpiry !== true || !file.name.startsWith(allUploadsPrefix)) return undefined;
   if (!hasFeature(draft.cluster.level, "uploadsByBucket") || isUploadExpired(draft, file, expiryTime(remove)))
     return undefined;
-  return refuse("precondition-failed", "this upload has not expired");
+  return refuseEarlyUploadExpiry();
 }

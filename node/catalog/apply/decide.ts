@@ -1,9 +1,6 @@
 /**
  * Decides one committed command: dispatches on the command's type to the function that checks it against the catalog,
  * writes its changes to the draft and returns its outcome.
- *
- * The details of `precondition-failed` and `file-not-found` refusals must never be reworded. They are stored for
- * retries (`journal/stored-responses.ts`) and are therefore part of the catalog's digest.
  */
 
 import type { LogIndex } from "../../base/ids.ts";

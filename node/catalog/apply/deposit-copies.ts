@@ -11,6 +11,7 @@ import { isHidden } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { ageStartOf, updateRecord } from "../model/record-updates.ts";
 import { hasSameContent } from "../model/seal.ts";
+import { refuseFinishedUpload } from "../model/stored-refusals.ts";
 import type {
   BlobInfo,
   ClusterState,
@@ -91,7 +92,7 @@ export function refuseByUpload(draft: Draft, { clientId, completes, isNewVersion
   // A retry that only stores the lost bytes of its completion again makes no new version.
   if (upload !== undefined && (outcome === undefined || (outcome === "completed" && isNewVersion !== true)))
     return undefined;
-  return refuse("file-not-found", "the upload was completed or aborted meanwhile");
+  return refuseFinishedUpload();
 }
 
 /** Ends the upload in the command that stores its object, so that no other completion and no abort can also succeed. */

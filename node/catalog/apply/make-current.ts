@@ -13,7 +13,7 @@ import { pickReplicaCount, type StoredMetadata, type StoredReplicaCount } from "
 import { hasFeature } from "../model/level.ts";
 import { type CommandTime, refuseShorterLock } from "../model/locks.ts";
 import { type FileName, originalName } from "../model/names.ts";
-import { refuse } from "../model/preconditions.ts";
+import { refuseRevertWithoutVersions } from "../model/stored-refusals.ts";
 import type {
   Actor,
   CatalogView,
@@ -104,10 +104,7 @@ export function refuseLossyRevert(target: WriteTarget): Outcome | undefined {
   const { current, name } = target;
   if (current === undefined || !mayHaveBytes(current)) return undefined;
   if (asNoncurrent(target, current, "replaced") !== undefined) return undefined;
-  return refuse(
-    "precondition-failed",
-    `no versions of ${name} are kept, so its current bytes would be lost: set a rule first`,
-  );
+  return refuseRevertWithoutVersions(name);
 }
 
 /**

@@ -15,7 +15,7 @@ export { actorFor, onlyAdding } from "./access/resolve-actor.ts";
 export { canBeParent } from "./access/service-accounts.ts";
 export { refuseByNewName, refuseMove } from "./decide-edit.ts";
 export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./decide-encrypt.ts";
-export { lockNeedsVersioning, refuseByVersioning } from "./decide-folders.ts";
+export { refuseByVersioning } from "./decide-folders.ts";
 export { refuseInvitation } from "./decide-invitations.ts";
 export { wantedReplicaCount } from "./decide-raise-counts.ts";
 export { isEvictable } from "./destruction-guards.ts";

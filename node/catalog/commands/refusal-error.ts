@@ -1,7 +1,7 @@
 /** Converts a command's refusal, which is replicated data, into the error that the client receives. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type ConditionHeader, failedConditionOf } from "../model/preconditions.ts";
+import { type ConditionHeader, failedConditionOf } from "../model/stored-refusals.ts";
 import type { Refusal } from "../model/types.ts";
 
 /** The file is not as a change requires: by a header of the request, or because the key may only add files. */

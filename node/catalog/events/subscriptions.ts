@@ -47,5 +47,3 @@ export const subscriptionsField: Field<readonly Subscription[]> = repeated(
 export function subscriptionsDigest(subscriptions: readonly Subscription[] = []): Sha256 {
   return hash("sha256", encodeFields(listOf(subscriptionsField.write(subscriptions))), "hex") as Sha256;
 }
-
-export const subscriptionsChanged = "the subscriptions were changed meanwhile: read them again";

@@ -6,7 +6,12 @@ import { choice, integer, logIndex, repeated, verbatim } from "../codec/layouts.
 import { type Definitions, OptionalFields, orNull } from "../codec/optional-fields.ts";
 import { applyPatch, nested } from "../folders/folder.ts";
 import { featureLevels } from "../model/level.ts";
-import { refuse } from "../model/preconditions.ts";
+import {
+  refuseChangedWebhookToken,
+  refuseMissingWebhook,
+  refuseTooManyWebhooks,
+  refuseWebhookWithBacklog,
+} from "../model/stored-refusals.ts";
 import type { CatalogView, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { backlogKey, webhooksKey } from "../tables/event-keys.ts";
@@ -86,15 +91,11 @@ export function decideSetWebhook(draft: Draft, command: Extract<WebhookCommand, 
   const webhooks = readWebhooks(draft);
   const before = webhooks.find((each) => each.name === command.name);
   if (before === undefined && (command.url === undefined || command.clientId === undefined))
-    return refuseUnknown(command.name);
-  if (before === undefined && webhooks.length >= maxWebhooks)
-    return refuse(
-      "precondition-failed",
-      `a store has at most ${maxWebhooks} webhooks: remove one with \`deposito webhook rm\``,
-    );
+    return refuseMissingWebhook(command.name);
+  if (before === undefined && webhooks.length >= maxWebhooks) return refuseTooManyWebhooks(maxWebhooks);
   const { type: _, replacesToken, ...change } = command;
   if (replacesToken !== undefined && Buffer.compare(replacesToken, before?.sealedToken ?? Buffer.alloc(0)) !== 0)
-    return refuse("precondition-failed", `the token of the webhook ${command.name} has changed`);
+    return refuseChangedWebhookToken(command.name);
   const after = applyPatch<Partial<Webhook>>(
     before ?? { id: draft.index, limit: defaultBacklogLimit },
     change,
@@ -110,18 +111,10 @@ export function decideRemoveWebhook(
 ): Outcome {
   const webhooks = readWebhooks(draft);
   const webhook = webhooks.find((each) => each.name === command.name);
-  if (webhook === undefined) return refuseUnknown(command.name);
+  if (webhook === undefined) return refuseMissingWebhook(command.name);
   const { count } = readBacklog(draft, webhook.id);
-  if (count > 0 && command.discardsBacklog !== true)
-    return refuse(
-      "precondition-failed",
-      `the webhook ${webhook.name} has a backlog of ${count}: let it catch up, or discard the backlog`,
-    );
+  if (count > 0 && command.discardsBacklog !== true) return refuseWebhookWithBacklog(webhook.name, count);
   draft.write(webhooksKey, encodeWebhooks(webhooks.filter((each) => each !== webhook)));
   draft.write(backlogKey(webhook.id), undefined);
   return { type: "done" };
-}
-
-function refuseUnknown(missing: string): Outcome {
-  return refuse("precondition-failed", `no webhook is named ${missing}: \`deposito webhook ls\` lists them`);
 }

@@ -15,7 +15,12 @@
  */
 import type { LogIndex } from "../../base/ids.ts";
 import { maxProposalBytes } from "../model/limits.ts";
-import { refuse } from "../model/preconditions.ts";
+import {
+  refuseLifecycleTakeOver,
+  refuseRuleTakeOver,
+  refuseTooManyKeptPeriods,
+  refuseVersioningWithZeroPeriod,
+} from "../model/stored-refusals.ts";
 import type { Refusal } from "../model/types.ts";
 import type { FilteredRule } from "../tables/filtered-rules.ts";
 import { type FileRules, type FolderRules, inheritRules, type RowPatch, type Rules } from "../tables/rules.ts";
@@ -92,10 +97,7 @@ export function guardPeriods(transition: RulesTransition, request: PeriodRequest
   const remaining = transition.kept.filter(({ part, prefix }) => !dropped.has(`${part} ${prefix}`));
   const kept = added.length === 0 ? remaining : withoutCovered([...remaining, ...added]);
   if (added.length === 0 || (encodeKeptPeriods(kept)?.length ?? 0) <= maxProposalBytes) return kept;
-  return refuse(
-    "precondition-failed",
-    "too many folders still keep versions under rules that were removed: set this folder's period to 0 first, which deletes its versions, or delete older versions for good",
-  );
+  return refuseTooManyKeptPeriods();
 }
 
 /** One folder's effective rules on both sides of a change. */
@@ -172,24 +174,11 @@ export function* earlierExpiries(
 }
 
 function refuseEarlierExpiry(folder: FolderComparison, { acceptsEarlierExpiry }: PeriodRequest): Refusal | undefined {
-  const takeOver = acceptsEarlierExpiry === true ? undefined : describeTakeOver(folder);
-  if (takeOver === undefined) return undefined;
-  return refuse(
-    "precondition-failed",
-    `${takeOver}: set the period that you want for this folder, or accept that with deposito rule remove --force (acceptEarlierExpiry in the HTTP API)`,
-  );
-}
-
-function describeTakeOver(folder: FolderComparison): string | undefined {
+  if (acceptsEarlierExpiry === true) return undefined;
   const { prefix, after, unnamed } = folder;
   const [kind] = earlierKinds(folder);
-  if (kind === undefined)
-    return (
-      unnamed.deletesFiles && `the lifecycle rule ${unnamed.deletesFiles.id} would start to delete files in ${prefix}`
-    );
-  const effect = kind === "removeAfterMs" ? "delete the files" : "abort the unfinished uploads";
-  const days = Math.round(ageLimitMs(after, kind) / 864_000) / 100;
-  return `another rule, of an enclosing folder or behind a lifecycle configuration, would take over and ${effect} in ${prefix} earlier, after ${days} ${days === 1 ? "day" : "days"}`;
+  if (kind === undefined) return unnamed.deletesFiles && refuseLifecycleTakeOver(prefix, unnamed.deletesFiles.id);
+  return refuseRuleTakeOver(prefix, kind === "removeAfterMs" ? "files" : "uploads", ageLimitMs(after, kind));
 }
 
 /** S3 would report that versions are kept, and each overwrite would destroy one. */
@@ -199,10 +188,7 @@ function refuseVersioningWithoutVersions(
 ): Refusal | undefined {
   const keepsNothing = ({ s3Versions, s3VersionsMs }: Rules) => s3Versions === "enabled" && s3VersionsMs === 0;
   if (!keepsNothing(after) || (keepsNothing(before) && !enablesVersioning)) return undefined;
-  return refuse(
-    "precondition-failed",
-    `${prefix} cannot have both S3 versioning and a rule that keeps versions for 0 days: set a longer period with deposito rule set, or leave versioning suspended`,
-  );
+  return refuseVersioningWithZeroPeriod(prefix);
 }
 
 /** What the folder's noncurrent entries would lose through a change that does not name their period. */

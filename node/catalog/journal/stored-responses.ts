@@ -17,7 +17,8 @@ import {
 } from "../codec/fields.ts";
 import { hasOnly, recordAttributes, withAttributes } from "../model/attributes.ts";
 import { withoutParts } from "../model/seal.ts";
-import type { CatalogView, DepositOutcome, FileAttributes, FileRecord, Outcome, RefusalCode } from "../model/types.ts";
+import { storedRefusalCodes } from "../model/stored-refusals.ts";
+import type { CatalogView, DepositOutcome, FileAttributes, FileRecord, Outcome } from "../model/types.ts";
 import { fileOf } from "../tables/row-codec.ts";
 import { batchResponseFields } from "./batch-responses.ts";
 import { findStoredResponse } from "./response-rows.ts";
@@ -29,18 +30,10 @@ type Refused = Extract<Outcome, { readonly type: "refused" }>;
 
 const finalTypes: readonly FinalOutcome["type"][] = ["done", "deposited", "edited", "refused"];
 const storedTypes: readonly (FinalOutcome | BatchOutcome)["type"][] = [...finalTypes, "batch"];
-/**
- * The refusals that are stored, because they depend on the request and not on the state of the cluster.
- *
- * Their `detail` text is stored too, so it is part of the catalog's digest. Never change the text of a refusal with one
- * of these codes anywhere in `node/catalog/`: nodes on different releases would write different rows for the same log
- * entry, and their digests would diverge.
- */
-const finalRefusals: readonly RefusalCode[] = ["precondition-failed", "file-not-found"];
 const depositOutcomes: readonly DepositOutcome[] = ["created", "replaced", "replicas-changed", "unchanged"];
 
 export function isFinalOutcome(outcome: Outcome): outcome is FinalOutcome | BatchOutcome {
-  return outcome.type === "refused" ? finalRefusals.includes(outcome.code) : outcome.type !== "bytes-needed";
+  return outcome.type === "refused" ? storedRefusalCodes.includes(outcome.code) : outcome.type !== "bytes-needed";
 }
 
 /** `rowOf` is `encodeFile`, or a cached equivalent. */
@@ -61,7 +54,7 @@ export function encodeStoredResponse(
     case "edited":
       return encodeFieldsBefore([index, type], rowOf(trimForResponse(outcome.record)));
     case "refused":
-      return encodeFields([index, type, finalRefusals.indexOf(outcome.code), outcome.detail]);
+      return encodeFields([index, type, storedRefusalCodes.indexOf(outcome.code), outcome.detail]);
     case "batch":
       return encodeFields([index, type, batchResponseFields(outcome.results)]);
   }
@@ -125,7 +118,7 @@ function outcomeOf(type: FinalOutcome["type"], fields: Fields, recordOf: (value:
     }
     case "refused": {
       const [code, detail] = fieldsOf(fields, 2);
-      return { type, code: choiceOf(code, finalRefusals), detail: textOf(detail, Number.POSITIVE_INFINITY) };
+      return { type, code: choiceOf(code, storedRefusalCodes), detail: textOf(detail, Number.POSITIVE_INFINITY) };
     }
   }
 }

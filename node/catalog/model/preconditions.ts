@@ -1,17 +1,14 @@
 /**
- * Builds entity tags, evaluates `If-Match` and `If-None-Match` against them, and creates the refusals that commands
- * return. The details of `precondition-failed` and `file-not-found` refusals are stored in the catalog and must never
- * change; see `finalRefusals` in `journal/stored-responses.ts`.
+ * Builds entity tags, evaluates `If-Match` and `If-None-Match` against them, and creates the refusals that are not
+ * stored.
  */
 
 import type { Sha256, Version } from "../../base/ids.ts";
 import type { Match, Preconditions } from "../commands/command-types.ts";
 import { hasFeature } from "./level.ts";
 import { contentOf } from "./seal.ts";
-import type { FileRecord, Outcome, Refusal, RefusalCode } from "./types.ts";
-
-const conditionHeaders = ["If-Match", "If-None-Match"] as const;
-export type ConditionHeader = (typeof conditionHeaders)[number];
+import { refuseCondition } from "./stored-refusals.ts";
+import type { FileRecord, Outcome, Refusal, RefusalCode, StoredRefusalCode } from "./types.ts";
 
 /** A file's content tag: its SHA-256, quoted as in the `ETag` header. */
 export function fileTag(sha256: Sha256): string {
@@ -70,23 +67,10 @@ export function refuseByPreconditions(
 ): Outcome | undefined {
   const { ifMatch, ifNoneMatch } = preconditions;
   const holds = (match: Match) => matches(match, tag) || matches(match, alias);
-  const found = isMasked ? "an encrypted file has this name" : `what stands there has the tag ${tag}`;
-  const currentState = tag === undefined ? "nothing stands there" : found;
-  if (ifMatch !== undefined && !holds(ifMatch))
-    return refuse("precondition-failed", conditionDetail("If-Match", currentState));
+  if (ifMatch !== undefined && !holds(ifMatch)) return refuseCondition("If-Match", tag, isMasked);
   if (ifNoneMatch !== undefined && holds(withoutWeakPrefix(ifNoneMatch)))
-    return refuse("precondition-failed", conditionDetail("If-None-Match", currentState));
+    return refuseCondition("If-None-Match", tag, isMasked);
   return undefined;
-}
-
-/** The header that a refusal is about. A stored refusal has no field for it, but its detail has a fixed form. */
-export function failedConditionOf({ code, detail }: Refusal): ConditionHeader | undefined {
-  if (code !== "precondition-failed") return undefined;
-  return conditionHeaders.find((header) => detail.startsWith(conditionDetail(header, "")));
-}
-
-function conditionDetail(header: ConditionHeader, currentState: string): string {
-  return `${header} does not hold: ${currentState}`;
 }
 
 /** Refuses an add-only deposit whose name is in use. */
@@ -94,12 +78,9 @@ export function refuseReplacing(): Refusal {
   return refuse("file-exists", "a file with this name exists, and this key only adds new files");
 }
 
-export function refuse(code: RefusalCode, detail: string): Refusal {
+/** A refusal whose text may change between releases. The others are in `stored-refusals.ts`. */
+export function refuse(code: Exclude<RefusalCode, StoredRefusalCode>, detail: string): Refusal {
   return { type: "refused", code, detail };
-}
-
-export function refuseMissingFile(): Outcome {
-  return refuse("file-not-found", "there is no file of this name");
 }
 
 /** Refuses a command that was built for level 3 but is applied after the level was raised. */

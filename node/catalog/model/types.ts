@@ -382,8 +382,12 @@ export interface BatchResult {
 
 export type DepositOutcome = "created" | "replaced" | "replicas-changed" | "unchanged";
 
+/** See `stored-refusals.ts`. */
+export type StoredRefusalCode = Extract<ErrorCode, "precondition-failed" | "file-not-found">;
+
 export type RefusalCode =
-  | Extract<ErrorCode, "precondition-failed" | "file-not-found" | "replicas-out-of-range" | "unauthenticated">
+  | StoredRefusalCode
+  | Extract<ErrorCode, "replicas-out-of-range" | "unauthenticated">
   | Extract<ErrorCode, "forbidden" | "no-quorum" | "invalid-name">
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">

@@ -8,6 +8,7 @@ import type { BlobId, ClientId } from "../../base/ids.ts";
 import { decodeFields, encodeFields, listOf } from "../codec/fields.ts";
 import type { FileName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
+import { refuseTakenVersionId } from "../model/stored-refusals.ts";
 import type { CatalogView, FileRecord, ImportedId, Outcome } from "../model/types.ts";
 import type { Overlay } from "../tables/overlay.ts";
 import type { FileRules } from "../tables/rules.ts";
@@ -39,7 +40,7 @@ export function refuseImport(
   if (id !== "null" && rules.s3Versions === undefined)
     return refuse("forbidden", "a version id needs a bucket with versioning");
   const existing = id === "null" ? readNullEntry(view, clientId, name) : readImported(view, clientId, name, id);
-  return existing && refuse("precondition-failed", "the name has an entry with this version id already");
+  return existing && refuseTakenVersionId();
 }
 
 /** The id that a version or marker was imported with, unless that is `null`. */

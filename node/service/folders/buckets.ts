@@ -3,10 +3,10 @@
  * versioning. A bucket is a client's top-level folder.
  */
 
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError } from "../../base/errors.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
-import { lockNeedsVersioning } from "../../catalog/apply/prechecks.ts";
-import { type Subscription, subscriptionsChanged, subscriptionsDigest } from "../../catalog/events/subscriptions.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { type Subscription, subscriptionsDigest } from "../../catalog/events/subscriptions.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
@@ -14,6 +14,7 @@ import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-
 import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf } from "../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import { isLockWithoutVersioning, refuseChangedSubscriptions } from "../../catalog/model/stored-refusals.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
@@ -93,7 +94,7 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
     ): Promise<void> {
       const present = subscriptionsOf(options, grant, bucket);
       const digest = subscriptionsDigest(present);
-      if (seen !== digest) throw new DepositoError("precondition-failed", subscriptionsChanged);
+      if (seen !== digest) throw refusalError(refuseChangedSubscriptions());
       if (wanted.length + present.length === 0) return;
       // Below level 7 the log cannot repeat the check, so an edit that is still in flight goes unnoticed.
       const condition = hasFeature(readLevel(catalog), "seenSubscriptions") && { seenSubscriptions: digest };
@@ -283,7 +284,7 @@ async function setVersioning(
     await setRules(options, grant, bucket, change, context);
     return true;
   } catch (error) {
-    if (hasCode(error, "precondition-failed") && error.message === lockNeedsVersioning) return false;
+    if (isLockWithoutVersioning(error)) return false;
     throw error;
   }
 }

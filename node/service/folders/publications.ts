@@ -3,7 +3,7 @@
  * Publishes and unpublishes folders, and issues the grant for anonymous readers.
  */
 
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError } from "../../base/errors.ts";
 import { filterPaced } from "../../base/flow/pacer.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
@@ -14,6 +14,7 @@ import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
 import { enclosingPrefix } from "../../catalog/model/rights.ts";
+import { isPublicNameTaken } from "../../catalog/model/stored-refusals.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import {
@@ -243,6 +244,6 @@ function publicationOf(folder: Folder | undefined): Publication | undefined {
 
 /** The catalog reports a taken public name as `precondition-failed`; this turns that error into `name-taken`. */
 export function mapNameTakenError(error: unknown): unknown {
-  if (!hasCode(error, "precondition-failed") || !error.message.startsWith("the public name")) return error;
+  if (!isPublicNameTaken(error)) return error;
   return new DepositoError("name-taken", `${error.message}: choose another`, { cause: error });
 }

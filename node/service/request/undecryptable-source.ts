@@ -1,6 +1,5 @@
 /** Keeps a move, a copy or a revert from replacing what may be the last readable copy of a file whose key is missing. */
 
-import { refuse } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { lacksKey } from "../../maintenance/health/file-state.ts";
 import { currentCondition } from "../health/file-health.ts";
@@ -16,8 +15,10 @@ export function refuseUndecryptableSource(
   const isUndecryptable = (file: FileRecord) =>
     file.blob.seal !== undefined && lacksKey(currentCondition(options, file));
   if (!isUndecryptable(source) || isUndecryptable(replaced)) return undefined;
-  return refuse(
-    "precondition-failed",
-    "no running node can decrypt the source, so it does not replace the current file; to see which key it needs, run: deposito encryption status",
-  );
+  return {
+    type: "refused",
+    code: "precondition-failed",
+    detail:
+      "no running node can decrypt the source, so it does not replace the current file; to see which key it needs, run: deposito encryption status",
+  };
 }

@@ -2,9 +2,14 @@
 
 import type { CommandOf } from "../../commands/command-types.ts";
 import { noExpiry } from "../../commands/user-commands.ts";
-import type { KeyName } from "../../model/key-names.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { secretFingerprint } from "../../model/secret-fingerprint.ts";
+import {
+  refuseMissingServiceAccount,
+  refuseMissingUser,
+  refuseTakenKeyName,
+  refuseTakenSecret,
+} from "../../model/stored-refusals.ts";
 import type { Actor, CatalogView, Outcome } from "../../model/types.ts";
 import { type AccessKey, readAccessKey, readKeyByName, readKeyBySecret } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
@@ -12,7 +17,7 @@ import { isClientIdTaken, readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { leaveGroups } from "./decide-groups.ts";
 import { removeExternal } from "./decide-people.ts";
-import { countAttachments, nextEpoch, refuseMissingPolicy, refuseMissingUser } from "./decide-users.ts";
+import { countAttachments, nextEpoch, refuseMissingPolicy } from "./decide-users.ts";
 import { canBeParent, countMadeKey } from "./service-accounts.ts";
 
 /**
@@ -28,7 +33,7 @@ export function decideAddKey(draft: Draft, actor: Actor, command: CommandOf<"add
   if (existing?.clientId === clientId && existing.secretHash === secretHash) return { type: "done" };
   if (existing !== undefined || isClientIdTaken(draft, keyId) || isSecretTaken(draft, key))
     return refuse("unauthenticated", "this key's id is taken: request another key");
-  if (name !== undefined && readKeyByName(draft, name) !== undefined) return refuseTakenName(name);
+  if (name !== undefined && readKeyByName(draft, name) !== undefined) return refuseTakenKeyName(name);
 
   // The parent of a service account is the client itself, or one of its users or keys.
   const parentKey = parent === undefined ? undefined : readAccessKey(draft, parent);
@@ -56,8 +61,7 @@ export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcom
   const refusal = refuseByClient(readClient(draft, clientId), edit);
   if (refusal !== undefined) return refusal;
   const key = readAccessKey(draft, edit.keyId);
-  if (key?.clientId !== clientId || key.parent === undefined)
-    return refuse("file-not-found", "the service account has been removed");
+  if (key?.clientId !== clientId || key.parent === undefined) return refuseMissingServiceAccount();
   const { label = key.label, description = key.description, isDisabled = key.isDisabled } = edit;
   const endsAt = edit.endsAt === noExpiry ? undefined : (edit.endsAt ?? key.endsAt);
   // The identity provider does not report that a person has left, so the expiry must remain to end that person's
@@ -65,8 +69,7 @@ export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcom
   if (key.isExternal && (endsAt === undefined || endsAt > (key.endsAt ?? 0)))
     return refuse("forbidden", "the key of a person from the identity provider cannot be extended: make a new key");
   const isNewSecret = secretHash !== undefined && secretHash !== key.secretHash;
-  if (isNewSecret && isSecretTaken(draft, { clientId, secretHash }))
-    return refuse("precondition-failed", "this secret cannot be used: choose another");
+  if (isNewSecret && isSecretTaken(draft, { clientId, secretHash })) return refuseTakenSecret();
   const endsTokens = isNewSecret || edit.isDisabled === true;
   draft.replaceAccessKey(key, {
     ...key,
@@ -91,10 +94,6 @@ function isSecretTaken(
   if (readKeyBySecret(view, clientId, fingerprint) !== undefined) return true;
   const client = readClient(view, clientId);
   return client !== undefined && secretFingerprint(client.secretHash) === fingerprint;
-}
-
-export function refuseTakenName(name: KeyName): Outcome {
-  return refuse("precondition-failed", `another key has the id ${name}: remove that key, or choose another id`);
 }
 
 /** Removes an access key. Succeeds if the key does not exist. */

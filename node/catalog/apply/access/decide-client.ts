@@ -7,6 +7,7 @@ import type { ClientId } from "../../../base/ids.ts";
 import type { CommandOf } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../model/secret-fingerprint.ts";
+import { refuseClientWithBuckets, refuseClientWithFiles } from "../../model/stored-refusals.ts";
 import type { CatalogView, ClientRecord, Outcome } from "../../model/types.ts";
 import { readAccessKey, readRootKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
@@ -71,9 +72,8 @@ export function decideRemoveClient(draft: Draft, { clientId, at }: CommandOf<"re
   if (refusal !== undefined) return refusal;
   const { files, noncurrent } = addToClient(client, draft.totalsDelta.clients.get(clientId) ?? noClientTotals, 1);
   const totalFiles = files + (noncurrent?.files ?? 0);
-  if (totalFiles > 0) return refuse("precondition-failed", `the client has ${totalFiles} files: remove them first`);
-  if ((client.folders?.count ?? 0) > 0)
-    return refuse("precondition-failed", "the client has buckets: remove them first");
+  if (totalFiles > 0) return refuseClientWithFiles(totalFiles);
+  if ((client.folders?.count ?? 0) > 0) return refuseClientWithBuckets();
   draft.removeClient(client, at);
   return { type: "done" };
 }
@@ -98,8 +98,10 @@ export function refuseRootClient(
   clientId: ClientId,
 ): Extract<Outcome, { type: "refused" }> | undefined {
   if (readRootKey(view)?.clientId !== clientId) return undefined;
-  const detail = "this client has the root key, so it cannot be disabled or removed: delete its files instead";
-  return { type: "refused", code: "forbidden", detail };
+  return refuse(
+    "forbidden",
+    "this client has the root key, so it cannot be disabled or removed: delete its files instead",
+  );
 }
 
 function refuseUnknownClient(): Outcome {

@@ -2,7 +2,14 @@
 
 import type { CommandOf } from "../../commands/command-types.ts";
 import type { SetGroupCommand } from "../../commands/user-commands.ts";
-import { refuse } from "../../model/preconditions.ts";
+import {
+  refuseGroupWithMembers,
+  refuseMissingGroup,
+  refuseMissingUser,
+  refuseTakenGroupName,
+  refuseTooManyGroupPolicies,
+  refuseTooManyGroups,
+} from "../../model/stored-refusals.ts";
 import type { Outcome } from "../../model/types.ts";
 import { type AccessKey, publicIdOf } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
@@ -11,26 +18,17 @@ import { groupKey } from "../../tables/keys.ts";
 import { maxAttachedPolicies } from "../../tables/policies.ts";
 import { readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
-import {
-  changedPolicies,
-  countAttachments,
-  readUser,
-  refuseForPerson,
-  refuseMissingPolicy,
-  refuseMissingUser,
-} from "./decide-users.ts";
+import { changedPolicies, countAttachments, readUser, refuseForPerson, refuseMissingPolicy } from "./decide-users.ts";
 
 export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome {
   const { clientId, group: name, ifExists, addMembers = [], removeMembers = [], detach = [] } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
   const before = readGroup(draft, clientId, name);
-  if (ifExists === true && before === undefined) return refuse("file-not-found", `there is no group ${name}`);
-  if (ifExists === false && before !== undefined)
-    return refuse("precondition-failed", `the group ${name} exists: change it, or choose another name`);
+  if (ifExists === true && before === undefined) return refuseMissingGroup(name);
+  if (ifExists === false && before !== undefined) return refuseTakenGroupName(name);
   const policies = changedPolicies(before?.policies, command);
-  if (policies.length > maxAttachedPolicies)
-    return refuse("precondition-failed", `a group can have at most ${maxAttachedPolicies} policies: detach some first`);
+  if (policies.length > maxAttachedPolicies) return refuseTooManyGroupPolicies(maxAttachedPolicies);
   // The policies to detach must exist too. Otherwise detaching `readwirte` would succeed and leave `readwrite`
   // attached.
   const missing = refuseMissingPolicy(draft, clientId, [...policies, ...detach]);
@@ -45,11 +43,7 @@ export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome 
     if (user.person !== undefined) return refuseForPerson();
     const others = (user.groups ?? []).filter((each) => each !== name);
     const groups = leaving.has(keyId) ? others : [...others, name].sort();
-    if (groups.length > maxGroupsOfUser)
-      return refuse(
-        "precondition-failed",
-        `${publicIdOf(user)} is in ${maxGroupsOfUser} groups, the limit: remove the user from one first`,
-      );
+    if (groups.length > maxGroupsOfUser) return refuseTooManyGroups(publicIdOf(user), maxGroupsOfUser);
     memberCount += groups.length - (user.groups?.length ?? 0);
     changedUsers.push({ ...user, groups: groups.length === 0 ? undefined : groups });
   }
@@ -70,7 +64,7 @@ export function decideRemoveGroup(draft: Draft, command: CommandOf<"remove-group
   if (refusal !== undefined) return refusal;
   const group = readGroup(draft, clientId, name);
   if (group === undefined) return { type: "done" };
-  if (group.memberCount > 0) return refuse("precondition-failed", `the group ${name} has members: remove them first`);
+  if (group.memberCount > 0) return refuseGroupWithMembers(name);
   draft.write(groupKey(clientId, name), undefined);
   countAttachments(draft, clientId, { before: group.policies });
   return { type: "done" };

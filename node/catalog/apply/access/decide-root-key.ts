@@ -4,6 +4,7 @@ import type { LogIndex } from "../../../base/ids.ts";
 import type { SetRootKeyCommand } from "../../commands/key-commands.ts";
 import { hasFeature } from "../../model/level.ts";
 import { refuse } from "../../model/preconditions.ts";
+import { refuseTakenKeyName } from "../../model/stored-refusals.ts";
 import type { Outcome } from "../../model/types.ts";
 import { hasSeveralMachines } from "../../placement/machines.ts";
 import { type AccessKey, readAccessKey, readKeyByName, readRootKey } from "../../tables/access-keys.ts";
@@ -11,7 +12,6 @@ import type { Draft } from "../../tables/draft.ts";
 import { replacedRootKeysKey } from "../../tables/keys.ts";
 import { isClientIdTaken } from "../../tables/read-rows.ts";
 import { decideFolders } from "../decide-folders.ts";
-import { refuseTakenName } from "./decide-access-keys.ts";
 import { decideRegisterClient } from "./decide-client.ts";
 import { encodeReplacedRootKeys, readReplacedRootKeys } from "./replaced-root-keys.ts";
 
@@ -27,7 +27,7 @@ export function decideSetRootKey(draft: Draft, index: LogIndex, command: SetRoot
   if (keyId === clientId || isClientIdTaken(draft, keyId) || readAccessKey(draft, keyId) !== undefined)
     return refuse("unauthenticated", "this key's id is taken: request another key");
   if (name !== undefined && name !== previous?.name && readKeyByName(draft, name) !== undefined)
-    return refuseTakenName(name);
+    return refuseTakenKeyName(name);
   if (previous === undefined) {
     const outcome = registerRootClient(draft, index, command);
     if (outcome.type === "refused") return outcome;

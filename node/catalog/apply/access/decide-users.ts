@@ -6,6 +6,14 @@ import type { CommandOf } from "../../commands/command-types.ts";
 import type { EditUserCommand, UserChange } from "../../commands/user-commands.ts";
 import { hasFeature } from "../../model/level.ts";
 import { refuse } from "../../model/preconditions.ts";
+import {
+  refuseChangedUser,
+  refuseMissingUser,
+  refusePersonWithoutPolicy,
+  refusePolicyInUse,
+  refuseTooManyUserPolicies,
+  refuseUnknownPolicy,
+} from "../../model/stored-refusals.ts";
 import type { CatalogView, Outcome } from "../../model/types.ts";
 import { type AccessKey, type KeyId, readAccessKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
@@ -32,11 +40,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   if (user === undefined) return refuseMissingUser();
   if (user.person !== undefined && [secretHash, edit.rights, edit.policies, edit.attach, edit.detach].some(Boolean))
     return refuseForPerson();
-  if (!meetsPreconditions(user, edit))
-    return refuse(
-      "precondition-failed",
-      "the user's rights or policies were changed meanwhile, so nothing was saved: look at them again, and repeat the change",
-    );
+  if (!meetsPreconditions(user, edit)) return refuseChangedUser();
   const { rights = user.rights, isDisabled = user.isDisabled } = edit;
   const policies = changedPolicies(user.policies, edit);
   // A script that was written for MinIO ends an administrator's rights by detaching this policy.
@@ -72,13 +76,9 @@ function refusePolicies(
 ): Outcome | undefined {
   if (user.person !== undefined && hasFeature(draft.cluster.level, "personEdits")) {
     if (edit.isAdministrator !== true || policies.length > 0) return undefined;
-    return refuse(
-      "precondition-failed",
-      "the provider names no policy for this person: have them sign in with one first",
-    );
+    return refusePersonWithoutPolicy();
   }
-  if (policies.length > maxAttachedPolicies)
-    return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
+  if (policies.length > maxAttachedPolicies) return refuseTooManyUserPolicies(maxAttachedPolicies);
   return refuseMissingPolicy(draft, user.clientId, policies);
 }
 
@@ -159,8 +159,7 @@ export function refusePolicyRemoval(
   // the built-in rights, which may be wider.
   if (builtInRights.has(name)) return refuseBuiltIn(level, name);
   if ((readPolicy(view, clientId, name)?.userCount ?? 0) <= 0) return undefined;
-  const holders = hasFeature(level, "accounts") ? "users and groups" : "users";
-  return refuse("precondition-failed", `the policy ${name} is in use: detach it from its ${holders} first`);
+  return refusePolicyInUse(name, level);
 }
 
 function refuseBuiltIn(level: number, name: string): Outcome {
@@ -182,17 +181,13 @@ export function refuseForPerson(): Outcome {
   );
 }
 
-export function refuseMissingUser(): Outcome {
-  return refuse("file-not-found", "the user has been removed");
-}
-
 export function refuseMissingPolicy(
   view: CatalogView,
   clientId: ClientId,
   names: readonly string[] = [],
 ): Outcome | undefined {
   const missing = names.find((name) => readPolicyRights(view, clientId, name) === undefined);
-  return missing === undefined ? undefined : refuse("file-not-found", `there is no policy ${missing}: create it first`);
+  return missing === undefined ? undefined : refuseUnknownPolicy(missing);
 }
 
 /** Keeps each policy's `userCount` true when the policies of one user or group change. */

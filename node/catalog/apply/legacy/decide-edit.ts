@@ -10,8 +10,15 @@ import { withAttributes } from "../../model/attributes.ts";
 import { mergeMetadata, type StoredMetadata } from "../../model/file-metadata.ts";
 import { expiryTime, refuseByLock, refuseShorterLock } from "../../model/locks.ts";
 import { noncurrentName, originalName } from "../../model/names.ts";
-import { refuse, refuseByRecord, refuseMissingFile } from "../../model/preconditions.ts";
+import { refuseByRecord } from "../../model/preconditions.ts";
 import { updateRecord } from "../../model/record-updates.ts";
+import {
+  refuseLegacyCurrentVersion,
+  refuseLegacyLaterVersion,
+  refuseLegacyOtherVersion,
+  refuseLostSource,
+  refuseMissingFile,
+} from "../../model/stored-refusals.ts";
 import type { CatalogView, ClientRecord, FileRecord, Outcome } from "../../model/types.ts";
 import { countPresent } from "../../placement/holders.ts";
 import { storingMembers } from "../../placement/members.ts";
@@ -48,12 +55,10 @@ export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Out
   if (edit.isByRule === true && !isStillDue(draft, client, existing, edit)) return { type: "edited", record: existing };
   const { newName = existing.name } = edit;
   const overwritten = newName === existing.name ? undefined : readFile(draft, edit.clientId, newName);
-  if (overwritten !== undefined && countPresent(existing.holders) === 0)
-    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
-  if (edit.replaces !== undefined && edit.replaces !== overwritten?.blob.blobId)
-    return refuse("precondition-failed", "another version stands there now");
+  if (overwritten !== undefined && countPresent(existing.holders) === 0) return refuseLostSource();
+  if (edit.replaces !== undefined && edit.replaces !== overwritten?.blob.blobId) return refuseLegacyOtherVersion();
   if (edit.seen !== undefined && hasUnseen(draft, { clientId: edit.clientId, name: newName }, edit.seen, index))
-    return refuse("precondition-failed", "another version has followed meanwhile");
+    return refuseLegacyLaterVersion();
   const isMoving = newName !== existing.name && newName !== originalName(existing.name);
   const ending = [isMoving ? existing : undefined, edit.replaces && overwritten];
   for (const file of ending) {
@@ -115,7 +120,7 @@ function withS3Version(draft: Draft, { name, ended }: FileRecord, updated: FileR
 }
 
 function setEndReason(draft: Draft, existing: FileRecord, how: "replaced"): Outcome {
-  if (existing.ended === undefined) return refuse("precondition-failed", "this version is the file again");
+  if (existing.ended === undefined) return refuseLegacyCurrentVersion();
   const record: FileRecord = { ...existing, ended: { ...existing.ended, how } };
   draft.changeFile(existing, record);
   return { type: "edited", record };

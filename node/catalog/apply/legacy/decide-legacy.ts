@@ -6,7 +6,11 @@
 
 import type { LogIndex } from "../../../base/ids.ts";
 import type { Command, CommandOf } from "../../commands/command-types.ts";
-import { refuse } from "../../model/preconditions.ts";
+import {
+  refuseLegacyChangedRules,
+  refuseLegacyPublicNameInUse,
+  refuseTakenPublicName,
+} from "../../model/stored-refusals.ts";
 import type { Outcome } from "../../model/types.ts";
 import { refuseByCount } from "../../placement/replica-count.ts";
 import type { Draft } from "../../tables/draft.ts";
@@ -37,10 +41,9 @@ function decideSetPublication(draft: Draft, command: CommandOf<"set-publication"
   const { name } = change;
   const before = readPublications(draft, clientId);
   const owner = typeof name === "string" ? readPublicNameOwner(draft, name) : undefined;
-  if (owner !== undefined && owner !== clientId)
-    return refuse("precondition-failed", `the public name ${name} is taken`);
+  if (owner !== undefined && owner !== clientId) return refuseTakenPublicName(String(name));
   const other = before.find((publication) => publication.name === name && publication.folder !== folder);
-  if (other !== undefined) return refuse("precondition-failed", `the public name ${name} shows ${other.folder}`);
+  if (other !== undefined) return refuseLegacyPublicNameInUse(String(name), other.folder);
   draft.putPublications(clientId, patchPublications(before, folder, change));
   return { type: "done" };
 }
@@ -64,8 +67,7 @@ function decideReplaceRules(draft: Draft, command: CommandOf<"replace-rules">): 
   const client = readClient(draft, command.clientId);
   const refusal = refuseByClient(client, command);
   if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
-  if (rulesDigest(readRules(draft, client)) !== command.seen)
-    return refuse("precondition-failed", "the rules were changed meanwhile: look at them again");
+  if (rulesDigest(readRules(draft, client)) !== command.seen) return refuseLegacyChangedRules();
   draft.putRules(client, command.rules);
   return { type: "done" };
 }

@@ -6,8 +6,9 @@
 import type { CommandOf } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { expiryTime, refuseByLock } from "../../model/locks.ts";
-import { refuse, refuseByFile, refuseMissingFile } from "../../model/preconditions.ts";
+import { refuseByFile } from "../../model/preconditions.ts";
 import { ageStartOf } from "../../model/record-updates.ts";
+import { refuseLegacyOtherVersion, refuseMissingFile, refuseRenewedFile } from "../../model/stored-refusals.ts";
 import type { ClientRecord, FileRecord, Outcome } from "../../model/types.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { readClient, readFile, readLevel } from "../../tables/read-rows.ts";
@@ -34,11 +35,9 @@ export function decideLegacyRemove(draft: Draft, remove: CommandOf<"remove">): O
     const action = dueRuleAction(rulesFor(readRules(draft, client), remove.name), existing, {
       nowMs: expiryTime(remove),
     });
-    if (action?.type !== "remove" || ageStartOf(existing) > remove.agesFrom)
-      return refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
+    if (action?.type !== "remove" || ageStartOf(existing) > remove.agesFrom) return refuseRenewedFile();
   }
-  if (remove.blobId !== undefined && remove.blobId !== existing.blob.blobId)
-    return refuse("precondition-failed", "another version stands there now");
+  if (remove.blobId !== undefined && remove.blobId !== existing.blob.blobId) return refuseLegacyOtherVersion();
   const isDestroyed = isPermanent || existing.ended !== undefined;
   const locked = isDestroyed ? refuseByLock(existing, remove) : undefined;
   if (locked !== undefined) return locked;
