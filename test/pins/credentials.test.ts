@@ -17,6 +17,8 @@ import * as derived from "../../node/service/access/derived-credentials.ts";
 import { SealedCursors } from "../../node/service/access/sealed-cursors.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { carryClaims } from "../../node/service/policy/claims.ts";
+import { authorityOf, providerDigestOf } from "../../node/service/policy/provider-rules.ts";
+import type { SessionLimits } from "../../node/service/policy/session-limits.ts";
 import { ann, id, sha } from "../catalog/support/fixture.ts";
 import { grantTo } from "../support/grants.ts";
 import { testKeys } from "../support/test-keys.ts";
@@ -122,4 +124,22 @@ test("Pins: the hash of a chosen secret, and the credentials that a retry derive
     derived.deriveRotatedCredentials(key, { clientId: ann, secret: "secret" }),
   ].flatMap((each) => [each?.clientId, each?.secret]);
   pins.text("derived credentials", [...credentials, derived.deriveResetSecret(key, ann)].join(" "));
+});
+
+test("Pins: a session token with a role and the values of its claims", async (t) => {
+  useFixedCrypto(t);
+  const [tokens, owner] = [new SessionTokens(options), { type: "client", id: ann } as const];
+  const carried = carryClaims([{ name: "groups", values: ["a", "b"] }]);
+  const ofRole: SessionLimits = { policyNames: ["readonly"], isRole: true, ...carried };
+  const content = { ...session, limits: ofRole };
+  assert.deepEqual(
+    await tokens.open(owner, pins.text("role's session", await tokens.issue(owner, content)), 0),
+    content,
+  );
+});
+
+test("Pins: a provider's settings, as a person's row and a node's status name them", () => {
+  const byClaim = { configUrl: "https://provider.test/", clientId: "app" };
+  for (const [at, rules] of [byClaim, { ...byClaim, rolePolicy: ["b", "a"] }].entries())
+    pins.text(`provider ${at}`, `${authorityOf(rules)} ${providerDigestOf(rules)}`);
 });

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { crcScheme, digestOf } from "../../node/base/hash/blob-digest.ts";
 import { type BackupId, logIndex, term, type UploadId, writeSequence } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import type { ObjectId, RemoteId, RemoteReplica } from "../../node/catalog/model/remote-types.ts";
@@ -19,8 +20,10 @@ import {
 } from "../../node/server/directory/server-directory.ts";
 import { writeLastStart, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
 import { SealedUpload, sealRecord } from "../../node/service/uploads/sealed-upload.ts";
+import { openBackupCoverage } from "../../node/storage/backup-coverage.ts";
 import { findCopiedDirectory } from "../../node/storage/copied-directory.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
+import { openErasureFile } from "../../node/storage/erasure-file.ts";
 import * as hardState from "../../node/storage/log/hard-state-slot.ts";
 import { readMemberAddresses, writeMemberAddresses } from "../../node/storage/member-addresses-file.ts";
 import { type Counts, openSavedCounts } from "../../node/storage/saved-counts.ts";
@@ -42,8 +45,8 @@ async function newDirectory(t: TestContext) {
   const dataDir = await mkdtemp(join(tmpdir(), "deposito-pins-"));
   t.after(() => rm(dataDir, { recursive: true }));
   await mkdir(join(dataDir, "lock"));
-  const pinFile = async (path: string) =>
-    pins.text(path, (await readFile(join(dataDir, path), "utf8")).replaceAll(/\n */g, ""));
+  const pinFile = async (path: string, name = path) =>
+    pins.text(name, (await readFile(join(dataDir, path), "utf8")).replaceAll(/\n */g, ""));
   return { options: { dataDir, disk: systemDisk, logger: silentLogger }, pinFile };
 }
 
@@ -217,4 +220,39 @@ test("Pins: the digest and the kinds of problems that a manifest keeps of an imp
   digest.add({ bucket: "b", key: "c", versions: [version] } as unknown as StoredObject);
   pins.text("import digest", digest.toString());
   pins.words("import problems", Object.keys(problemKinds));
+});
+
+test("Pins: saved counts by key and by each kind of file", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const group = { replicas: count(2), nodes: [n1], keyId: "ab", files: 1, bytes: 2 };
+  const groups = (["current", "noncurrent", "upload"] as const).map((kind) => ({ ...group, kind }));
+  const placements: Counts["placements"] = { digest: "ab", groups };
+  const saved = await openSavedCounts({ ...options, incarnation, boots: 1 });
+  saved.provide("placements", () => placements);
+  await saved.save();
+
+  await pinFile("lock/counts", "counts by key and kind");
+  assert.deepEqual((await openSavedCounts({ ...options, incarnation, boots: 2 })).previous, { placements });
+});
+
+test("Pins: how far a node has erased, and what the last backup covers", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const own = { ...options, incarnation };
+  const [erased, covered] = [
+    { files: 1, keys: 2 },
+    { rewrittenAt: 3, backedUpAt: 4 },
+  ];
+  await (await openErasureFile(own)).save(erased);
+  const coverage = await openBackupCoverage(own);
+  coverage.raise(covered);
+  await coverage.saved();
+
+  await pinFile("lock/erased");
+  await pinFile("lock/coverage");
+  assert.deepEqual((await openErasureFile(own)).erased, erased);
+  assert.deepEqual((await openBackupCoverage(own)).current(), covered);
+});
+
+test("Pins: a blob's digest that is a CRC", () => {
+  pins.text("CRC digest", digestOf(Buffer.from("abc"), crcScheme(blobId)));
 });

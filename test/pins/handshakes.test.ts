@@ -147,3 +147,18 @@ test("Pins: a member's notice and its reply, with each state and origin", async 
     pins.bytes(`notice ${at}`, take());
   }
 });
+
+test("Pins: a member's introduction, with each answer", async (t) => {
+  useFixedCrypto(t);
+  const self = { type: "member", machine: "m1", clusterId, node: n1, incarnation } as const;
+  const answers = [
+    { ...self, node: n2 },
+    { type: "blank", machine: "m2" },
+  ] as const;
+  const pending = [...answers];
+  const greeter = { clock, greet: () => pending.shift() };
+  const { peer, take } = await guestPort(answerInquiries(secret, async () => assert.fail(), greeter));
+  const inquiry = new Inquiry(peer, secret, clock);
+  for (const answer of answers) assert.deepEqual(await inquiry.introduce(self), answer);
+  pins.bytes("introductions", take());
+});

@@ -235,3 +235,51 @@ test("Pins: a blank node's request to join", async (t) => {
 
   assert.deepEqual(added, [coordinator.id, address]);
 });
+
+test("Pins: the fields that level 7 added to a node's status, with each alert", () => {
+  const message = "why";
+  const status: NodeStatus = {
+    ...(decodeStatus(Buffer.from(pins.released("status as follower"), "base64")) ?? assert.fail()),
+    certificateRenewByMs: 1,
+    certificateFailure: message,
+    auditLoss: { at: 2, isFailing: true },
+    providerFailure: { at: 3, message },
+    failingJobs: [{ name: "job", remote: "far", sinceMs: 4 }],
+    providerDigest: "ab",
+    untrustedProxy: { address: "192.0.2.1", isLocal: false },
+    repeatedSettings: [{ file: "/file", name: "NAME", earlierLine: 1, line: 2 }],
+    coverage: { rewrittenAt: 5, backedUpAt: 6 },
+    measuredReplicaBytes: 7,
+    reclaimableBytes: 8,
+    isDeleting: true,
+    waitingForSpace: ["job"],
+    evictionCausedAt: 9,
+    erased: { files: 1, keys: 2 },
+    alerts: [
+      { code: "node-refused", message, reason: "reason" },
+      { code: "voters-damaged", message, nodes: [n2] },
+      { code: "voters-blank", message, nodes: [n2], isMajorityGone: true },
+      { code: "node-rolled-back", message, node: n2 },
+      { code: "node-duplicated", message, node: n2 },
+      { code: "rival-store", message, node: n2 },
+      { code: "other-store", message, machine: "m2" },
+      { code: "listed-machine-refuses", message, machine: "m2" },
+      { code: "minio-still-writes", message, path: "/disk", folder: "b" },
+      { code: "disk-unused", message, path: "/disk" },
+    ],
+  };
+  assert.deepEqual(decodeStatus(pins.bytes("status with alerts", encodeStatus(status))), status);
+});
+
+test("Pins: the call that links parts under a CRC digest", async (t) => {
+  const { coordinator, holder } = await pair();
+  const [client, bytes] = [coordinator.client(), Buffer.from("abc")];
+  const info = blobInfoOf(bytes, id(6));
+  await client.storeSmall(holder.id, [{ info, bytes }]);
+  const request = { blobId, parts: [info], hashes: false, usesCrc: true };
+
+  await watchCalls(t)("link", async () => {
+    const linked = await client.linkParts(holder.id, request, neverAborted);
+    await linked.commit({ ...info, blobId }, linked.checksum);
+  });
+});

@@ -217,3 +217,30 @@ test("Pins: the steps of creating a bucket at level 3, whose ids hash the types 
 
   pins.text("steps of a bucket", steps.join(" "));
 });
+
+test("Pins: the ids of changes to policies, administrators and a bucket's configuration through the HTTP API", () => {
+  const statement = { Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/*" };
+  const policy = (only: object) =>
+    JSON.stringify({ document: JSON.stringify({ Version: "2012-10-17", Statement: [only] }) });
+  return pinAll([
+    ["PUT /v1/policies/p", policy(statement)],
+    ["DELETE /v1/policies/p"],
+    ["PUT /v1/bucket-policies/bucket", policy({ ...statement, Principal: "*" })],
+    ["DELETE /v1/bucket-policies/bucket"],
+    ["POST /v1/users (administrator)", `{"name":"ana","password":"a long password",${rights},"admin":true}`],
+    ["PATCH /v1/users/ana (administrator)", `{${rights},"disabled":true,"signOut":true,"admin":true}`],
+    ["PUT /v1/bucket-versioning/bucket", '{"status":"enabled"}'],
+    [
+      "PUT /v1/bucket-lifecycle/bucket",
+      `{"revision":"ab","rules":[{"id":"r","enabled":true,"prefix":"p","tags":[{"key":"k","value":"v"}],
+        "largerThanBytes":1,"smallerThanBytes":9,"deleteAfterDays":2,"deleteOnDate":"2030-01-01",
+        "deleteVersionsAfterDays":3,"keepsNewest":4,"deleteLoneMarkers":true,"endUploadsAfterDays":5,
+        "transition":{"afterDays":1,"storageClass":"far"},"readOnly":false}]}`,
+    ],
+    [
+      "PUT /v1/bucket-subscriptions/bucket",
+      `{"revision":"ab",
+        "subscriptions":[{"id":"s","webhook":"hook","events":["s3:ObjectCreated:*"],"prefix":"p","suffix":"s"}]}`,
+    ],
+  ]);
+});

@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
+import { currentLevel } from "../../node/catalog/model/level.ts";
 import { parseEvent } from "../simulator/checkers/events.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterOptions } from "../support/cluster-options.ts";
@@ -11,10 +12,12 @@ import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { upgradeConfig, upgradeUnderLoad } from "../support/rolling-upgrade.ts";
 import { subscribeBucket } from "../support/subscribe-bucket.ts";
-import { buildCandidate, buildRelease, skipWithout } from "./builds.ts";
+import { buildCandidate, buildRelease, type Release, skipWithout } from "./builds.ts";
 import { S3Load, sendS3 } from "./s3-load.ts";
 
-const [release, fromLevel] = ["0.6.0", 6] as const;
+// The upgrade must raise the level, which the last release may have already.
+const fromLevel = currentLevel - 1;
+const release = `0.${fromLevel}.0` as Release;
 
 /** Returns the URL of a webhook that adds the name of each event to `names`. */
 async function startReceiver(names: Set<string>): Promise<string> {

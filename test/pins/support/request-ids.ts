@@ -72,6 +72,10 @@ const service = {
   removeKey: change,
   users: { add: change, set: change, remove: change },
   groups: { set: change, remove: change },
+  policies: {
+    set: (_grant: unknown, _policy: unknown, { context }: { readonly context: Context }) => change(context),
+    remove: change,
+  },
   rules: { set: change, replace: change, of: () => ({ hasLocks: true }) },
   publications: {
     set: change,
@@ -84,7 +88,7 @@ const service = {
     setVersioning: change,
     remove: change,
     isConfigured: () => true,
-    wasApplied: () => true,
+    wasApplied: ({ idempotency }: { readonly idempotency: RequestIdempotency }) => idempotency.storedResponse(catalog),
     hasMinioKeys: () => false,
     row: () => ({ createdAt: 1, publication: { reads: ["*"] }, rules: { hasLocks: true } }),
     settings: () => ({}),

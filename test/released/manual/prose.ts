@@ -18,6 +18,14 @@ deposito key ls
 deposito client ls
 `;
 
+const since060 = `${ofEveryRelease}
+deposito put b notes/ && holds notes/b two
+deposito get docs/a . && cmp a docs/a
+deposito sync / ./copy && cmp b copy/b
+deposito sync ./docs / --all-files && holds a one
+deposito bucket show docs
+`;
+
 export const commandsInProse: Readonly<Record<Release, string>> = {
   "0.5.0": `${ofEveryRelease}
 deposito sync "" ./copy && cmp b copy/b
@@ -37,11 +45,9 @@ deposito mc admin user add store ana "a long password"
 deposito mc admin policy set store "" user=ana
 deposito mc admin user svcacct ls store ""
 `,
-  "0.6.0": `${ofEveryRelease}
-deposito put b notes/ && holds notes/b two
-deposito get docs/a . && cmp a docs/a
-deposito sync / ./copy && cmp b copy/b
-deposito sync ./docs / --all-files && holds a one
-deposito bucket show docs
+  "0.6.0": since060,
+  "0.7.0": `${since060}
+deposito policy ls
+deposito policy set no-taxes --deny docs/taxes
 `,
 };
