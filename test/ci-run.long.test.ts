@@ -3,10 +3,11 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { lacksLinux } from "./support/needs.ts";
 import { temporaryFolder } from "./support/serve.ts";
 
 const script = readFileSync(join(import.meta.dirname, "..", ".ci/run"), "utf8");
-const skip = process.platform !== "linux" && "NOT RUN: needs the Linux timeout command";
+const skip = lacksLinux("the timeout command");
 
 /** Runs a copy of `.ci/run`. What it calls does nothing, unless `scripts` has a shell script for it. */
 function runCi(t: TestContext, scripts: Readonly<Record<string, string>>, args: string[] = [], copy = script) {

@@ -6,8 +6,11 @@ import { delimiter, join } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
+import { lacks } from "./support/needs.ts";
 import { temporaryFolder } from "./support/serve.ts";
 import { until } from "./support/until.ts";
+
+const skip = lacks("mkdir", "mv", "sleep");
 
 /** A fake npm that installs nothing, since the test project has no dependencies. */
 const npm = `#!/bin/sh
@@ -42,14 +45,16 @@ function start(t: TestContext, npm: string, env: NodeJS.ProcessEnv = {}) {
   return { root, run, exited: once(run, "exit") };
 }
 
-test("Scripts: a script receives SIGTERM even if the same run installed the packages first", async (t) => {
+test("Scripts: a script receives SIGTERM even if the same run installed the packages first", { skip }, async (t) => {
   const { run, exited } = start(t, npm);
   await Promise.race([once(run.stdout, "data"), exited]);
   run.kill("SIGTERM");
   assert.deepEqual(await exited, [7, null]);
 });
 
-test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", async (t) => {
+test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", {
+  skip,
+}, async (t) => {
   const { root, run, exited } = start(t, slowNpm);
   const file = join(root, "npm.pid");
   await until("npm has started", () => readFileSync(file, "utf8") !== "");
@@ -61,7 +66,9 @@ test("Scripts: Ctrl-C during the installation also kills npm, before the next st
   assert.deepEqual({ code, isGone }, { code: 130, isGone: true });
 });
 
-test("Scripts: npm ci installs everything into the checkout whatever the outer npm was told, from the same registry", async (t) => {
+test("Scripts: npm ci installs everything into the checkout whatever the outer npm was told, from the same registry", {
+  skip,
+}, async (t) => {
   const recordingNpm = `${npm}echo "$@" "registry=$npm_config_registry" "allowed=$npm_config_allow_scripts" > called`;
   const env = { npm_config_registry: "http://127.0.0.1:1", npm_config_allow_scripts: "deposito" };
   const { root, run, exited } = start(t, recordingNpm, env);
@@ -73,7 +80,7 @@ test("Scripts: npm ci installs everything into the checkout whatever the outer n
   for (const word of [...overrides, "registry=http://127.0.0.1:1", "allowed="]) assert.ok(called.includes(word), word);
 });
 
-test("Scripts: an installation may take an hour", async (t) => {
+test("Scripts: an installation may take an hour", { skip }, async (t) => {
   // The hour passes on mocked timers, as soon as npm has been started.
   const clock = `
     import { subscribe } from "node:diagnostics_channel";

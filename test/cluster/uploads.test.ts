@@ -7,13 +7,14 @@ import { request } from "undici";
 import { basicAuth } from "../../cli/local/cluster-api.ts";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
+import { lacksLinux } from "../support/needs.ts";
 import { descriptorsOf, peakMemoryBytes } from "../support/process-stats.ts";
 import { stagesIn } from "../support/replicas-on-disk.ts";
 import { sha256Of } from "../support/sha256.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 const MiB = 1 << 20;
-const noProc = process.platform === "linux" ? false : "only Linux reports a process's resource usage";
+const noProc = lacksLinux("/proc");
 
 function presentOf({ placement }: RecordBody): string[] {
   return placement.filter(({ state }) => state === "present").map(({ node }) => node);

@@ -34,6 +34,7 @@ import type { ServerFlags } from "../../node/server/flags.ts";
 import { restoreServer, type ServerRestoreOptions } from "../../node/server/recovery/server-recovery.ts";
 import { InProcessServer, rootVariables } from "../server/in-process-server.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
+import { lacksLinux } from "../support/needs.ts";
 import { bucket } from "./settings/system-volume.ts";
 import { annaFiles, annaPath, keyVariables, kmsVersion, plaintext, s3Version } from "./support/encrypted-files.ts";
 import { FakeVolume } from "./support/fake-volume.ts";
@@ -395,7 +396,9 @@ test("Import: the versions of a bucket without settings are kept, and a public A
   assert.equal(await minio.read(`/photos/b?versionId=${id}`), "older");
 });
 
-test("Import: a MinIO process on the directory stops the start, and one on another does not", async (t) => {
+test("Import: a MinIO process on the directory stops the start, and one on another does not", {
+  skip: lacksLinux("/proc"),
+}, async (t) => {
   const [{ server, ...minio }, other] = [await onMinio(t), await onMinio(t)];
   const args = ["--eval", "console.log(); process.stdin.resume()", "server", "data"];
   const child = spawn(process.execPath, args, { argv0: "/usr/bin/minio", cwd: server.folder });

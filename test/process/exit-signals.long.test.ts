@@ -27,7 +27,7 @@ test("Command line: a deposit without a terminal survives SIGHUP, as under `nohu
 const isWindows = process.platform === "win32";
 
 test("Command line: a hanging file operation neither keeps a node from exiting nor changes its exit code", {
-  skip: isWindows,
+  skip: isWindows && "NOT RUN: Windows has no signals",
 }, async (t) => {
   // Opening a pipe without a writer blocks, like a call to a disk that is gone.
   const pipe = join(temporaryFolder(t), "pipe");

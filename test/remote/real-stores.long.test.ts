@@ -1,7 +1,8 @@
 import { test } from "node:test";
+import { lacks } from "../support/needs.ts";
 import { testRealStore } from "./support/conformance.ts";
 import { testEndToEnd } from "./support/end-to-end.ts";
-import { lacks, startLentStore, startMinioStore, startSeaweedStore } from "./support/real-stores.ts";
+import { startLentStore, startMinioStore, startSeaweedStore } from "./support/real-stores.ts";
 
 test("Remote: deposito lend", async (t) => testEndToEnd(t, await startLentStore(t)));
 

@@ -134,7 +134,7 @@ const clients = `
 `;
 
 test("Listening: a briefly blocked node loses none of 1,000 connections", {
-  skip: maxBacklog < count,
+  skip: maxBacklog < count && `NOT RUN: needs Linux with a somaxconn of at least ${count}`,
 }, async () => {
   const server = createServer();
   const { logger } = recordingLogger("warn");

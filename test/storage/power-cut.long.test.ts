@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { readLevelDbLog } from "../../node/storage/system/leveldb-log-records.ts";
 import { repairWal } from "../../node/storage/system/leveldb-wal.ts";
 import { examples, isLongForm } from "../support/long-form.ts";
+import { lacksLinux } from "../support/needs.ts";
 import { filesOf, flipBit } from "./damage.ts";
 import {
   appliedStepOf,
@@ -200,7 +201,7 @@ test("power cut: an intact write-ahead log is not truncated", async () => {
 });
 
 test("catalog: a synced write syncs every live write-ahead log file and the folder", {
-  skip: process.platform !== "linux" && "NOT RUN: only Linux reports the path of a descriptor",
+  skip: lacksLinux("the path of a descriptor"),
 }, async (t) => {
   const path = await temporaryDirectory();
   const synced = new Set<string>();

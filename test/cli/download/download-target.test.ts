@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { lacks } from "../../support/needs.ts";
 import { contentOf, longAgo, startInFolder, write } from "../support/folders.ts";
 
 test("Downloads: get follows no link out of its target, except with --copy-links or an explicit --output", async (t) => {
@@ -85,7 +86,9 @@ test("Downloads: setuid, setgid and sticky bits are never restored", async (t) =
     assert.equal((statSync(join(folder, path)).mode & 0o7777).toString(8), "755", path);
 });
 
-test("Downloads: a stored name cannot make a download write to a pipe or a device", async (t) => {
+test("Downloads: a stored name cannot make a download write to a pipe or a device", {
+  skip: lacks("mkfifo"),
+}, async (t) => {
   const { folder, deposito, sync, client } = await startInFolder(t);
   mkdirSync(join(folder, "x"));
   execFileSync("mkfifo", [join(folder, "x/pipe")]);

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { findLocalFiles } from "../../../cli/fs/local-files.ts";
+import { lacks, lacksLinux } from "../../support/needs.ts";
 import { runShell } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
@@ -66,7 +67,9 @@ describe("Command line: unusual local files", async () => {
     assert.match(stderr, /^error: site\/self is a link loop: it points to its ancestor site/);
   });
 
-  test("a name that is not valid UTF-8 is reported, alone and inside a folder", async (t) => {
+  test("a name that is not valid UTF-8 is reported, alone and inside a folder", {
+    skip: lacksLinux("file names that are not UTF-8") || lacks("bash"),
+  }, async (t) => {
     const folder = folderWith(t, ["old/b"]);
     execFileSync("bash", ["-c", `echo x > $'old/caf\\xe9'`], { cwd: folder });
     const inFolder = await run(["put", "old"], { folder });
@@ -84,7 +87,7 @@ describe("Command line: unusual local files", async () => {
   });
 
   test("if the output file cannot be created, the error names that file and not the temporary one", {
-    skip: !existsSync("/proc"),
+    skip: lacksLinux("/proc"),
   }, async () => {
     await client.put("a", "a");
     const { code, stderr } = await run(["get", "a", "--output", "/proc/a"]);

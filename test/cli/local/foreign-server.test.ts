@@ -7,10 +7,11 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { serverLayout } from "../../../node/server/directory/server-directory.ts";
+import { lacksLinux } from "../../support/needs.ts";
 import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-const skip = (process.platform !== "linux" || process.geteuid?.() !== 0) && "only root sees other users' servers";
+const skip = lacksLinux("/proc") || (process.geteuid?.() !== 0 && "NOT RUN: only root sees other users' servers");
 const nobody = 65_534;
 
 /** A process of another user that looks like a server, and the credentials that arrive at its directory's address. */

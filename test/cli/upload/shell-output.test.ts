@@ -7,7 +7,11 @@ test("Command line: the output of --from-command is deposited only if every comm
   const put = (command: string, ...more: string[]) =>
     run(["put", "--from-command", command, "--name", "shop.sql", ...more]);
   assert.equal((await put("printf 'all of it'")).code, 0);
-  for (const command of ["printf half; exit 3", "(printf half; exit 3) | cat", "kill $$"]) {
+  for (const command of [
+    "printf half; exit 3",
+    "(printf half; exit 3) | { read -r line; printf %s $line; }",
+    "kill $$",
+  ]) {
     const { code, stderr } = await put(command);
     assert.deepEqual([code, /exited with .*, so nothing was deposited/.test(stderr)], [1, true], stderr);
   }

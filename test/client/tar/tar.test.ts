@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
+import { linkSync, mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { blockBytes, checksumOf, fields, paddingOf, TarError } from "../../../client/tar/format.ts";
 import { type TarEntry, TarReader } from "../../../client/tar/read.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
+import { lacks, lacksGnuTar, lacksLinux } from "../../support/needs.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+
+const skip = lacksGnuTar() || lacksLinux("file names that are kept byte for byte");
 
 const names = [
   "plain.txt",
@@ -34,7 +37,7 @@ test("Tar: names, times, modes and bytes survive a round trip", async () => {
 });
 
 for (const format of ["pax", "gnu", "ustar", "v7"])
-  test(`Tar: reads archives that GNU tar writes in ${format} format`, async (t) => {
+  test(`Tar: reads archives that GNU tar writes in ${format} format`, { skip }, async (t) => {
     const folder = temporaryFolder(t);
     const own = names.filter((name) => name.length < 90 || format === "pax" || format === "gnu");
     for (const name of own) write(folder, name);
@@ -44,7 +47,7 @@ for (const format of ["pax", "gnu", "ustar", "v7"])
     assert.deepEqual(new Map(found), new Map(own.map((name) => [name, name])));
   });
 
-test("Tar: GNU tar reads our archives", (t) => {
+test("Tar: GNU tar reads our archives", { skip }, (t) => {
   const folder = temporaryFolder(t);
   const files = names.map((name) => ({ name, bytes: Buffer.from(name), modifiedMs: 1_600_000_000_250, mode: 0o600 }));
   const { status, stderr } = spawnSync("tar", ["-x", "-C", folder], { input: archiveOf(files) });
@@ -52,11 +55,11 @@ test("Tar: GNU tar reads our archives", (t) => {
   for (const { name } of files) assert.equal(readFileSync(join(folder, name), "utf8"), name);
 });
 
-test("Tar: links, sparse files and pipes are reported by their kind", async (t) => {
+test("Tar: links, sparse files and pipes are reported by their kind", { skip: skip || lacks("mkfifo") }, async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "file"), "x");
   symlinkSync("file", join(folder, "link"));
-  execFileSync("ln", [join(folder, "file"), join(folder, "same")]);
+  linkSync(join(folder, "file"), join(folder, "same"));
   writeFileSync(join(folder, "sparse"), "");
   truncateSync(join(folder, "sparse"), 1024 * 1024);
   execFileSync("mkfifo", [join(folder, "pipe")]);
@@ -74,7 +77,7 @@ test("Tar: links, sparse files and pipes are reported by their kind", async (t) 
   }
 });
 
-test("Tar: a name that is not UTF-8 is flagged", async (t) => {
+test("Tar: a name that is not UTF-8 is flagged", { skip }, async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(Buffer.concat([Buffer.from(`${folder}/caf`), Buffer.of(0xe9)]), "x");
   for (const format of ["pax", "gnu"]) {
@@ -84,7 +87,9 @@ test("Tar: a name that is not UTF-8 is flagged", async (t) => {
   }
 });
 
-test("Tar: times before 1970 and fractions of seconds are read as GNU tar writes them", async (t) => {
+test("Tar: times before 1970 and fractions of seconds are read as GNU tar writes them", {
+  skip: skip || lacks("touch"),
+}, async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "old"), "x");
   execFileSync("touch", ["-d", "1969-12-31T23:43:19.5Z", join(folder, "old")]);

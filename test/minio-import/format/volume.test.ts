@@ -193,7 +193,14 @@ test("Volume: a file that cannot be opened stops the import, and is not taken fo
   const { fake, disk } = oneDisk(t);
   fake.put("photos", "a", [{}]);
   await assert.rejects((await open(fake.disks)).object("photos", "a".repeat(300)), /ENAMETOOLONG/);
-  if (process.getuid?.() === 0) return; // root may read every file
   chmodSync(join(disk, "photos/a/xl.meta"), 0);
-  await assert.rejects(scan(fake.disks, "photos"), /EACCES.*as the owner of MinIO's files/);
+  // Root may read every file, so root scans as the user nobody.
+  const isRoot = process.getuid?.() === 0;
+  chmodSync(dirname(disk), 0o755);
+  if (isRoot) process.seteuid?.(65_534);
+  try {
+    await assert.rejects(scan(fake.disks, "photos"), /EACCES.*as the owner of MinIO's files/);
+  } finally {
+    if (isRoot) process.seteuid?.(0);
+  }
 });

@@ -11,6 +11,7 @@ import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
+import { lacksLinux } from "../../support/needs.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { bytesOf, noiseBytes } from "../support/bytes.ts";
 import { settingsFor } from "../support/real-stores.ts";
@@ -320,7 +321,7 @@ test("S3 client: a private certificate is trusted only with its authority", { sk
     const store = new S3Store({ ...${JSON.stringify(settingsFor(url))}, clock, random: Math.random });
     for await (const chunk of store.get("a", undefined, new AbortController().signal)) process.stdout.write(chunk);
     await store.close();`;
-  await t.test("the system trusts it", { skip: process.platform !== "linux" }, async () => {
+  await t.test("the system trusts it", { skip: lacksLinux("a trust store that a variable can replace") }, async () => {
     const env = { SSL_CERT_FILE: authority.caFile };
     const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", script], { env });
     assert.equal(stdout, "bytes");

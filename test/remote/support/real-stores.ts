@@ -1,6 +1,6 @@
 /** Starts real S3 stores on loopback ports, each with an empty bucket. They stop after the test. */
 
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,11 +30,6 @@ export function settingsFor(url: string): RemoteStoreSettings {
     random: Math.random,
     proxyVariables: {},
   };
-}
-
-/** The skip reason for a test that needs `program`; false if it is installed. */
-export function lacks(program: string): string | false {
-  return spawnSync("sh", ["-c", `command -v ${program}`]).status === 0 ? false : `NOT RUN: ${program} is not installed`;
 }
 
 /** Runs the steps of `deposito lend`, and takes the address and the key from the line that it prints. */

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
-import { enableVersioning, lacks, startLentStore, startMinioStore } from "../../remote/support/real-stores.ts";
+import { enableVersioning, startLentStore, startMinioStore } from "../../remote/support/real-stores.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { lacks } from "../../support/needs.ts";
 
 const offsite = {
   name: "offsite",

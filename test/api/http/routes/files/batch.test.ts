@@ -9,6 +9,7 @@ import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
 import { temporaryFolder } from "../../../../consensus/support/node-disk.ts";
 import { InProcessCluster, someBytes } from "../../../../support/in-process-cluster.ts";
+import { lacks, lacksGnuTar } from "../../../../support/needs.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 import { startApi } from "../../../support/running-api.ts";
 
@@ -96,7 +97,9 @@ describe("POST /v1/archive", () => {
     ]);
   });
 
-  test("refuses and names the entries that cannot be stored as files, and deposits the others", async (t) => {
+  test("refuses and names the entries that cannot be stored as files, and deposits the others", {
+    skip: lacksGnuTar(),
+  }, async (t) => {
     const local = temporaryFolder(t);
     write(local, "whole.txt");
     symlinkSync("whole.txt", join(local, "link"));
@@ -321,7 +324,9 @@ describe("GET /v1/archive", () => {
   const names = ["plain.txt", "Zoe\u0308/\u{1f600}.txt", `${"long/".repeat(40)}name`, "a", "a b/c"];
 
   for (const format of ["tar", "zip"])
-    test(`returns a folder as ${format}, with names, times, modes and bytes`, async (t) => {
+    test(`returns a folder as ${format}, with names, times, modes and bytes`, {
+      skip: format === "tar" ? lacksGnuTar() : lacks("python3"),
+    }, async (t) => {
       await send(archiveOf(Object.fromEntries(names.map((name) => [name, name]))));
       const large = someBytes(1_000_000);
       await cluster.deposit(0, `${folder}large.bin`, large);
@@ -339,7 +344,7 @@ describe("GET /v1/archive", () => {
       if (format === "tar") assert.deepEqual([mode & 0o777, mtimeMs], [0o640, modifiedMs]);
     });
 
-  test("returns all of the selected files, or 404 if one is missing", async () => {
+  test("returns all of the selected files, or 404 if one is missing", { skip: lacks("tar") }, async () => {
     await send(archiveOf({ "a.txt": "one", "b.txt": "two" }));
     const choose = (...chosen: readonly string[]) =>
       request("/v1/archive/selection", {
