@@ -3,6 +3,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { filesOfTiers, gatePatterns } from "./tiers.ts";
+import { costlyFiles } from "./tiers-costly.ts";
 
 const cwd = join(import.meta.dirname, "..");
 
@@ -12,4 +13,11 @@ test("Tiers: each pattern of the gate matches slow files, so a renamed file does
     gatePatterns.filter((pattern) => !globSync(pattern, { cwd }).some((file) => gate.includes(file))),
     [],
   );
+});
+
+test("Tiers: `npm test` keeps a test of every layer, and the three real nodes whose leader is killed", () => {
+  const quick = filesOfTiers(["quick"], "test");
+  const folderOf = (file: string) => file.split("/")[1];
+  assert.deepEqual(new Set(costlyFiles.map(folderOf)).difference(new Set(quick.map(folderOf))), new Set());
+  assert.ok(quick.includes("test/promises/guarantees.test.ts"));
 });

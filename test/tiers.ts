@@ -2,12 +2,13 @@
  * Decides when each test file runs.
  *
  * - `quick` runs in `npm test`, and so in the gate.
- * - `gate` has the slow files that `.ci/run` adds for every merge: those that this file lists.
+ * - `gate` has the slow files that `.ci/run` adds for every merge: those that this file and `tiers-costly.ts` list.
  * - `nightly` has all other slow files, which `.ci/run --all` adds.
  */
 
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { costlyFiles } from "./tiers-costly.ts";
 
 export type Tier = "quick" | "gate" | "nightly";
 
@@ -55,9 +56,10 @@ const layerTests: readonly string[] = [
 ];
 
 /** The patterns of the gate's slow files. */
-export const gatePatterns: readonly string[] = [...Object.values(realTests).flat(), ...layerTests].map(
-  (pattern) => `test/${pattern}`,
-);
+export const gatePatterns: readonly string[] = [
+  ...[...Object.values(realTests).flat(), ...layerTests].map((pattern) => `test/${pattern}`),
+  ...costlyFiles,
+];
 
 const root = join(import.meta.dirname, "..");
 const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
@@ -66,12 +68,17 @@ const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
 export function filesOfTiers(tiers: readonly Tier[], kind: "test" | "browser"): string[] {
   const gate = new Set(globSync(gatePatterns, { cwd: root }));
   const tierOf = (file: string): Tier => {
-    if (!slowFile.test(file)) return "quick";
-    return gate.has(file) ? "gate" : "nightly";
+    if (gate.has(file)) return "gate";
+    return slowFile.test(file) ? "nightly" : "quick";
   };
   return globSync(`test/**/*.${kind}.ts`, { cwd: root })
     .filter((file) => tiers.includes(tierOf(file)))
     .sort();
+}
+
+/** The files that the soak runs on a stalling disk: the quick ones and the costly ones. */
+export function filesForStallingDisk(): string[] {
+  return filesOfTiers(["quick", "gate"], "test").filter((file) => !slowFile.test(file));
 }
 
 /** The files that run more examples in the soak. */

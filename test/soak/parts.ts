@@ -3,7 +3,7 @@
 import { availableParallelism } from "node:os";
 import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { seededRandom, shuffled } from "../support/seeded-random.ts";
-import { filesOfTiers, filesWithLongForm } from "../tiers.ts";
+import { filesForStallingDisk, filesWithLongForm } from "../tiers.ts";
 import type { Job, Part } from "./run-parts.ts";
 
 /** Keeps the seeds of the simulator's long runs apart from those of its short runs. */
@@ -51,7 +51,7 @@ export function soakParts(from: number): readonly Part[] {
       // Stalled tests mostly wait.
       concurrency: 2 * cores,
       maxSilenceMs: hangTimeoutMs,
-      jobs: testJobs("--stalling-disk", quickBatches()),
+      jobs: testJobs("--stalling-disk", stallingBatches()),
     },
   ];
 }
@@ -66,9 +66,9 @@ function* modelJobs(from: number, count: number, file: string): Generator<Job> {
     yield { script: "test", args: [file], variables: { DEPOSITO_MODEL_SEEDS: `${first}-${first + count - 1}` }, count };
 }
 
-/** The quick tests, in batches of neighbours. */
-function quickBatches(): readonly (readonly string[])[] {
-  const files = filesOfTiers(["quick"], "test");
+/** The tests for the stalling disk, in batches of neighbours. */
+function stallingBatches(): readonly (readonly string[])[] {
+  const files = filesForStallingDisk();
   return Array.from({ length: Math.ceil(files.length / filesPerStallingJob) }, (_, at) =>
     files.slice(at * filesPerStallingJob, (at + 1) * filesPerStallingJob),
   );
