@@ -39,7 +39,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "import from MinIO": ["minio-import/format/real-minio.long.test.ts"],
   "TLS and proxies": ["cluster/tls.test.ts", "cluster/nginx.test.ts"],
   library: ["cluster/library-files.test.ts"],
-  "command line": ["cluster/sync.test.ts", "cluster/menu.test.ts"],
+  "command line": ["cluster/sync.test.ts", "cluster/menu.test.ts", "cli/menu/prompts.long.test.ts"],
   "the mc command": ["cli/mc/real-mc.long.test.ts"],
   monitoring: ["cluster/metrics.test.ts", "monitoring.long.test.ts"],
   "Helm chart": ["helm/chart.long.test.ts", "helm/check-replicas.long.test.ts"],
