@@ -72,6 +72,7 @@ import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
 import { openErasureFile } from "./storage/erasure-file.ts";
+import { Repairs } from "./storage/repairs.ts";
 import { openSavedCounts } from "./storage/saved-counts.ts";
 import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
 import { SetAside } from "./storage/set-aside.ts";
@@ -117,11 +118,12 @@ async function runWithRestarts(options: NodeOptions): Promise<void> {
   const { tls: files } = config;
   const { clock } = environment;
   const certificate = files === undefined ? undefined : new CertificateWatcher({ files, clock, logger });
+  const repairs = options.repairs ?? new Repairs({ clock, logger });
   const carryOver: CarryOver = { closeStartupServer: undefined, hasReplacedCatalog: false, certificate };
   try {
     while (!stop.aborted) {
       try {
-        await runNode(options, carryOver);
+        await runNode({ ...options, repairs }, carryOver);
       } catch (error) {
         if (stop.aborted && hasCode(error, "no-quorum")) return;
         if (!hasCode(error, "catalog-damaged")) throw error;
@@ -140,7 +142,7 @@ async function runWithRestarts(options: NodeOptions): Promise<void> {
  *   peers; `not-a-member`: the node was removed from the cluster; `data-directory-foreign`: the directory belongs to
  *   another node, or is a stale copy; any other code: the node cannot run.
  */
-async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void> {
+async function runNode(options: NodeOptions & Pick<NodeContext, "repairs">, carryOver: CarryOver): Promise<void> {
   const nodeConfig = options.config.nodes.find(({ id }) => id === options.nodeId);
   invariant(nodeConfig !== undefined, () => `no node ${options.nodeId} in the configuration`);
   await using resources = new AsyncDisposableStack();
@@ -190,6 +192,8 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   };
 
   const directory = await openDirectory(context);
+  await options.repairs.open(options.environment.disk, directory.path);
+  resources.defer(() => options.repairs.close());
   if (options.succession?.isSeparate && directory.outdated && isAboutAnotherStore(directory.outdated))
     await directory.markOutdated(undefined);
   if (directory.outdated !== undefined) throw new OutdatedDirectoryError(nodeConfig.id, directory.outdated);
@@ -552,6 +556,7 @@ async function openApis(
     clock,
     jobs: context.jobs,
     erasureFile: disk.erasureFile,
+    repairs: context.repairs,
     repeatedSettings: context.repeatedSettings,
   };
   late.featureReport = () => featureReport(reporters);

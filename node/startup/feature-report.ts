@@ -18,6 +18,7 @@ export type FeatureReport = Pick<
   | "untrustedProxy"
   | "failingJobs"
   | "repeatedSettings"
+  | "repairs"
   | "erased"
   | "waitingForSpace"
   | "evictionCausedAt"
@@ -33,6 +34,7 @@ interface Sources {
   readonly proxies: { readonly latest: NodeStatus["untrustedProxy"] };
   readonly jobs: Jobs;
   readonly repeatedSettings?: NodeStatus["repeatedSettings"];
+  readonly repairs?: { readonly recent: NodeStatus["repairs"] };
   readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
@@ -43,6 +45,7 @@ const maxRepeatedSettings = 10;
 export function featureReport(sources: Sources): FeatureReport {
   const { certificate, audit, identity, proxies, jobs, erasureFile, repeatedSettings = [] } = sources;
   const providerFailure = failureOfRole(sources) ?? identity?.failure;
+  const repairs = sources.repairs?.recent ?? [];
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
@@ -55,6 +58,7 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(repeatedSettings.length > 0 && { repeatedSettings: repeatedSettings.slice(0, maxRepeatedSettings) }),
+    ...(repairs.length > 0 && { repairs }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),
     ...(evictionCausedAt > 0 && { evictionCausedAt }),
   };

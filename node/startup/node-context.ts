@@ -28,6 +28,7 @@ import type { Service } from "../service/service.ts";
 import type { BackupCoverage } from "../storage/backup-coverage.ts";
 import type { CopiedDirectory } from "../storage/copied-directory.ts";
 import type { ErasureFile } from "../storage/erasure-file.ts";
+import type { Repairs } from "../storage/repairs.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { SetAside } from "../storage/set-aside.ts";
@@ -41,6 +42,8 @@ export interface NodeOptions {
   readonly config: Config;
   /** What the files of settings had more than once when the process started. */
   readonly repeatedSettings?: readonly RepeatedSetting[] | undefined;
+  /** Given by a caller that repairs files of its own. */
+  readonly repairs?: Repairs | undefined;
   readonly nodeId: NodeId;
   readonly logger: Logger;
   readonly environment: Environment;
@@ -190,6 +193,7 @@ export interface NodeContext extends NodeOptions {
   readonly metrics: Metrics;
   readonly clientTraffic: ClientTraffic;
   readonly jobs: Jobs;
+  readonly repairs: Repairs;
   readonly carryOver: CarryOver;
   readonly late: LateBindings;
   /** Disposed in reverse order when the node shuts down. */

@@ -1,9 +1,10 @@
-/** The texts of the problems of a node's settings, certificate, identity provider, audit log and jobs. */
+/** The texts of the problems of a node's settings, certificate, identity provider, audit log, jobs and repairs. */
 
 type Node = { readonly node: string };
 type Expiry = Node & { readonly ends: string };
 type Failure = Node & { readonly error: string };
 type Jobs = Node & { readonly jobs: readonly string[] };
+type Repairs = Node & { readonly paths: readonly string[]; readonly last: string };
 type Settings = Node & { readonly settings: readonly string[] };
 
 const en = {
@@ -19,6 +20,8 @@ const en = {
     "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
     "setting-repeated": ({ node, settings }: Settings) =>
       `Node ${node} has settings that are written twice, and ignores the earlier of each: ${settings.join(", ")}.`,
+    "metadata-repaired": ({ node, paths, last }: Repairs) =>
+      `Node ${node} has repaired damaged metadata, most recently on ${last.slice(0, 10)}: ${paths.join(", ")}.`,
     "job-failing": ({ node, jobs }: Jobs) => `Background jobs keep failing on ${node}: ${jobs.join(", ")}.`,
   },
   steps: {
@@ -30,6 +33,8 @@ const en = {
     "check-audit-log": () =>
       "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
     "set-once": () => "Merge the two or remove one, and restart the node.",
+    "check-disk-health": () =>
+      "Check the disk with smartctl and dmesg, and replace it if it has errors. This warning ends 7 days after the last repair.",
     "list-jobs": () => "Read their last errors.",
   },
 };
@@ -47,6 +52,8 @@ const pt: typeof en = {
     "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
     "setting-repeated": ({ node, settings }) =>
       `O nó ${node} tem configurações escritas duas vezes, e ignora a primeira de cada uma: ${settings.join(", ")}.`,
+    "metadata-repaired": ({ node, paths, last }) =>
+      `O nó ${node} reparou metadados danificados, pela última vez em ${last.slice(0, 10)}: ${paths.join(", ")}.`,
     "job-failing": ({ node, jobs }) =>
       `Há tarefas em segundo plano falhando repetidamente em ${node}: ${jobs.join(", ")}.`,
   },
@@ -59,6 +66,8 @@ const pt: typeof en = {
     "check-audit-log": () =>
       "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
     "set-once": () => "Junte as duas ou remova uma, e reinicie o nó.",
+    "check-disk-health": () =>
+      "Verifique o disco com smartctl e dmesg, e troque-o se tiver erros. Este aviso termina 7 dias após o último reparo.",
     "list-jobs": () => "Leia os últimos erros delas.",
   },
 };

@@ -135,6 +135,8 @@ const status = z.object({
   untrustedProxy: lenient(z.object({ address: z.string(), isLocal: z.boolean() })).optional(),
   /** See `NodeOptions.repeatedSettings`. Omitted if there are none, and by older nodes. */
   repeatedSettings: lenient(z.array(repeatedSetting).readonly()).optional(),
+  /** See `Repairs.recent`. Omitted if there are none, and by older nodes. */
+  repairs: lenient(z.array(z.object({ path: z.string(), at: nonNegativeInt })).readonly()).optional(),
   /** The sender's wall clock. Older nodes omit it. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),

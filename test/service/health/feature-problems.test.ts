@@ -47,6 +47,7 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 9 * minuteMs }] }, ""],
     [{ failingJobs: [{ name: "secret", sinceMs: nowMs - 10 * minuteMs }] }, "warning job-failing"],
     [{ repeatedSettings: [{ file: "secret", name: "s3", earlierLine: 1, line: 2 }] }, "info setting-repeated"],
+    [{ repairs: [{ path: "secret", at: nowMs }] }, "warning metadata-repaired"],
     [{ waitingForSpace: ["secret"] }, "warning waiting-for-space"],
     [{ evictionCausedAt: nowMs - 1439 * minuteMs }, "warning repair-evicts-trash"],
     [{ evictionCausedAt: nowMs - 1440 * minuteMs }, ""],

@@ -1,4 +1,4 @@
-/** The problems that a node reports of its settings, certificate, identity provider, proxies, audit log and jobs. */
+/** The problems that a node reports of its settings, certificate, identity provider, proxies, audit log, jobs and repairs. */
 
 import type { NodeStatus } from "../../../peers/streams/node-status.ts";
 import { type Finding, problemSource } from "./types.ts";
@@ -12,6 +12,7 @@ const codes = [
   "audit-log-failing",
   "job-failing",
   "setting-repeated",
+  "metadata-repaired",
 ] as const;
 type Found = Generator<Finding<(typeof codes)[number]>>;
 
@@ -31,6 +32,7 @@ export const reportedProblems = problemSource(codes, ({ nodes, nowMs }) => {
       ...signOnOf(status, statuses, senderMs),
       ...failuresOf(status, senderMs),
       ...repeatsOf(status),
+      ...repairsOf(status),
     ];
   });
 });
@@ -104,6 +106,14 @@ function* repeatsOf({ node, repeatedSettings = [] }: NodeStatus): Found {
   const found = { subject: node, values: { node, settings }, steps: [step("set-once")], forClients: false };
   // A warning would make `status --check` fail after an upgrade, for a file with which it passed.
   yield { ...found, code: "setting-repeated", severity: "info" };
+}
+
+function* repairsOf({ node, repairs = [] }: NodeStatus): Found {
+  if (repairs.length === 0) return;
+  const times = repairs.map(({ at }) => at);
+  const values = { node, paths: repairs.map(({ path }) => path), last: new Date(Math.max(...times)).toISOString() };
+  const found = { subject: node, values, steps: [step("check-disk-health")], forClients: false };
+  yield { ...found, code: "metadata-repaired", severity: "warning", sinceMs: Math.min(...times) };
 }
 
 function step(code: string) {
