@@ -88,6 +88,8 @@ export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
   readonly snapshots: ChunkLimits;
   /** How long a client's request may wait for a majority. */
   readonly quorumTimeoutMs: number;
+  /** How much longer it waits on the only voter, whose disk may be spinning up. No other node could answer sooner. */
+  readonly soleVoterExtraMs: number;
   /** Once this many bytes of proposals are queued, they do not wait for the previous batch to commit. */
   readonly maxProposalBatchBytes: number;
   /** Limits of the Raft core. */
@@ -110,6 +112,7 @@ export const defaultTuning: ReplicationTuning = {
   commandWindowEntries,
   snapshots: defaultChunkLimits,
   quorumTimeoutMs: 5000,
+  soleVoterExtraMs: 25_000,
   maxProposalBatchBytes: 1 << 20,
   get core() {
     const { backlogBytes: maxUncommittedBytes, entryCacheBytes: maxCachedBytes } = memoryBudgets();

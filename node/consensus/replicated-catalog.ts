@@ -175,6 +175,8 @@ export class ReplicatedCatalog implements Replication {
       ...options,
       applied: () => this.applied,
       timeoutMs: tuning.quorumTimeoutMs,
+      extraWaitMs: () =>
+        isQuorum(this.configuration(), (node) => node === options.self) ? tuning.soleVoterExtraMs : 0,
       stallCause: () =>
         stallCause({
           members: this.members(),

@@ -5,6 +5,7 @@ import { type NodeId, newIncarnation, type Sha256 } from "../../node/base/ids.ts
 import type { MemberInfo } from "../../node/catalog/model/types.ts";
 import { clientKey } from "../../node/catalog/tables/keys.ts";
 import { readClient } from "../../node/catalog/tables/read-rows.ts";
+import { LogStoreOnDisk } from "../../node/storage/log/log-store.ts";
 import type { CatalogStore } from "../../node/storage/types.ts";
 import { ifMatch, remove } from "../catalog/support/fixture.ts";
 import type { Violation } from "../simulator/checkers/violation.ts";
@@ -48,6 +49,22 @@ describe("replicated catalog: requests", () => {
       follower.replicated.peerConnected(leader.id);
       await registering;
       assert.ok(timeline.nowMs - lostAtMs < 500, "the proposal did not wait for its own retry");
+    }));
+
+  test("a sole voter lets a change wait 30 s for its disk", (t) =>
+    simulate({ nodes: 1 }, async ({ roles: [node], world: { timeline } }) => {
+      const persist = Reflect.get(LogStoreOnDisk.prototype, "persist");
+      let stall = timeline.sleep(29_000);
+      t.mock.method(
+        LogStoreOnDisk.prototype,
+        "persist",
+        function (this: LogStoreOnDisk, ...args: Parameters<typeof persist>) {
+          return stall.then(() => persist.apply(this, args));
+        },
+      );
+      await node.replicated.propose(registerClient());
+      stall = timeline.sleep(31_000);
+      await assert.rejects(node.replicated.propose(registerClient()), /timed out after 30000 ms/);
     }));
 
   test("when the leader is partitioned the others continue, and it serves no read until it reconnects", () =>

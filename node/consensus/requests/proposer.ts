@@ -18,6 +18,8 @@ export interface ProposerOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timeoutMs: number;
+  /** How much longer than `timeoutMs` requests may wait at present. */
+  readonly extraWaitMs: () => number;
   /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
   readonly stallCause: () => string;
   /** New proposals are refused while this many bytes of proposals are pending. */
@@ -231,10 +233,12 @@ export class Proposer {
     const { clock, timeoutMs, stallCause } = this.#options;
     this.#cancelDeadline = undefined;
     const nowMs = clock.monotonicMs();
+    const extraMs = this.#options.extraWaitMs();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const pending of this.#pending.values()) {
-      if (pending.deadlineMs <= nowMs) this.#reject(pending, `timed out after ${timeoutMs} ms: ${stallCause()}`);
-      else nextMs = Math.min(nextMs, pending.deadlineMs);
+      if (pending.deadlineMs + extraMs <= nowMs)
+        this.#reject(pending, `timed out after ${timeoutMs + extraMs} ms: ${stallCause()}`);
+      else nextMs = Math.min(nextMs, pending.deadlineMs + extraMs, nowMs + timeoutMs);
     }
     if (nextMs < Number.POSITIVE_INFINITY)
       this.#cancelDeadline = clock.after(nextMs - nowMs, () => this.#rejectExpired());

@@ -14,7 +14,8 @@ interface Reader {
   readonly reject: (error: DepositoError) => void;
 }
 
-export interface ReadBarrierOptions extends Pick<ProposerOptions, "clock" | "timeoutMs" | "stallCause" | "applied"> {
+export interface ReadBarrierOptions
+  extends Pick<ProposerOptions, "clock" | "timeoutMs" | "extraWaitMs" | "stallCause" | "applied"> {
   /** Readers beyond this number are refused at once. */
   readonly maxWaiting: number;
   /** The first read position of this process. It grows with every start of the node, so no position is reused. */
@@ -155,14 +156,15 @@ export class ReadBarrier {
   #rejectExpired(): void {
     const { clock, timeoutMs } = this.#options;
     this.#cancelDeadline = undefined;
+    const extraMs = this.#options.extraWaitMs();
     for (const reader of this.#readers) {
-      const remainingMs = reader.deadlineMs - clock.monotonicMs();
+      const remainingMs = reader.deadlineMs + extraMs - clock.monotonicMs();
       if (remainingMs > 0) {
-        this.#cancelDeadline = clock.after(remainingMs, () => this.#rejectExpired());
+        this.#cancelDeadline = clock.after(Math.min(remainingMs, timeoutMs), () => this.#rejectExpired());
         break;
       }
       this.#readers.delete(reader);
-      reader.reject(readTimeoutError(timeoutMs, this.#options.stallCause()));
+      reader.reject(readTimeoutError(timeoutMs + extraMs, this.#options.stallCause()));
     }
     // A request whose readers have all timed out must not delay the next request.
     if (this.#inFlight?.readers.every((reader) => !this.#readers.has(reader))) this.#inFlight = undefined;

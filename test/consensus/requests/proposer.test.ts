@@ -31,6 +31,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
     clock,
     random: systemRandom,
     timeoutMs: 5000,
+    extraWaitMs: () => 0,
     stallCause: () => "the disk is busy",
     maxPendingBytes: options.maxPendingBytes ?? 1 << 20,
     applied: () => state.applied,

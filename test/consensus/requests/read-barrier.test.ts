@@ -9,10 +9,11 @@ import { ManualClock } from "../../support/manual-clock.ts";
 function build() {
   const clock = new ManualClock();
   const requested: number[] = [];
-  const state = { applied: logIndex(0) };
+  const state = { applied: logIndex(0), extraWaitMs: 0 };
   const reads = new ReadBarrier({
     clock,
     timeoutMs: 1000,
+    extraWaitMs: () => state.extraWaitMs,
     stallCause: () => "the disk is busy",
     maxWaiting: 5,
     firstPosition: 70,
@@ -41,6 +42,17 @@ describe("read barrier", () => {
     assert.deepEqual(requested, [70]);
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
     await Promise.all(barriers);
+  });
+
+  test("a read waits longer only while extra time is allowed", async () => {
+    const { clock, reads, state } = build();
+    state.extraWaitMs = 9000;
+    const barrier = reads.barrier();
+    clock.advance(5000);
+    assert.equal(await settled(barrier), false);
+    state.extraWaitMs = 0;
+    clock.advance(1000);
+    assert.equal(await settled(barrier), true);
   });
 
   test("a confirmed read waits until its index is applied", async () => {
