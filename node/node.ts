@@ -194,6 +194,7 @@ async function runNode(options: NodeOptions & Pick<NodeContext, "repairs">, carr
   const directory = await openDirectory(context);
   await options.repairs.open(options.environment.disk, directory.path);
   resources.defer(() => options.repairs.close());
+  if (directory.wasLockRepaired) options.repairs.record(layoutOf(directory.path).lock);
   if (options.succession?.isSeparate && directory.outdated && isAboutAnotherStore(directory.outdated))
     await directory.markOutdated(undefined);
   if (directory.outdated !== undefined) throw new OutdatedDirectoryError(nodeConfig.id, directory.outdated);
@@ -343,7 +344,8 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const { disk, random, clock } = environment;
   const { minFreeBytes } = config.limits;
   const segments = environment.segments(minFreeBytes);
-  const storeOptions = { dataDir: path, boots, incarnation: identityOf(directory).incarnation, disk, logger };
+  const { incarnation } = identityOf(directory);
+  const storeOptions = { dataDir: path, boots, incarnation, disk, logger, repairs: context.repairs };
   const counts = await openSavedCounts(storeOptions);
   const { urgentThrottle: throttle, bufferMemory: memory } = context.clientTraffic;
   const blobs = await openBlobStore({
@@ -404,7 +406,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     logger,
   });
   resources.defer(() => holder.close());
-  const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
+  const scrubFile = await openScrubProgressFile(storeOptions);
   const erasureFile = await openErasureFile(storeOptions);
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
   const coverage = await openBackupCoverage(storeOptions);

@@ -60,6 +60,6 @@ export class RememberedMembers {
   }
 }
 
-function fileOf({ nodeConfig, environment, logger }: NodeContext) {
-  return { dataDir: nodeConfig.dataDir, disk: environment.disk, logger };
+function fileOf({ nodeConfig, environment, logger, repairs }: NodeContext) {
+  return { dataDir: nodeConfig.dataDir, disk: environment.disk, logger, repairs };
 }

@@ -9,7 +9,7 @@
 
 import { z } from "zod";
 import type { Incarnation } from "../base/ids.ts";
-import { readCheckedJson, type StateFileOptions, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, type StateFileOptions, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 
 export const coverageSchema = z.object({
@@ -40,7 +40,7 @@ export async function openBackupCoverage(
   const path = layoutOf(dataDir).coverage;
   const warn = (verb: string) => (error: unknown) =>
     logger.warn({ path, error: String(error) }, `could not ${verb} whether a new metadata backup is needed`);
-  const found = await readCheckedJson(disk, path, fileSchema).catch(warn("read"));
+  const found = await readDispensable(options, path, fileSchema).catch(warn("read"));
   let coverage = found?.incarnation === incarnation ? found.coverage : { rewrittenAt: 0, backedUpAt: 0 };
   let saving = Promise.resolve();
   let isQueued = false;

@@ -7,7 +7,7 @@
 
 import { z } from "zod";
 import type { StateFileOptions } from "./disk/checked-json-file.ts";
-import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 
 const placeSchema = z.object({ inode: z.string(), bornAt: z.string() });
@@ -26,7 +26,7 @@ export async function findCopiedDirectory(options: StateFileOptions): Promise<Co
   };
   const here = await disk.placeOf?.(lock).catch(warn);
   if (here === undefined) return undefined;
-  const known = await readCheckedJson(disk, path, placeSchema).catch(warn);
+  const known = await readDispensable(options, path, placeSchema).catch(warn);
   const accept = () => writeCheckedJson(disk, path, here).catch(warn);
   if (known !== undefined && known.inode !== here.inode && known.bornAt !== here.bornAt) return { accept };
   if (known?.inode !== here.inode || known.bornAt !== here.bornAt) await accept();

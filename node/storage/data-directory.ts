@@ -150,6 +150,11 @@ class DataDirectoryOnDisk implements DataDirectory {
     return { nodeId, incarnation, clusterId };
   }
 
+  get wasLockRepaired(): boolean {
+    // In a blank directory, a power cut during the first start explains the damage.
+    return this.#lock.wasRepaired === true && this.#hardState !== undefined;
+  }
+
   get boots(): number {
     return this.#hardState?.state.boots ?? 0;
   }

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { DepositoError } from "../base/errors.ts";
 import type { Incarnation } from "../base/ids.ts";
-import { readCheckedJson, type StateFileOptions, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, type StateFileOptions, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 
 export const erasureMarks = z.object({
@@ -29,7 +29,7 @@ export async function openErasureFile(
 ): Promise<ErasureFile> {
   const { dataDir, disk, logger, incarnation } = options;
   const path = layoutOf(dataDir).erased;
-  const found = await readCheckedJson(disk, path, schema).catch((error: unknown) => {
+  const found = await readDispensable(options, path, schema).catch((error: unknown) => {
     logger.warn({ path, error: String(error) }, "the file is unusable; erasing again");
   });
   const file = {

@@ -8,7 +8,7 @@ import { idSchema } from "../base/id-schema.ts";
 import { type NodeId, parseNodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
 import type { StateFileOptions } from "./disk/checked-json-file.ts";
-import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 
 export interface MemberAddress {
@@ -19,14 +19,11 @@ export interface MemberAddress {
 const schema = z.array(z.object({ id: idSchema(parseNodeId), peer: z.object({ host: z.string(), port: z.int() }) }));
 
 /** Returns the saved addresses. A missing or damaged file yields none: the catalog's member list replaces it. */
-export async function readMemberAddresses({
-  dataDir,
-  disk,
-  logger,
-}: StateFileOptions): Promise<readonly MemberAddress[]> {
+export async function readMemberAddresses(options: StateFileOptions): Promise<readonly MemberAddress[]> {
+  const { dataDir, logger } = options;
   const path = layoutOf(dataDir).members;
   try {
-    return (await readCheckedJson(disk, path, schema)) ?? [];
+    return (await readDispensable(options, path, schema)) ?? [];
   } catch (error) {
     logger.warn({ path, error: String(error) }, "the file with the members' addresses is damaged or cannot be read");
     return [];

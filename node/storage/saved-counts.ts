@@ -10,7 +10,7 @@ import { idSchema } from "../base/id-schema.ts";
 import { type Incarnation, parseNodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
 import type { RemoteReplica } from "../catalog/model/remote-types.ts";
 import type { StateFileOptions } from "./disk/checked-json-file.ts";
-import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 
 const count = z.int().min(0);
@@ -69,7 +69,7 @@ export async function openSavedCounts(
   const { dataDir, incarnation, boots, disk, logger } = options;
   const path = layoutOf(dataDir).counts;
   const warn = (message: string) => (error: unknown) => logger.warn({ path, error: String(error) }, message);
-  const found = await readCheckedJson(disk, path, fileSchema).catch(
+  const found = await readDispensable(options, path, fileSchema).catch(
     warn("the saved counts are unusable; counting again"),
   );
   const readers = new Map<keyof Counts, () => unknown>();

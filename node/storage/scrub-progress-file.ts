@@ -7,7 +7,7 @@ import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
 import { type BlobId, parseBlobId } from "../base/ids.ts";
 import type { StateFileOptions } from "./disk/checked-json-file.ts";
-import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { readDispensable, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 import type { ScrubProgressStore } from "./types.ts";
 
@@ -21,7 +21,7 @@ export interface ScanProgressStore extends ScrubProgressStore {
 export async function openScrubProgressFile(options: StateFileOptions): Promise<ScanProgressStore> {
   const { dataDir, disk, logger } = options;
   const path = layoutOf(dataDir).scrub;
-  const last = await readCheckedJson(disk, path, schema).catch((error: unknown) => {
+  const last = await readDispensable(options, path, schema).catch((error: unknown) => {
     const message = "the scrub progress file is damaged or cannot be read; the scrub starts over";
     logger.warn({ path, error: String(error) }, message);
   });

@@ -14,7 +14,7 @@ import { DepositoError } from "../base/errors.ts";
 import { type BlobId, type Incarnation, type WriteSequence, writeSequence } from "../base/ids.ts";
 import { inParallel } from "./blobs/in-parallel.ts";
 import type { StateFileOptions } from "./disk/checked-json-file.ts";
-import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
+import { isFileDamage, readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 import { lossOf } from "./local-holder.ts";
 import type { BlobStore } from "./types.ts";
@@ -65,11 +65,12 @@ export class SetAside {
     const path = layoutOf(dataDir).setAside;
     const found = await readCheckedJson(disk, path, fileSchema).catch((error: unknown) => {
       logger.warn({ path, error: String(error) }, "the file is unusable; setting aside every blob that no file uses");
+      if (isFileDamage(error)) options.repairs?.record(path);
       return "unusable" as const;
     });
     if (found !== "unusable" && found?.incarnation === incarnation) return new SetAside(options, found);
     if (found === undefined && !isRestored) return new SetAside(options, { incarnation, ...nothing });
-    const pause = isRestored && { rulesResumeAtMs: Math.round(nowMs) + rulesPauseMs };
+    const pause = (isRestored || found === "unusable") && { rulesResumeAtMs: Math.round(nowMs) + rulesPauseMs };
     const stored = { incarnation, upTo: await blobs.separateEarlierBlobs(), ...pause };
     await writeCheckedJson(disk, path, stored).catch((cause: unknown) => {
       throw new DepositoError("storage-failed", `cannot write ${path}: ${String(cause)}`, { cause });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, symlink, writeFile } from "node:fs/promises";
+import { link, mkdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { after, test } from "node:test";
 import { hasCode } from "../../node/base/errors.ts";
@@ -179,14 +179,22 @@ test("data directory: a second open in the same process is refused, even through
   assert.equal(await openInChild(path), "opened");
 });
 
-test("data directory: the error for a damaged lock explains how to fix it", async () => {
+test("data directory: a damaged lock is repaired, keeps its other files, and still excludes another process", async () => {
   const path = await temporaryDirectory();
   await (await openStores(path)).directory.close();
-  await writeFile(join(path, "lock", "CURRENT"), "MANIFEST-9\n");
-  await assert.rejects(
-    openDirectory(path),
-    (error) => hasCode(error, "data-directory-foreign") && /remove the lock folder/.test(error.message),
-  );
+  const inLock = (name: string) => join(path, "lock", name);
+  await link(inLock("LOCK"), inLock("other"));
+  await writeFile(inLock("MANIFEST-000001"), "");
+  for (const current of ["MANIFEST-000001\n", "MANIFEST-9\n", "", "\0".repeat(16)]) {
+    await writeFile(inLock("CURRENT"), current);
+    const directory = await openDirectory(path);
+    assert.ok(directory.wasLockRepaired);
+    // A second process that has seen the same damage takes this step late.
+    await rm(inLock("CURRENT"));
+    if (current === "") assert.equal(await openInChild(path), "data-directory-in-use");
+    await directory.close();
+  }
+  assert.equal((await stat(inLock("LOCK"))).nlink, 2);
 });
 
 test("data directory: the error for a lock that cannot be acquired, such as another user's, lists what to check", async () => {

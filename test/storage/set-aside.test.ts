@@ -88,6 +88,7 @@ test("Set aside: a damaged header, a missing segment or a damaged record of the 
   await writeFile(layout.setAside, "damaged");
   const { setAside } = await start(incarnation, false);
   assert.deepEqual(await setAside.divide(old), { orphans: [], kept: { blobs: 3, bytes: 301_000 } });
+  assert.notEqual(setAside.rulesResumeAtMs, undefined);
 });
 
 test("Set aside: a node does not start if it cannot record the restore, but a full disk can be pruned", async (t) => {

@@ -20,6 +20,7 @@ import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { Metrics } from "../../base/telemetry/metrics.ts";
+import type { RepairRecorder } from "../disk/checked-json-file.ts";
 import { FailStop } from "../disk/fail-stop.ts";
 import { layoutOf } from "../disk/layout.ts";
 import type { StorageDisk } from "../disk/storage-disk.ts";
@@ -57,6 +58,7 @@ export interface BlobStoreOptions {
   /** Recreates a missing folder instead of refusing to open. For tests of what happens to the blobs in that case. */
   readonly createsMissingFolders?: boolean;
   readonly disk: StorageDisk;
+  readonly repairs?: RepairRecorder | undefined;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
   /**
@@ -105,7 +107,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
   const layout = layoutOf(dataDir);
   const shared = { disk, failStop, metrics };
   if (options.createsMissingFolders !== true) await requireBlobFolders(disk, layout);
-  const sequence = await StagingSequence.open({ layout, disk, failStop, boots });
+  const sequence = await StagingSequence.open({ layout, disk, failStop, boots, repairs: options.repairs });
   const shards = await failStop.guard("opening the blob store", () =>
     ShardStore.open(dataDir, { ...shared, maxSegmentBlobBytes: tuning.limitBytes }, options.counts),
   );
@@ -120,6 +122,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     throttle,
     jobs,
     counts: options.counts,
+    repairs: options.repairs,
   });
   const maxSegmentBlobBytes = tuning.limitBytes;
   const parts = {

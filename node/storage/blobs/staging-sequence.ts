@@ -10,8 +10,9 @@
 import { crc32 } from "node:zlib";
 import { type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { RepairRecorder } from "../disk/checked-json-file.ts";
 import { syncDirectory } from "../disk/directories.ts";
-import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
+import { isMediaError, unreadableAtStartMessage } from "../disk/disk-errors.ts";
 import type { FailStop } from "../disk/fail-stop.ts";
 import { guardStaging } from "../disk/guard-staging.ts";
 import type { Layout } from "../disk/layout.ts";
@@ -21,6 +22,7 @@ import { readUInt64, writeUInt64 } from "./blob-format.ts";
 export interface StagingSequenceOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
+  readonly repairs?: RepairRecorder | undefined;
   readonly failStop: FailStop;
   /** The number of times the data directory has been opened. */
   readonly boots: number;
@@ -56,7 +58,10 @@ export class StagingSequence {
   static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
     const { disk, layout, failStop } = options;
     const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
-    return new StagingSequence(options, found);
+    if (found !== "damaged") return new StagingSequence(options, found);
+    await failStop.guard(`removing ${layout.staged}`, () => disk.unlink(layout.staged));
+    options.repairs?.record(layout.staged);
+    return new StagingSequence(options, undefined);
   }
 
   get last(): WriteSequence {
@@ -121,14 +126,17 @@ export class StagingSequence {
   }
 }
 
-/** Returns the highest reserved number, or undefined if the file is missing or damaged. */
-async function read(disk: StorageDisk, path: string): Promise<number | undefined> {
+/** Returns the highest reserved number, or undefined if the file is missing. */
+async function read(disk: StorageDisk, path: string): Promise<number | "damaged" | undefined> {
   if ((await disk.sizeAt(path)) === undefined) return undefined;
   const fd = await disk.open(path, "read");
   try {
     const bytes = Buffer.alloc(fileBytes);
     await disk.read(fd, bytes, 0);
-    return bytes.readUInt32BE(8) === crc32(bytes.subarray(0, 8)) ? readUInt64(bytes, 0) : undefined;
+    return bytes.readUInt32BE(8) === crc32(bytes.subarray(0, 8)) ? readUInt64(bytes, 0) : "damaged";
+  } catch (error) {
+    if (isMediaError(error)) return "damaged";
+    throw error;
   } finally {
     disk.close(fd);
   }

@@ -5,13 +5,20 @@ import { crc32 } from "node:zlib";
 import type { z } from "zod";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { syncDirectory } from "./directories.ts";
+import { isMediaError } from "./disk-errors.ts";
 import type { StorageDisk } from "./storage-disk.ts";
+
+/** Is told the path of each file that was damaged, and has been replaced (`repairs.ts`). */
+export interface RepairRecorder {
+  record(path: string): void;
+}
 
 /** What the owner of such a file needs. */
 export interface StateFileOptions {
   readonly dataDir: string;
   readonly disk: StorageDisk;
   readonly logger: Logger;
+  readonly repairs?: RepairRecorder | undefined;
 }
 
 const headBytes = 9;
@@ -27,23 +34,39 @@ export async function readCheckedJson<Schema extends z.ZodType>(
   const fd = await disk.open(path, "read");
   try {
     const bytes = Buffer.alloc(Math.min(disk.sizeOf(fd), maxBytes));
-    const text = bytes.subarray(0, await disk.read(fd, bytes, 0));
-    const json = text.subarray(headBytes);
-    if (text.toString("latin1", 0, headBytes) !== headOf(json)) throw new Error("its checksum is wrong");
-    return schema.parse(JSON.parse(json.toString("utf8")));
+    return decodeCheckedJson(bytes.subarray(0, await disk.read(fd, bytes, 0)), schema);
   } finally {
     disk.close(fd);
   }
 }
 
+/**
+ * `readCheckedJson` for a file that its owner can do without. Damage counts as repaired, and a file with a wrong checksum
+ * is deleted, so that it is reported once. Without `repairs`, nothing is changed.
+ */
+export async function readDispensable<Schema extends z.ZodType>(
+  { disk, repairs }: StateFileOptions,
+  path: string,
+  schema: Schema,
+): Promise<z.output<Schema> | undefined> {
+  try {
+    return await readCheckedJson(disk, path, schema);
+  } catch (error) {
+    if (repairs === undefined || !isFileDamage(error)) throw error;
+    repairs.record(path);
+    if (error instanceof WrongChecksumError) await disk.unlink(path);
+    throw error;
+  }
+}
+
 /** Replaces the file atomically and durably, through `<path>.new`. @throws the disk's error */
 export async function writeCheckedJson(disk: StorageDisk, path: string, content: unknown): Promise<void> {
-  const json = Buffer.from(JSON.stringify(content));
+  const bytes = encodeCheckedJson(content);
   const temporary = `${path}.new`;
   await disk.unlink(temporary);
   const fd = await disk.create(temporary);
   try {
-    await disk.write(fd, [Buffer.from(headOf(json)), json], 0);
+    await disk.write(fd, [bytes], 0);
     await disk.syncFile(fd);
   } finally {
     disk.close(fd);
@@ -51,6 +74,25 @@ export async function writeCheckedJson(disk: StorageDisk, path: string, content:
   await disk.rename(temporary, path);
   await syncDirectory(disk, dirname(path));
 }
+
+export function encodeCheckedJson(content: unknown): Buffer {
+  const json = Buffer.from(JSON.stringify(content));
+  return Buffer.concat([Buffer.from(headOf(json)), json]);
+}
+
+/** @throws an error if the content is damaged, or does not fit the schema */
+export function decodeCheckedJson<Schema extends z.ZodType>(bytes: Buffer, schema: Schema): z.output<Schema> {
+  const json = bytes.subarray(headBytes);
+  if (bytes.toString("latin1", 0, headBytes) !== headOf(json)) throw new WrongChecksumError("its checksum is wrong");
+  return schema.parse(JSON.parse(json.toString("utf8")));
+}
+
+/** Whether a read failed because of the disk, and not for permissions or the format of another release. */
+export function isFileDamage(error: unknown): boolean {
+  return error instanceof WrongChecksumError || isMediaError(error);
+}
+
+class WrongChecksumError extends Error {}
 
 function headOf(json: Buffer): string {
   return `${crc32(json).toString(16).padStart(8, "0")} `;

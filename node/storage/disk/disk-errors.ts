@@ -23,6 +23,11 @@ export function classifyDiskError(error: unknown, during: "reading" | "writing")
   return isDamage || /^(Error: )?Corruption:/.test(String(error)) ? "corrupt" : "unreadable";
 }
 
+/** Whether the disk could not read a sector, or the file system found a wrong checksum. */
+export function isMediaError(error: unknown): boolean {
+  return systemErrorCode(error) === "EIO" || /(Input\/output|I\/O) error/.test(String(error));
+}
+
 /** Whether a write failed for lack of space or quota. LevelDB tells that only in the text of its error. */
 export function isDiskFull(error: unknown): boolean {
   const code = systemErrorCode(error);

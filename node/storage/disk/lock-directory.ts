@@ -7,15 +7,14 @@ import { DepositoError } from "../../base/errors.ts";
 import { makeRoomToStart, releaseBallastPiece } from "./ballast.ts";
 import { isDiskFull, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { Layout } from "./layout.ts";
-import { type DiskLock, LevelDbDamagedError, LevelDbLockedError, type StorageDisk } from "./storage-disk.ts";
+import { type DiskLock, LevelDbLockedError, type StorageDisk } from "./storage-disk.ts";
 
 type LockedDirectory = Pick<Layout, "root" | "lock">;
 
 /**
  * Locks the data directory, or fails without waiting. `locked` names another directory to lock instead, which contains
  * the data directory.
- * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` if the lock folder is damaged;
- * `storage-failed`
+ * @throws {DepositoError} `data-directory-in-use`, `storage-failed`
  */
 export async function lockDirectory(
   disk: StorageDisk,
@@ -40,7 +39,7 @@ async function takeLock(disk: StorageDisk, layout: Layout, path: string): Promis
   }
 }
 
-function lockError({ root, lock }: LockedDirectory, error: unknown): DepositoError {
+function lockError({ root }: LockedDirectory, error: unknown): DepositoError {
   if (error instanceof LevelDbLockedError) {
     const message = `the data directory ${root} is in use by ${error.holder}: stop that process first`;
     return new DepositoError("data-directory-in-use", message, { cause: error });
@@ -51,13 +50,5 @@ function lockError({ root, lock }: LockedDirectory, error: unknown): DepositoErr
       "disk, free some space outside that directory, and start again";
     return new DepositoError("storage-failed", message, { cause: error });
   }
-  if (!(error instanceof LevelDbDamagedError)) {
-    return new DepositoError("storage-failed", `${unreadableAtStartMessage(root)}: ${String(error)}`, { cause: error });
-  }
-  return new DepositoError(
-    "data-directory-foreign",
-    `${lock} is damaged; it holds no data. Make sure that no node runs on ${root}, ` +
-      "remove the lock folder, and start again.",
-    { cause: error },
-  );
+  return new DepositoError("storage-failed", `${unreadableAtStartMessage(root)}: ${String(error)}`, { cause: error });
 }

@@ -69,6 +69,8 @@ export interface StorageDisk {
    * resolves.
    */
   createLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
+  /** Makes the next `openLevelDb` verify all tables first. Omitted by a disk that always does. */
+  forgetVerifiedTables?(path: string): Promise<void>;
   levelDbBytes(path: string): Promise<number>;
   /**
    * Truncates the write-ahead log of a closed LevelDB at the first batch that a crash left damaged or incomplete. The
@@ -160,6 +162,8 @@ export interface WalTruncation {
 }
 
 export interface DiskLock {
+  /** Whether the files of the lock were damaged, and have been replaced. */
+  readonly wasRepaired?: boolean;
   release(): Promise<void>;
 }
 

@@ -113,6 +113,11 @@ export class TableChecker {
   }
 }
 
+/** Implements `StorageDisk.forgetVerifiedTables`. */
+export async function forgetVerifiedTables(folder: string): Promise<void> {
+  await rm(join(folder, "CHECKED"), { force: true });
+}
+
 async function readAndRemoveCheckedFile(folder: string): Promise<ReadonlySet<string>> {
   const path = join(folder, "CHECKED");
   const text = await readFile(path, "latin1").catch(() => "");

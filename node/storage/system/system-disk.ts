@@ -1,9 +1,11 @@
 /** Assembles the production `StorageDisk` from the operating system's files and LevelDB. */
 
-import { mkdir, stat } from "node:fs/promises";
+import { mkdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { classifyDiskError, isMediaError } from "../disk/disk-errors.ts";
 import { type DiskLock, type LevelDbHandle, LevelDbLockedError, type StorageDisk } from "../disk/storage-disk.ts";
 import { createDatabase, openDatabase, openOrCreateDatabase } from "./leveldb-database.ts";
+import { forgetVerifiedTables } from "./leveldb-table-checker.ts";
 import { repairWal } from "./leveldb-wal.ts";
 import { systemFiles } from "./system-files.ts";
 
@@ -20,6 +22,7 @@ export const systemDisk: StorageDisk = {
     return { inode: `${ino}`, bornAt: `${birthtimeNs}` };
   },
   createLevelDb: createDatabase,
+  forgetVerifiedTables,
   levelDbBytes: folderBytes,
   repairLevelDb: repairWal,
   openLevelDb: openDatabase,
@@ -33,7 +36,7 @@ const heldLocks = new Map<string, LevelDbHandle | "being-opened">();
 
 /**
  * The kernel also releases the lock when this process closes *any* descriptor of the `LOCK` file, and LevelDB opens and
- * closes that file when a folder is opened twice. So the folder is used for nothing else, and this function rejects a
+ * closes that file when a folder is opened twice. So nothing else opens `LOCK`, and this function rejects a
  * second open in the same process, by inode, before it reaches LevelDB.
  */
 async function lockFolder(path: string): Promise<DiskLock> {
@@ -43,9 +46,10 @@ async function lockFolder(path: string): Promise<DiskLock> {
   if (heldLocks.has(key)) throw new LevelDbLockedError(path, "this process");
   heldLocks.set(key, "being-opened");
   try {
-    const db = await openOrCreateDatabase(path, { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 });
+    const { db, wasRepaired } = await openLock(path);
     heldLocks.set(key, db);
     return {
+      wasRepaired,
       release: async () => {
         await db.close();
         heldLocks.delete(key);
@@ -54,5 +58,25 @@ async function lockFolder(path: string): Promise<DiskLock> {
   } catch (error) {
     heldLocks.delete(key);
     throw error;
+  }
+}
+
+/** More than one, because a process that repairs the same folder may delete the `CURRENT` that was just written. */
+const maxLockRepairs = 3;
+
+/**
+ * Without `CURRENT`, LevelDB starts a new database once it holds the lock. Deleting that file cannot harm a process that
+ * has taken the lock meanwhile. `LOCK` must stay: two processes could otherwise each lock a file of that name.
+ */
+async function openLock(path: string): Promise<{ readonly db: LevelDbHandle; readonly wasRepaired: boolean }> {
+  for (let repairs = 0; ; repairs += 1) {
+    try {
+      const db = await openOrCreateDatabase(path, { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 });
+      return { db, wasRepaired: repairs > 0 };
+    } catch (error) {
+      const isDamaged = classifyDiskError(error, "reading") === "corrupt" || isMediaError(error);
+      if (!isDamaged || repairs === maxLockRepairs) throw error;
+      await rm(join(path, "CURRENT"), { force: true });
+    }
   }
 }

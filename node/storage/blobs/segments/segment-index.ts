@@ -10,6 +10,7 @@ import { type BlobId, type Sha256, writeSequence } from "../../../base/ids.ts";
 import { memoryBudgets } from "../../../base/memory-budgets.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { Write } from "../../../catalog/model/types.ts";
+import type { RepairRecorder } from "../../disk/checked-json-file.ts";
 import { listDirectory } from "../../disk/directories.ts";
 import { classifyDiskError, readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -48,6 +49,7 @@ export type RowChanges = ReadonlyMap<BlobId, IndexEntry | undefined>;
 export interface SegmentIndexOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
+  readonly repairs?: RepairRecorder | undefined;
   readonly failStop: FailStop;
   readonly logger: Logger;
   /** Called for each row whose checksum is wrong. */
@@ -60,6 +62,8 @@ const maxPendingRows = 8192;
 const batchRows = 64;
 /** Full scans use pages that are small enough not to delay requests. */
 const rowsPerPage = 250;
+/** Damage that is found after the start ends the process. But verifying a larger index first would delay every start. */
+const maxVerifiedAtOpenBytes = 128 << 20;
 
 /**
  * The segments also record the position of each blob, so storing a blob never syncs the index. A missing row therefore
@@ -119,6 +123,7 @@ export class SegmentIndex {
       if (typeof found !== "string") return new SegmentIndex(found, options, found.checkpoint);
       logger.error({ finding: found }, "the segment index is unusable; rebuilding it from the segments");
       await failStop.guard("removing a damaged index", () => disk.removeTree(dbOptions.path));
+      options.repairs?.record(dbOptions.path);
     }
     return new SegmentIndex(await openSegmentSets(await createLevelDb(dbOptions)), options);
   }
@@ -167,6 +172,7 @@ export class SegmentIndex {
   async dropDamagedRows(): Promise<void> {
     await this.flush();
     const keys = [...this.#damaged].map(keyOf);
+    if (keys.length > 0) this.#options.repairs?.record(this.#db.path);
     this.#damaged.clear();
     const damaged = keys.filter((key) => {
       const value = this.#db.get(key);
@@ -346,6 +352,8 @@ async function openExisting(options: LevelDbOptions): Promise<(Opened & { readon
   try {
     // Truncates unsynced writes to a prefix, so that if the index has a write, it also has all earlier ones.
     await disk.repairLevelDb(path);
+    if (disk.forgetVerifiedTables !== undefined && (await disk.levelDbBytes(path)) <= maxVerifiedAtOpenBytes)
+      await disk.forgetVerifiedTables(path);
     store = new LevelDbStore(await disk.openLevelDb(path, memory), options);
     const value = store.get(checkpointKey);
     const checkpoint = value === undefined ? undefined : decodeCheckpoint(value);

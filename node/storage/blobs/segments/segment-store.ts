@@ -11,6 +11,7 @@ import type { Jobs } from "../../../base/flow/job.ts";
 import { matchesDigest } from "../../../base/hash/blob-digest.ts";
 import { type BlobId, type WriteSequence, writeSequence } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
+import type { RepairRecorder } from "../../disk/checked-json-file.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import type { Layout } from "../../disk/layout.ts";
@@ -40,6 +41,7 @@ import { SegmentUsage } from "./segment-usage.ts";
 export interface SegmentStoreOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
+  readonly repairs?: RepairRecorder | undefined;
   readonly failStop: FailStop;
   readonly logger: Logger;
   readonly metrics: BlobMetrics;
@@ -119,7 +121,9 @@ export class SegmentStore {
       SegmentFiles.open({ path: layout.segments, disk, failStop }),
     );
     const onDamage = () => metrics.damaged.inc();
-    const index = await SegmentIndex.open({ layout, disk, failStop, logger, onDamage });
+    // Without segments, an interrupted first start explains an unusable index.
+    const repairs = files.numbers.length > 0 ? options.repairs : undefined;
+    const index = await SegmentIndex.open({ layout, disk, failStop, logger, onDamage, repairs });
     const checkpoint = index.checkpointed;
     const previous = options.counts?.previous.segments;
     const isUnchanged = previous?.checkpoint === checkpoint && files.numbers.every((number) => number < checkpoint);
