@@ -1,6 +1,6 @@
 /**
  * Reads hand-edited files: JSON settings, environment files and PEM files. Accepts the encodings and line endings that
- * common editors produce, and otherwise fails with the cause.
+ * common editors produce, and otherwise fails with the cause. A reader that is given `bytes` uses them instead of the file.
  */
 
 import { existsSync, readFileSync } from "node:fs";
@@ -13,8 +13,8 @@ import { lineAt, type RepeatListener, repeatedFields, repeatedVariables } from "
  * Reads a JSON file. Allows comments, trailing commas and Unicode whitespace.
  * @throws {DepositoError} `config-invalid`
  */
-export function readJsonFile(path: string, onRepeat?: RepeatListener): unknown {
-  const text = readTextFile(path);
+export function readJsonFile(path: string, onRepeat?: RepeatListener, bytes?: Buffer): unknown {
+  const text = readTextFile(path, bytes);
   const json = toStrictJson(text);
   try {
     const value: unknown = JSON.parse(json);
@@ -29,8 +29,8 @@ export function readJsonFile(path: string, onRepeat?: RepeatListener): unknown {
 }
 
 /** Reads `NAME=value` lines, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
-export function readEnvironmentFile(path: string, onRepeat?: RepeatListener): NodeJS.Dict<string> {
-  const lines = readTextFile(path).split(/\r\n?|\n/);
+export function readEnvironmentFile(path: string, onRepeat?: RepeatListener, bytes?: Buffer): NodeJS.Dict<string> {
+  const lines = readTextFile(path, bytes).split(/\r\n?|\n/);
   const badLine = lines.findIndex((line) => unquotedHash.test(line));
   if (badLine >= 0)
     throw new DepositoError(
@@ -76,8 +76,7 @@ export function fileExists(path: string): boolean {
 }
 
 /** Reads a text file in UTF-8 or UTF-16, without its byte-order mark. @throws {DepositoError} `config-invalid` */
-export function readTextFile(path: string): string {
-  const bytes = readSettingsBytes(path);
+export function readTextFile(path: string, bytes: Buffer = readSettingsBytes(path)): string {
   const encoding = detectEncoding(bytes);
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);

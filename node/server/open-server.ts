@@ -27,6 +27,7 @@ import {
 import {
   lockServerDirectory,
   lockStoredDirectory,
+  repairServerFiles,
   writeLastStart,
   writeServerDirectory,
 } from "./directory/write-directory.ts";
@@ -44,6 +45,8 @@ export interface OpenServer extends ServerConfig {
   /** What has changed for the worse since an earlier start, or may at the next. */
   readonly warnings: readonly string[];
   readonly lastStart: LastStart;
+  /** The paths that were damaged. */
+  readonly repaired: readonly string[];
 }
 
 /**
@@ -88,6 +91,9 @@ export async function openServer(
     before?.formerPeer ?? (before === undefined || isSamePlace ? undefined : (before.peer ?? present.peer));
   const lastStart = { ...present, formerPeer };
   const lock = await (stored === undefined ? lockServerDirectory(layout) : lockStoredDirectory(layout));
+  const files = await repairServerFiles(layout);
+  // In a blank directory, a power cut during the first start explains a damaged lock.
+  const repaired = [...(lock.wasRepaired && stored !== undefined ? [layout.lock] : []), ...files.repaired];
   try {
     if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
       throw new DepositoError("data-directory-in-use", `another process has just changed ${layout.root}: start again`);
@@ -97,8 +103,8 @@ export async function openServer(
     await lock.release();
     throw error;
   }
-  const warnings = [...lostTlsWarnings(lastStart), ...noteMountedState(layout)];
-  return { ...config, settings, inspection, directory, lock, lastStart, warnings };
+  const warnings = [...lostTlsWarnings(lastStart), ...noteMountedState(layout), ...files.warnings];
+  return { ...config, settings, inspection, directory, lock, lastStart, warnings, repaired };
 }
 
 // Notices that a server which had TLS runs without it, as when the mount with its certificate is missing.

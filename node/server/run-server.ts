@@ -1,5 +1,6 @@
 /** Runs the node of an open server directory: gives it its root key, buckets and webhooks, and announces it. */
 
+import { type Clock, repeatEvery } from "../base/clock.ts";
 import { trustAuthorities } from "../base/outbound/authorities.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { rulesOf } from "../catalog/folders/read-folders.ts";
@@ -16,6 +17,7 @@ import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { FormerMemberError } from "../startup/store-meetings.ts";
+import { Repairs } from "../storage/repairs.ts";
 import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { applyRootKey } from "./apply-root-key.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
@@ -24,7 +26,7 @@ import { defineWebhooks } from "./define-webhooks.ts";
 import { movedBucketFolders } from "./directory/bucket-folders.ts";
 import { MinioWatch } from "./directory/minio-watch.ts";
 import { findServerDirectory, readSecrets } from "./directory/server-directory.ts";
-import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
+import { repairServerFiles, updateManifest, writeLastStart } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
 import { listedPeers } from "./peer-list/peer-list.ts";
@@ -54,6 +56,9 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   const { minioImport } = directory.manifest;
   const watched = { root: directory.layout.root, clock: options.environment.clock, logger: options.logger };
   await using watch = minioImport?.isFinished ? new MinioWatch({ ...watched, stamp: minioImport.stamp }) : undefined;
+  const repairs = new Repairs(watched);
+  for (const path of server.repaired) repairs.record(path);
+  const stopRepairing = keepRepairing(server, { ...watched, repairs });
   try {
     const repeatedSettings = [...settings.repeatedSettings];
     readSecrets(directory.layout, (repeat) => repeatedSettings.push(repeat));
@@ -62,6 +67,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       machineAlerts: () => [watch?.alert ?? [], options.machineAlerts?.() ?? []].flat(),
       config,
       repeatedSettings,
+      repairs,
       nodeId: self.id,
       ...checks,
       checkCatalog: async (catalog) => {
@@ -87,9 +93,31 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
     await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, formerMember: error.notice }));
     throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory, settings) ?? error;
   } finally {
+    await stopRepairing();
     await start.announced;
     await lock.release();
   }
+}
+
+const repairEveryMs = 60_000;
+
+/** Also carries an operator's edits over to the spares. Returns the function that ends this. */
+function keepRepairing(
+  { directory }: OpenServer,
+  { clock, logger, repairs }: { readonly clock: Clock; readonly logger: Logger; readonly repairs: Repairs },
+): () => Promise<void> {
+  let running: Promise<void> | undefined;
+  const cancel = repeatEvery(clock, repairEveryMs, () => {
+    running ??= repairServerFiles(directory.layout).then(({ repaired, warnings }) => {
+      for (const path of repaired) repairs.record(path);
+      for (const warning of warnings) logger.warn(warning);
+      running = undefined;
+    });
+  });
+  return async () => {
+    cancel();
+    await running;
+  };
 }
 
 function hasPreparation(server: OpenServer): boolean {

@@ -7,7 +7,7 @@
  *                                  in a lent directory, also the borrower's key
  *   DIR/.deposito/last-start.json  `LastStart`
  *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
- *   DIR/.deposito/lock/            held by the process that uses the directory
+ *   DIR/.deposito/lock/            held by the process that uses the directory; has the spares (`spare-files.ts`)
  *   DIR/.deposito/new-buckets/     empty folders that root has moved here (`bucket-folders.ts`)
  *   DIR/.deposito/removed-ID/      the data directory of an earlier node (`peer-list/rejoin.ts`)
  *   DIR/.deposito/data/            the node's data directory
@@ -24,6 +24,7 @@ import type { RepeatListener } from "../../config/repeated-settings.ts";
 import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
+import { bytesIfDamaged } from "./spare-files.ts";
 
 export const stateFolder = ".deposito";
 export const removedPrefix = "removed-";
@@ -138,7 +139,9 @@ export function findServerDirectory(directory: string): ServerDirectory | undefi
 
 /** A blank directory may have secrets too, after a restore or an interrupted first start. */
 export function readSecrets(layout: ServerLayout, onRepeat?: RepeatListener): Variables {
-  return exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets, onRepeat) : {};
+  return exists(layout, layout.secrets)
+    ? readEnvironmentFile(layout.secrets, onRepeat, bytesIfDamaged(layout.secrets))
+    : {};
 }
 
 /** A server as a command on the same machine sees it. */
@@ -165,7 +168,7 @@ export function findLastStart(layout: ServerLayout): LastStart | undefined {
 
 function readStored<T>(layout: ServerLayout, path: string, schema: z.ZodType<T>): T | undefined {
   if (!exists(layout, path)) return undefined;
-  const { data, error } = schema.safeParse(readJsonFile(path));
+  const { data, error } = schema.safeParse(readJsonFile(path, undefined, bytesIfDamaged(path)));
   if (error === undefined) return data;
   throw refusal(
     `${path} is damaged at ${error.issues[0]?.path.join(".") || "its top level"}: correct it, or put back a copy`,

@@ -8,12 +8,13 @@ import { DepositoError } from "../../base/errors.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
 import { type DiskLock, systemErrorCode } from "../../storage/disk/storage-disk.ts";
-import { replaceFile, syncFolder } from "../../storage/system/atomic-file.ts";
+import { syncFolder } from "../../storage/system/atomic-file.ts";
 import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
 import { clearMountNote, isStateElsewhere, stateEntries } from "./mounted-state.ts";
+import { repairFile, writeWithSpare } from "./repair-files.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -65,24 +66,46 @@ export async function writeServerDirectory({ layout, manifest, secrets }: Server
 
 let latestUpdate: Promise<unknown> = Promise.resolve();
 
-/** Changes the manifest of a running server. Updates wait for each other, so that none undoes another. */
+/** The writes of a running server wait for each other, so that none undoes another. */
+function inTurn<T>(write: () => Promise<T>): Promise<T> {
+  const update = latestUpdate.then(write);
+  latestUpdate = update.catch(() => undefined);
+  return update;
+}
+
+/** Repairs the small files and their spares. A failure is only a warning, because reads fall back on the spares. */
+export function repairServerFiles(layout: ServerLayout): Promise<Record<"repaired" | "warnings", readonly string[]>> {
+  return inTurn(async () => {
+    const repaired: string[] = [];
+    const warnings: string[] = [];
+    for (const path of [layout.manifest, layout.secrets, layout.lastStart]) {
+      try {
+        const damaged = await repairFile(path);
+        if (damaged !== undefined) repaired.push(damaged);
+      } catch (error) {
+        warnings.push(`${path} or its spare cannot be renewed: ${String(error)}. Check the disk and its free space`);
+      }
+    }
+    return { repaired, warnings };
+  });
+}
+
+/** Changes the manifest of a running server. */
 export function updateManifest(root: string, change: (manifest: ServerManifest) => ServerManifest): Promise<void> {
-  const update = latestUpdate.then(async () => {
+  return inTurn(async () => {
     const stored = findServerDirectory(root);
     if (stored !== undefined) await writeServerDirectory({ ...stored, manifest: change(stored.manifest) });
   });
-  latestUpdate = update.catch(() => undefined);
-  return update;
 }
 
 /** Leaves the file alone if it has these values, because an operator may have edited it. */
 export async function writeSecrets(layout: ServerLayout, secrets: Variables): Promise<void> {
   if (!isDeepStrictEqual({ ...readSecrets(layout) }, { ...secrets }))
-    await writePrivateFile(layout.secrets, Object.entries(secrets).map(formatVariable).join(""));
+    await writeWithSpare(layout.secrets, Object.entries(secrets).map(formatVariable).join(""));
 }
 
 export function writeLastStart(layout: ServerLayout, lastStart: LastStart): Promise<void> {
-  return writeJson(layout.lastStart, lastStart);
+  return inTurn(() => writeJson(layout.lastStart, lastStart));
 }
 
 /** Environment files have no escapes, so a value is put in a kind of quotes that it does not contain. */
@@ -94,18 +117,7 @@ function formatVariable([name, value = ""]: readonly [string, string | undefined
 }
 
 function writeJson(path: string, value: unknown): Promise<void> {
-  return writePrivateFile(path, `${JSON.stringify(value, undefined, 2)}\n`);
-}
-
-async function writePrivateFile(path: string, text: string): Promise<void> {
-  async function* bytes(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(text);
-  }
-  await replaceFile(
-    path,
-    (consume) => consume(bytes()),
-    async () => undefined,
-  );
+  return writeWithSpare(path, `${JSON.stringify(value, undefined, 2)}\n`);
 }
 
 /** Deletes the node with all its replicas. @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
@@ -159,6 +171,7 @@ async function emptyState(layout: ServerLayout): Promise<void> {
     }
     for (const name of stateEntries(layout))
       if (smallStateEntry.test(name)) await rm(join(layout.state, name), { recursive: true });
+    await repairFile(layout.secrets); // deletes its copies
     clearMountNote(layout);
     await rm(layout.manifest);
     await syncFolder(layout.state);

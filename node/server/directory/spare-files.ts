@@ -1,0 +1,105 @@
+/**
+ * Reads a server's small files through their spares, `lock/spare-NAME`. A spare holds the file's bytes and modification
+ * time under a checksum. It lies in the lock's folder, because every release's `reset` deletes that.
+ *
+ * Operators and earlier releases change the files without the spares, so a difference need not be damage:
+ *
+ *   the file is missing, a link, or mounted from elsewhere ──► it has no spare
+ *   it differs, with the same time ──────────────────────────► damaged
+ *   it differs, with another time ───────────────────────────► edited, unless no editor would leave it so
+ */
+
+import { lstatSync, readFileSync, type Stats } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { z } from "zod";
+import { hasCode } from "../../base/errors.ts";
+import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
+import { decodeCheckedJson, isFileDamage } from "../../storage/disk/checked-json-file.ts";
+
+export interface FileCopy {
+  readonly bytes: Buffer;
+  readonly mtimeMs: number;
+}
+
+type Spare = FileCopy | "damaged" | undefined;
+
+export type SparedFile =
+  | { readonly type: "unspared" }
+  | { readonly type: "changing" }
+  | { readonly type: "damaged"; readonly spare: FileCopy }
+  | { readonly type: "read"; readonly file: FileCopy; readonly spare: Spare };
+
+const spareSchema = z.object({
+  bytes: z.string().transform((text) => Buffer.from(text, "base64")),
+  mtimeMs: z.number(),
+});
+
+export function copyPath(path: string, kind: "spare" | "damaged"): string {
+  return join(dirname(path), "lock", `${kind}-${basename(path)}`);
+}
+
+/** The bytes to use instead of the file's, if the file is damaged. Needs no lock, and writes nothing. */
+export function bytesIfDamaged(path: string): Buffer | undefined {
+  try {
+    const found = compareWithSpare(path);
+    return found.type === "damaged" ? found.spare.bytes : undefined;
+  } catch {
+    // The caller reads the file itself, and names the cause.
+    return undefined;
+  }
+}
+
+/** @throws the system's error */
+export function compareWithSpare(path: string): SparedFile {
+  const before = statOf(path);
+  // Secrets that an operator keeps elsewhere must not reach this disk. On overlayfs, only a file shows its device.
+  if (!before?.isFile() || before.dev !== statOf(join(dirname(path), "lock", "LOCK"))?.dev) return { type: "unspared" };
+  const spare = readSpare(path);
+  try {
+    const file = { bytes: readFileSync(path), mtimeMs: before.mtimeMs };
+    if (statOf(path)?.ctimeMs !== before.ctimeMs) return { type: "changing" };
+    if (typeof spare === "object" && isDamaged(path, file, spare)) return { type: "damaged", spare };
+    return { type: "read", file, spare };
+  } catch (error) {
+    if (typeof spare === "object" && isFileDamage(error)) return { type: "damaged", spare };
+    throw error;
+  }
+}
+
+export function isParsable(path: string, bytes: Buffer): boolean {
+  try {
+    (path.endsWith(".json") ? readJsonFile : readEnvironmentFile)(path, undefined, bytes);
+    return true;
+  } catch (error) {
+    if (hasCode(error, "config-invalid")) return false;
+    throw error;
+  }
+}
+
+function statOf(path: string): Stats | undefined {
+  return lstatSync(path, { throwIfNoEntry: false });
+}
+
+function readSpare(path: string): Spare {
+  const spare = copyPath(path, "spare");
+  try {
+    return statOf(spare)?.isFile() ? decodeCheckedJson(readFileSync(spare), spareSchema) : undefined;
+  } catch (error) {
+    return isFileDamage(error) ? "damaged" : undefined;
+  }
+}
+
+/** Even UTF-16 has no such run. */
+const zeros = Buffer.alloc(4);
+
+function isDamaged(path: string, { bytes, mtimeMs }: FileCopy, spare: FileCopy): boolean {
+  if (bytes.equals(spare.bytes)) return false;
+  if (bytes.includes(zeros)) return true;
+  if (bytes.length > spare.bytes.length) return false;
+  // Tools that restore a time round it, and tar keeps only whole seconds.
+  if (Math.abs(mtimeMs - spare.mtimeMs) < 1 || mtimeMs === 1000 * Math.floor(spare.mtimeMs / 1000)) return true;
+  const changed = bytes.filter((byte, at) => byte !== spare.bytes[at]).length;
+  if (!isParsable(path, bytes)) return changed <= 1;
+  const aroundEnd = spare.bytes.toString("latin1", bytes.length - 1, bytes.length + 1);
+  return changed === 0 && bytes.length > 0 && /^[!-~]{2}$/.test(aroundEnd);
+}

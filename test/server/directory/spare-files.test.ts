@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { findServerDirectory, readSecrets, serverLayout } from "../../../node/server/directory/server-directory.ts";
+import { copyPath } from "../../../node/server/directory/spare-files.ts";
+import {
+  lockServerDirectory,
+  repairServerFiles,
+  writeServerDirectory,
+} from "../../../node/server/directory/write-directory.ts";
+import { temporaryFolder } from "../../storage/blobs/builders.ts";
+import { systemError } from "../../storage/spy-disk.ts";
+
+type Change = (text: string) => string;
+const flip: Change = (text) => text.replace("1", "3");
+const zero: Change = (text) => "\0".repeat(text.length);
+const cut: Change = (text) => text.slice(0, 7);
+
+function change(path: string, how: Change, laterSeconds = 0): string {
+  const seconds = fs.statSync(path).mtimeMs / 1000 + laterSeconds;
+  const text = how(fs.readFileSync(path, "utf8"));
+  fs.writeFileSync(path, text);
+  fs.utimesSync(path, seconds, seconds);
+  return text;
+}
+
+async function stored(t: TestContext) {
+  const { path, remove } = await temporaryFolder();
+  t.after(remove);
+  const layout = serverLayout(path);
+  await (await lockServerDirectory(layout)).release();
+  const manifest = { cluster: "c", nodeId: "n1", machine: "m", peerPort: 1, needsRootKey: false, disks: [] };
+  await writeServerDirectory({ layout, manifest, secrets: { A: "secret1", B: "other" } });
+  const repair = async (...repaired: readonly string[]) =>
+    assert.deepEqual(await repairServerFiles(layout), { repaired, warnings: [] });
+  return { layout, repair, copies: () => fs.readdirSync(layout.lock).filter((name) => name.includes("secrets")) };
+}
+
+test("Spares: a damaged file is read from its spare, then replaced and kept; a damaged spare is renewed", async (t) => {
+  const { layout, repair } = await stored(t);
+  const before = findServerDirectory(layout.root);
+  for (const path of [layout.manifest, layout.secrets]) {
+    const [text, spare] = [fs.readFileSync(path, "utf8"), copyPath(path, "spare")];
+    change(spare, flip);
+    await repair(spare);
+    for (const [how, laterSeconds] of [
+      [zero, 9],
+      [cut, 9],
+      [flip, 0],
+      [() => "", 0],
+    ] as const) {
+      const damaged = change(path, how, laterSeconds);
+      assert.deepEqual(findServerDirectory(layout.root), before);
+      await repair(path);
+      assert.equal(fs.readFileSync(path, "utf8"), text);
+      assert.equal(fs.readFileSync(copyPath(path, "damaged"), "utf8"), damaged);
+    }
+    const { ino, mode } = fs.statSync(spare);
+    await repair();
+    assert.deepEqual([fs.statSync(spare).ino, mode & 0o77, fs.statSync(path).mode & 0o77], [ino, 0, 0]);
+  }
+});
+
+test("Spares: a file in a bad sector is replaced", async (t) => {
+  const { layout, repair } = await stored(t);
+  const [{ ino }, read] = [fs.statSync(layout.secrets), fs.readFileSync];
+  const { mock } = t.mock.method(fs, "readFileSync", (...args: Parameters<typeof read>) => {
+    if (args[0] === layout.secrets && fs.statSync(layout.secrets).ino === ino) throw systemError("EIO");
+    return read(...args);
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    mock.restore();
+    syncBuiltinESMExports();
+  });
+
+  await repair(layout.secrets);
+
+  assert.match(fs.readFileSync(layout.secrets, "utf8"), /secret1/);
+});
+
+test("Spares: an edit stays, even of one bit, and what it removed is in no copy", async (t) => {
+  const { layout, repair, copies } = await stored(t);
+  for (const how of [flip, () => "A=secret3\n", () => "A=secret3", () => ""]) {
+    const edited = change(layout.secrets, how, 9);
+    await repair();
+    assert.deepEqual(copies(), ["spare-secrets.env"]);
+    change(layout.secrets, () => zero("a page"));
+    await repair(layout.secrets);
+    assert.equal(fs.readFileSync(layout.secrets, "utf8"), edited);
+  }
+});
+
+test("Spares: an edit with a mistake is refused, not undone", async (t) => {
+  const { layout, repair } = await stored(t);
+  change(layout.manifest, (text) => text.replace('"m"', "m2"), 9);
+  await repair();
+  assert.throws(() => findServerDirectory(layout.root), /is not JSON/);
+});
+
+test("Spares: secrets that were deleted, or are kept elsewhere, have no copy", async (t) => {
+  const { layout, repair, copies } = await stored(t);
+  const elsewhere = join(layout.root, "elsewhere");
+  fs.renameSync(layout.secrets, elsewhere);
+  assert.deepEqual(readSecrets(layout), {});
+  await repair();
+  assert.deepEqual(copies(), []);
+  fs.symlinkSync(elsewhere, layout.secrets);
+  await repair();
+  assert.deepEqual(copies(), []);
+});
