@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import { localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
 import { NodeProcess } from "../../node/server/node-process.ts";
 import { hangTimeoutMs, testEncryptionKey } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { until } from "../support/until.ts";
 import type { Build } from "./builds.ts";
 
 export interface BuildServer {
@@ -24,8 +24,6 @@ export interface BuildServerOptions {
   readonly config?: object;
   readonly environment?: Readonly<Record<string, string>>;
 }
-
-const pollMs = 25;
 
 /** Resolves when the node is ready. It has an encryption key, and is removed after the test. */
 export async function startBuild(
@@ -47,11 +45,11 @@ export async function startBuild(
   const start = async ({ name, command }: Build) => {
     node = NodeProcess.serve({ id: "n1", configFile, logFile, environment, program: [command] });
     node.start();
-    const deadlineMs = Date.now() + hangTimeoutMs;
-    while (!(await readiness(api)).ready) {
-      assert.ok(node.isRunning && Date.now() < deadlineMs, `${name} did not become ready: ${node.stderr}`);
-      await delay(pollMs);
-    }
+    const started = node;
+    await until(`${name} is ready`, async () => (await readiness(api)).ready, {
+      hasEnded: () => !started.isRunning,
+      details: () => started.stderr,
+    });
   };
   scope.after(async () => {
     node?.signal("SIGKILL");
