@@ -15,6 +15,7 @@ import { ShareLinks } from "./api/server/share-links.ts";
 import { isWildcardAddress } from "./base/addresses.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { sleep, waitForAbort } from "./base/flow/abort.ts";
+import { backoffMs } from "./base/flow/backoff.ts";
 import { Jobs } from "./base/flow/job.ts";
 import { newIncarnation, writeSequence } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
@@ -26,6 +27,7 @@ import { startupWarnings } from "./config/config.ts";
 import { encryptionKeysOf } from "./config/encryption-key.ts";
 import { advertisedAddress, listenAddress } from "./config/port-settings.ts";
 import { repeatWarning } from "./config/repeated-settings.ts";
+import { CatalogOutvotedError } from "./consensus/log/checkpoints.ts";
 import { MemberDirectory } from "./consensus/membership/member-directory.ts";
 import { isAboutAnotherStore, OutdatedDirectoryError } from "./consensus/membership/outdated-directory.ts";
 import { BackupSource } from "./consensus/snapshot/backup-source.ts";
@@ -36,6 +38,7 @@ import { ClientTraffic } from "./maintenance/client-traffic.ts";
 import { BlobHolder } from "./maintenance/disk/blob-holder.ts";
 import { reclaimTargetBytes } from "./maintenance/disk/capacity.ts";
 import { FreeSpaceMonitor } from "./maintenance/disk/free-space-monitor.ts";
+import { SpareCatalogJob } from "./maintenance/disk/spare-catalog-job.ts";
 import { InvitationKeys } from "./peers/invitations/token.ts";
 import type { PeerClient } from "./peers/types.ts";
 import { Remotes } from "./remote/remotes.ts";
@@ -70,6 +73,7 @@ import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { findCopiedDirectory } from "./storage/copied-directory.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
+import { isCausedByCorruption } from "./storage/disk/disk-errors.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
 import { openErasureFile } from "./storage/erasure-file.ts";
 import { Repairs } from "./storage/repairs.ts";
@@ -80,6 +84,7 @@ import type { DataDirectory } from "./storage/types.ts";
 import { UploadStore } from "./storage/uploads/upload-store.ts";
 
 const leaderTransferMs = 2000;
+const repeatedRepairs = { firstMs: 500, maxMs: 30_000 };
 const mayLeadPollMs = 20;
 const drainRequestsMs = 10_000;
 /** Counted from the stop request. A service manager kills a process that takes more than 30 seconds to exit. */
@@ -87,11 +92,16 @@ const shutdownTimeoutMs = 25_000;
 const maxSmallBatchBytes = 8 << 20;
 
 /** Errors that stop the node but are not bugs. Their messages tell the operator what to do. */
-const cleanExitCodes = ["catalog-damaged", "not-a-member", "data-directory-foreign"] as const;
+const cleanExitCodes = ["not-a-member", "data-directory-foreign"] as const;
+
+/** Whether the next run repairs what has ended this one. Unlike a failed sync, corruption needs no new process. */
+function isDamage(error: unknown): error is DepositoError {
+  return hasCode(error, "catalog-damaged") || (hasCode(error, "storage-failed") && isCausedByCorruption(error));
+}
 
 /**
  * Runs one node until `stop` aborts. The node restarts within the process to switch to a catalog fetched from a peer,
- * or to fetch one when its own is damaged.
+ * or to repair damaged metadata.
  * @throws {DepositoError} if the node cannot run.
  */
 export async function runUntilStopped(options: NodeOptions): Promise<void> {
@@ -119,15 +129,23 @@ async function runWithRestarts(options: NodeOptions): Promise<void> {
   const { clock } = environment;
   const certificate = files === undefined ? undefined : new CertificateWatcher({ files, clock, logger });
   const repairs = options.repairs ?? new Repairs({ clock, logger });
-  const carryOver: CarryOver = { closeStartupServer: undefined, hasReplacedCatalog: false, certificate };
+  const carryOver: CarryOver = {
+    closeStartupServer: undefined,
+    hasReplacedCatalog: false,
+    damageCount: 0,
+    certificate,
+  };
   try {
     while (!stop.aborted) {
       try {
         await runNode({ ...options, repairs }, carryOver);
       } catch (error) {
         if (stop.aborted && hasCode(error, "no-quorum")) return;
-        if (!hasCode(error, "catalog-damaged")) throw error;
-        logger.error({ error: error.message }, "the catalog is damaged: reinstalling it from the peers");
+        if (!isDamage(error)) throw error;
+        logger.error({ error: error.message }, "the metadata is damaged: restarting to repair it");
+        // Damage that survives its repair must not keep the disk busy.
+        if (carryOver.damageCount++ > 0)
+          await sleep(clock, backoffMs(repeatedRepairs, carryOver.damageCount - 1), stop);
       }
     }
   } finally {
@@ -151,7 +169,7 @@ async function runNode(options: NodeOptions & Pick<NodeContext, "repairs">, carr
   exited.promise.catch(() => undefined);
   const fatal = (error: unknown): void => {
     if (hasCode(error, "data-directory-foreign")) late.isDirectoryForeign = true;
-    if (cleanExitCodes.some((code) => hasCode(error, code))) exited.reject(error);
+    if (isDamage(error) || cleanExitCodes.some((code) => hasCode(error, code))) exited.reject(error);
     else options.die(error);
   };
   const late: LateBindings = {
@@ -224,6 +242,7 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
   if (directory.identity?.clusterId === undefined) await bootstrap(context, directory, peers, remembered);
   const stores = await openStores(context, directory, members, peers);
   if (stores === undefined) return;
+  let spare: SpareCatalogJob | undefined;
   try {
     await context.checkCatalog?.(stores.catalog);
     const disk = await openLocalDisk(context, directory, peers);
@@ -233,14 +252,30 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
       if (stayingMembers(cluster.replicated.members()).some(({ id }) => id === self.id)) context.onCaughtUp?.();
     });
     remembered.follow(cluster.replicated, members);
-    await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited });
+    spare = new SpareCatalogJob({
+      stores,
+      directory,
+      replication: cluster.replicated,
+      retention: context.environment.tuning,
+      replicaSpace: () => ({ freeBytes: disk.holder.freeBytes(), usedBytes: disk.blobs.usage().bytes }),
+      limits: context.config.limits,
+      clients: context.clientTraffic,
+      clock: context.environment.clock,
+      jobs: context.jobs,
+      onRepaired: (path) => context.repairs.record(path),
+    });
+    context.resources.adopt(spare, (job) => job.close());
+    await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited, spare });
     logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
     context.onServing?.();
     await Promise.race([waitForAbort(stop), exited]);
   } catch (error) {
-    if (!hasCode(error, "catalog-damaged")) throw error;
+    if (!isDamage(error)) throw error;
     late.isCatalogDamaged = true;
-    await stores.markCatalogDamaged();
+    if (error instanceof CatalogOutvotedError) {
+      await spare?.close();
+      await stores.discardCatalog();
+    } else if (error.code === "catalog-damaged") await stores.markCatalogDamaged();
     await late.replicated?.handOverLeadership(leaderTransferMs);
     throw error;
   }
@@ -252,9 +287,8 @@ async function openStartupServer(context: NodeContext): Promise<CloseServer> {
   const { carryOver, late, resources } = context;
   void carryOver.closeStartupServer?.(drainRequestsMs);
   carryOver.closeStartupServer = undefined;
-  const close = await serveUnavailable(
-    context,
-    () => late.initialCatalogPull?.reasons ?? [late.waitReason ?? "the node is starting"],
+  const close = await serveUnavailable(context, () =>
+    late.waitReason === undefined ? (late.initialCatalogPull?.reasons ?? ["the node is starting"]) : [late.waitReason],
   );
   resources.defer(() => close(0));
   return close;
@@ -277,13 +311,20 @@ function serveUnavailable(context: NodeContext, reasons: () => readonly string[]
   return network.openStartupServer(listenAddress(nodeConfig.api), serverOptions);
 }
 
-async function openDirectory({ nodeConfig, logger, environment, resources }: NodeContext): Promise<DataDirectory> {
+async function openDirectory({
+  nodeConfig,
+  logger,
+  environment,
+  resources,
+  repairs,
+}: NodeContext): Promise<DataDirectory> {
   const directory = await openDataDirectory({
     path: nodeConfig.dataDir,
     nodeId: nodeConfig.id,
     disk: environment.disk,
     tuning: environment.storage,
     logger,
+    onRepaired: (path) => repairs.record(path),
     readApplied: (catalog) => readMeta(catalog).applied,
   });
   resources.defer(() => directory.close());
@@ -437,7 +478,11 @@ async function openApis(
   peers: PeerClient,
   disk: LocalDisk,
   cluster: ClusterParticipation,
-  startup: { readonly closeStartupServer: CloseServer; readonly exited: Promise<void> },
+  startup: {
+    readonly closeStartupServer: CloseServer;
+    readonly exited: Promise<void>;
+    readonly spare: SpareCatalogJob;
+  },
 ): Promise<void> {
   const { nodeConfig, config, logger, metrics, clientTraffic, environment, late, resources, fatal } = context;
   const { clock, random, network, gcSettings, blobCacheBytes } = environment;
@@ -481,6 +526,7 @@ async function openApis(
     blobCacheBytes,
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),
+    checkSpares: () => startup.spare.check(),
     scanProgress: disk.scrubFile,
     setAside: disk.setAside,
     counts: disk.counts,
@@ -531,6 +577,7 @@ async function openApis(
     ...disk,
     self: nodeConfig.id,
     replication: replicated,
+    spare: startup.spare,
     file: disk.erasureFile,
     // Unlike the last measurement, this allows for the latest writes.
     freeBytes: () => disk.holder.freeBytes(),
@@ -597,6 +644,7 @@ async function openApis(
   const start = (prepared: Promise<void>): void => {
     replicated.start();
     service.start(prepared);
+    startup.spare.start();
     erasure.start();
   };
   const pause = (ms: number) => Promise.race([startup.exited, sleep(clock, ms, context.stop)]);

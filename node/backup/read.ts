@@ -51,6 +51,12 @@ export async function readBackup(
   }
 }
 
+/** Reads only the header. @throws {DepositoError} `backup-damaged` */
+export async function readBackupHeader(bytes: AsyncIterable<Uint8Array>): Promise<BackupHeader> {
+  await using source = new ByteReader(bytes);
+  return await new FrameReader(source).header();
+}
+
 /** Splits the file into frames and verifies their checksums. */
 class FrameReader {
   readonly #source: ByteReader;

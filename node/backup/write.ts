@@ -82,12 +82,14 @@ async function* readRowBatches(view: CatalogReader): AsyncGenerator<readonly Row
 }
 
 function encodeRows(rows: readonly Row[]): Buffer {
-  const parts: Uint8Array[] = [];
+  const bytes = Buffer.allocUnsafe(rows.reduce((sum, { key, value }) => sum + 8 + key.length + value.length, 0));
+  let offset = 0;
   for (const { key, value } of rows) {
-    const head = Buffer.allocUnsafe(8);
-    head.writeUInt32BE(key.length, 0);
-    head.writeUInt32BE(value.length, 4);
-    parts.push(head, key, value);
+    bytes.writeUInt32BE(key.length, offset);
+    bytes.writeUInt32BE(value.length, offset + 4);
+    bytes.set(key, offset + 8);
+    bytes.set(value, offset + 8 + key.length);
+    offset += 8 + key.length + value.length;
   }
-  return Buffer.concat(parts);
+  return bytes;
 }

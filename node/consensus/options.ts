@@ -1,5 +1,6 @@
 /** The dependencies and tuning parameters of `ReplicatedCatalog`, with the default limits and timeouts. */
 
+import type { SpareCatalog } from "../backup/spare-catalog.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
 import { memoryBudgets } from "../base/memory-budgets.ts";
@@ -29,6 +30,7 @@ export interface ReplicatedCatalogOptions {
   readonly startCounter: StartCounter;
   readonly stores: Pick<OpenedStores, "log" | "installCatalog" | "discardCatalog" | "space"> & {
     readonly catalog: CatalogStore;
+    readonly spare: Pick<SpareCatalog, "needsLogAfter">;
   };
   readonly send: (to: NodeId, frame: PeerFrame) => void;
   /** The bytes of frames that are queued for sending to a node. */

@@ -73,6 +73,7 @@ export class ReplicatedCatalog implements Replication {
   readonly files = new FileWatch();
   readonly events = new EventFeed();
   readonly #clusterListeners = new Listeners<void>();
+  readonly #syncListeners = new Listeners<void>();
   readonly #stopping = new AbortController();
   readonly #metrics: ReplicationMetrics;
   readonly checkpoints: Checkpoints;
@@ -148,7 +149,11 @@ export class ReplicatedCatalog implements Replication {
       ...tuning,
       log: options.stores.log,
       diskUsage: () => options.stores.space(),
-      demands: () => [...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)],
+      demands: () => {
+        const after = options.stores.spare.needsLogAfter;
+        const ofSpare = after === undefined ? [] : [{ after, isActive: true }];
+        return [...ofSpare, ...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)];
+      },
     });
     this.history = new HistoryEraser({
       catalog,
@@ -167,6 +172,10 @@ export class ReplicatedCatalog implements Replication {
       retention,
       onApplied: (batch) => this.#applied(batch),
       onDecided: (durationMs, entries) => this.#metrics.applied(durationMs, entries),
+      onSynced: (index) => {
+        void this.#driver.renewSpare(index);
+        this.#syncListeners.emit();
+      },
       onTrimmable: (through) => void this.#driver.trim(through),
       onFatal,
     });
@@ -358,6 +367,17 @@ export class ReplicatedCatalog implements Replication {
 
   onClusterChange(listener: () => void): () => void {
     return this.#clusterListeners.add(listener);
+  }
+
+  onCatalogSynced(listener: () => void): () => void {
+    return this.#syncListeners.add(listener);
+  }
+
+  /** Syncs the catalog, and writes the log's spare anew. Never resolves if the node stops first. */
+  async renewSpareLog(): Promise<void> {
+    const { applied } = this;
+    await this.#applier.catalog.write([], { sync: true });
+    await this.#driver.renewSpare(applied);
   }
 
   /** Handles a Raft message or forwarded proposals from a peer. */

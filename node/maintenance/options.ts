@@ -48,6 +48,8 @@ export interface MaintenanceOptions {
   readonly onDiskCompared?: (() => void) | undefined;
   /** Set together with `onDiskCompared`. Called once all replicas on this disk have been read and verified. */
   readonly onReplicasCompared?: (() => Promise<void>) | undefined;
+  /** Starts to verify and renew the second copies of the metadata. */
+  readonly checkSpares?: (() => void) | undefined;
   /** Called on a bug in background work; the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }

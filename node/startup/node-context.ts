@@ -1,5 +1,6 @@
 /** The options of a node, and the state that `node.ts` shares with the startup steps in this folder. */
 
+import type { SpareCatalog } from "../backup/spare-catalog.ts";
 import type { Jobs } from "../base/flow/job.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
@@ -114,6 +115,8 @@ export interface CarryOver {
   closeStartupServer: CloseServer | undefined;
   /** Whether the next run starts on a catalog that replaced the current one. */
   hasReplacedCatalog: boolean;
+  /** How many runs have ended because their metadata was damaged. */
+  damageCount: number;
   /** The TLS certificate of the client-facing ports. Undefined if they serve plain HTTP. */
   readonly certificate: CertificateWatcher | undefined;
 }
@@ -166,7 +169,7 @@ export interface LateBindings {
 }
 
 /** `OpenedStores` whose catalog is known to exist. */
-export type StoresWithCatalog = OpenedStores & { readonly catalog: CatalogStore };
+export type StoresWithCatalog = OpenedStores & { readonly catalog: CatalogStore; readonly spare: SpareCatalog };
 
 /** This node's local storage: blobs, free space, scrub progress and unfinished uploads. */
 export interface LocalDisk {

@@ -1,13 +1,15 @@
 /**
  * The startup step that opens the Raft log and the catalog. If the catalog is missing, damaged or too old for the log,
- * it fetches one from a peer.
+ * it fetches one from a peer, or else repairs its own.
  */
 
+import { SpareCatalog } from "../backup/spare-catalog.ts";
 import { hasCode } from "../base/errors.ts";
 import { logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { decodeProposal } from "../catalog/commands/proposal-codec.ts";
 import { refuseExpired } from "../catalog/journal/recent-commands.ts";
+import { readMembers } from "../catalog/tables/read-rows.ts";
 import { catalogReachesLog } from "../consensus/log/start-state.ts";
 import { blankHello } from "../consensus/membership/founding.ts";
 import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
@@ -20,26 +22,40 @@ import { migrateCatalogFormat } from "../storage/catalog/format-migration.ts";
 import type { CatalogStore, DataDirectory, LogStore, OpenedStores } from "../storage/types.ts";
 import { describeSelf, identityOf } from "./bootstrap.ts";
 import type { LateBindings, NodeContext, StoresWithCatalog } from "./node-context.ts";
+import { needsSalvageError, repairCatalog, settleAcksOfSoleVoter } from "./repair-metadata.ts";
 
-/** Returns the opened stores, or undefined if a catalog had to be fetched. The node must then restart to use it. */
+/** Returns the opened stores, or undefined if they had to be repaired. The node must then restart to use them. */
 export async function openStores(
   context: NodeContext,
   directory: DataDirectory,
   members: MemberDirectory,
   peers: PeerClient,
 ): Promise<StoresWithCatalog | undefined> {
-  const stores = await directory.open();
+  const opened = await directory.open();
+  const { nodeId, clusterId } = identityOf(directory);
+  const spare = await SpareCatalog.open({
+    dataDir: directory.path,
+    disk: context.environment.disk,
+    clusterId,
+    log: opened.log,
+  });
+  const stores = { ...opened, spare };
   context.resources.defer(() => swapInFetchedCatalog(context));
   const { catalog, log } = stores;
-  if (catalog !== undefined && catalogReachesLog(catalog, log))
+  if (catalog !== undefined && catalogReachesLog(catalog, log)) {
+    if (log.recovered.lostAcks && (await settleAcksOfSoleVoter(nodeId, catalog, log))) return undefined;
+    if (log.recovered.lostAcks && members.peers().length === 0 && readMembers(catalog).length === 1)
+      throw needsSalvageError(context, "the log and its spare lack acknowledged changes");
     return { ...stores, catalog: await migrateCatalog(context, stores, catalog) };
+  }
   const { logger, environment, late, stop } = context;
   const self = describeSelf(context, directory);
   const hadCatalog = log.recovered.base.index > 0;
   late.isNewcomer = !hadCatalog;
   // Every node that joins starts this way.
   const level = hadCatalog ? "warn" : "info";
-  logger[level]("no usable catalog: fetching one from a peer before taking part in the cluster");
+  const isAlone = members.peers().length === 0;
+  if (!isAlone) logger[level]("no usable catalog: fetching one from a peer before taking part in the cluster");
   // The node may have been removed before it ever had a catalog. It can then be added again like any blank node.
   if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
   using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;
@@ -54,6 +70,19 @@ export async function openStores(
     logger,
     signal: removal === undefined ? stop : AbortSignal.any([stop, removal.signal]),
   });
+  if (hadCatalog || isAlone) {
+    late.catalogReplacement = await late.initialCatalogPull.tryOnce();
+    if (late.catalogReplacement !== undefined) return undefined;
+    late.waitReason = "the node is repairing its catalog";
+    const failures = await repairCatalog(context, stores);
+    late.waitReason = undefined;
+    if (failures === undefined) return undefined;
+    if (isAlone)
+      throw (
+        failures.find(({ code }) => code === "not-enough-space" || code === "storage-unreadable") ??
+        needsSalvageError(context, failures.map(({ message }) => message).join("; "))
+      );
+  }
   late.catalogReplacement = await late.initialCatalogPull.pull();
   return undefined;
 }

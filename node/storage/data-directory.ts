@@ -18,6 +18,7 @@ import { classifyName, layoutOf } from "./disk/layout.ts";
 import { lockDirectory } from "./disk/lock-directory.ts";
 import type { StorageContext, StorageTuning } from "./disk/storage-context.ts";
 import type { DiskLock, StorageDisk } from "./disk/storage-disk.ts";
+import { removeWholeFile } from "./disk/whole-file.ts";
 import { newLogBase } from "./log/entry-codec.ts";
 import { createHardState, type HardStateFile, type HardStateWrites, loadHardState } from "./log/hard-state-file.ts";
 import type { Outdated, StoredHardState } from "./log/hard-state-slot.ts";
@@ -30,6 +31,7 @@ export interface DataDirectoryOptions {
   readonly nodeId: NodeId;
   readonly disk: StorageDisk;
   readonly logger: Logger;
+  readonly onRepaired?: StorageContext["onRepaired"];
   readonly readApplied: ReadApplied;
   readonly tuning?: Partial<StorageTuning> | undefined;
   /**
@@ -69,6 +71,7 @@ export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId
     disk: options.disk,
     failStop: new FailStop(),
     logger: options.logger,
+    onRepaired: options.onRepaired,
     tuning: { ...memoryBudgets().databases, ...options.tuning },
     openDatabases: new Set(),
   };
@@ -90,7 +93,8 @@ export async function refuseForeignDirectory({
   throw new DepositoError(
     "data-directory-foreign",
     `${path} contains ${foreign.slice(0, 3).join(", ")} but no hard-state file, so it is not a node's data directory, or ` +
-      "that file was lost. Give the node an empty directory; if the node was a member, remove it from the cluster and add it again.",
+      "that file was lost. Give the node an empty directory; if the node was a member, remove it from the cluster and add it again. " +
+      "If only that file is lost, create an empty one instead, which the node repairs from its spare.",
   );
 }
 
@@ -108,6 +112,7 @@ async function bootHardState(
     }
     if (slotDamaged) context.logger.error({ boots: state.boots }, "one slot of the hard-state file is damaged");
     await file.update({ boots: state.boots + 1, lost: slotDamaged ? "claim" : state.lost });
+    if (slotDamaged) context.onRepaired?.(context.layout.hardState);
     return file;
   } catch (error) {
     await file.close();
@@ -239,6 +244,10 @@ class DataDirectoryOnDisk implements DataDirectory {
   }
 
   async #createLog(base: LogPosition): Promise<void> {
+    const { failStop, disk, layout } = this.#context;
+    // After a restore, they would be those of the former cluster.
+    for (const path of [layout.spareCatalog, layout.spareLog])
+      await failStop.guard(`removing ${path}`, () => removeWholeFile(disk, path));
     const log = await createLog(this.#context, 1, newLogBase(base));
     await log.close();
   }
@@ -268,6 +277,10 @@ class DataDirectoryOnDisk implements DataDirectory {
 
   async markReplicasCompared(): Promise<void> {
     await this.#hardState?.update({ restored: undefined });
+  }
+
+  async renewHardState(): Promise<void> {
+    await this.#hardState?.update({});
   }
 
   close(): Promise<void> {

@@ -12,7 +12,9 @@ import { listDirectory } from "./disk/directories.ts";
 import { throwSpaceUnknown } from "./disk/disk-errors.ts";
 import { classifyName } from "./disk/layout.ts";
 import type { StorageContext } from "./disk/storage-context.ts";
+import { removeWholeFile } from "./disk/whole-file.ts";
 import type { HardStateFile } from "./log/hard-state-file.ts";
+import { removeEarlierLogs } from "./log/log-generations.ts";
 import { openLog } from "./log/log-recovery.ts";
 import type { CatalogInstaller, CatalogSpace, OpenedStores } from "./types.ts";
 
@@ -26,7 +28,7 @@ export async function openStores(
   hardState: HardStateFile,
   readApplied: ReadApplied,
 ): Promise<ClosableStores> {
-  await removeStrayGenerations(context, hardState);
+  await removeStrayGenerations(context, hardState, { keepsEarlierLogs: true });
   const usable = await openUsableCatalog(context, hardState, readApplied);
   const log = await openLog(context, hardState, usable?.applied).catch(async (error: unknown) => {
     await usable?.catalog.close();
@@ -41,6 +43,10 @@ export async function openStores(
     await usable.catalog.close();
   }
   const catalogAtOpen = isBehindLog ? undefined : usable?.catalog;
+  // Until the node has all its data again, a salvage may need the spare and the log that was damaged first.
+  const isWhole = usable !== undefined && !isBehindLog && log.hasAckedEntries;
+  await removeEarlierLogs(context, hardState.state.logGeneration, { keepsFirst: !isWhole });
+  if (isWhole) await log.renewSpare(usable.applied.index);
   const installers = new Set<CatalogInstaller>();
   let current = catalogAtOpen;
   let newestGeneration = hardState.state.catalogGeneration;
@@ -57,23 +63,46 @@ export async function openStores(
     current = catalog;
     await previous.catalog?.close();
     await context.disk.removeTree(context.layout.catalog(previous.generation));
+    if (previous.generation > 0 && previous.catalog === undefined)
+      context.onRepaired?.(context.layout.catalog(previous.generation));
   };
   const keepAsCopy: CatalogSwitch = async (generation, catalog) => void copies.push({ generation, catalog });
   return {
     log,
     catalog: catalogAtOpen,
-    async installCatalog({ isCopy = false, isRewrite = false } = {}) {
+    async installCatalog({ isCopy = false, isRewrite = false, beforeSwitch } = {}) {
       if (isRewrite) await requireSpace(context, hardState.state.catalogGeneration, rewriting);
       else if (current !== undefined) await requireSpace(context, hardState.state.catalogGeneration, fetching);
       newestGeneration += 1;
-      const options = { readApplied, switchTo: isCopy ? keepAsCopy : switchTo };
+      const finish: CatalogSwitch = async (generation, catalog, atTerm) => {
+        await beforeSwitch?.(catalog);
+        await (isCopy ? keepAsCopy : switchTo)(generation, catalog, atTerm);
+      };
+      const options = { readApplied, switchTo: finish };
       const installer = await installGeneration(context, newestGeneration, options);
       installers.add(installer);
       return installer;
     },
     markCatalogDamaged: () => hardState.update({ catalogCondemned: true }),
-    // The next `open` deletes the catalog's files before it writes anything.
-    discardCatalog: () => hardState.update({ catalogGeneration: 0, catalogCondemned: false }),
+    async recheckCatalog(verify) {
+      const generation = hardState.state.catalogGeneration;
+      await context.disk.forgetVerifiedTables?.(context.layout.catalog(generation));
+      const opened = generation === 0 ? "there is no catalog" : await openCatalog(context, generation, readApplied);
+      if (typeof opened === "string") throw new DepositoError("catalog-damaged", opened);
+      try {
+        await verify(opened.catalog);
+      } finally {
+        await opened.catalog.close();
+      }
+      await hardState.update({ catalogCondemned: false });
+      context.onRepaired?.(context.layout.catalog(generation));
+    },
+    async discardCatalog() {
+      const { failStop, disk, layout } = context;
+      await failStop.guard(`removing ${layout.spareCatalog}`, () => removeWholeFile(disk, layout.spareCatalog));
+      // The next `open` deletes the catalog's files before it writes anything.
+      await hardState.update({ catalogGeneration: 0, catalogCondemned: false });
+    },
     space: () => catalogSpace(context, hardState.state.catalogGeneration),
     async close() {
       for (const installer of installers) await installer.cancel();
@@ -143,14 +172,18 @@ async function openUsableCatalog(
 /**
  * Removes log and catalog generations that are not current, such as those left by an interrupted installation or reset.
  */
-export async function removeStrayGenerations(context: StorageContext, hardState: HardStateFile): Promise<void> {
+export async function removeStrayGenerations(
+  context: StorageContext,
+  hardState: HardStateFile,
+  { keepsEarlierLogs = false } = {},
+): Promise<void> {
   const { logGeneration, catalogGeneration } = hardState.state;
   const current = new Set([context.layout.log(logGeneration), context.layout.catalog(catalogGeneration)]);
   for (const name of await listDirectory(context.disk, context.layout.root)) {
     const kind = classifyName(name);
     if (kind.type !== "generation") continue;
     const path = context.layout[kind.of](kind.generation);
-    if (current.has(path)) continue;
+    if (current.has(path) || (keepsEarlierLogs && kind.of === "log" && kind.generation < logGeneration)) continue;
     context.logger.info({ path }, "removing an unused log or catalog generation");
     await context.disk.removeTree(path);
   }

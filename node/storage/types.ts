@@ -64,6 +64,8 @@ export interface DataDirectory {
   markOutdated(reason: Outdated | undefined): Promise<void>;
   /** Records that the replicas on this disk have been reconciled with the backup's catalog. */
   markReplicasCompared(): Promise<void>;
+  /** Writes all copies of the hard state again. */
+  renewHardState(): Promise<void>;
   /** Closes every store and releases the lock. */
   close(): Promise<void>;
 }
@@ -78,15 +80,24 @@ export interface OpenedStores {
   /**
    * Starts a new catalog next to the current one. The installer's `complete` switches to it atomically and removes the
    * old one. With `isCopy` there is no switch, and the copy is deleted when the directory is closed. `isRewrite` means
-   * that the rows come from the current catalog.
+   * that the rows come from the current catalog. `beforeSwitch` may change the new catalog, and must sync its changes.
    * @throws {DepositoError} `not-enough-space` if a second catalog of the current size would not fit.
    */
-  installCatalog(options?: { readonly isCopy?: boolean; readonly isRewrite?: boolean }): Promise<CatalogInstaller>;
+  installCatalog(options?: {
+    readonly isCopy?: boolean;
+    readonly isRewrite?: boolean;
+    readonly beforeSwitch?: (catalog: CatalogStore) => Promise<void>;
+  }): Promise<CatalogInstaller>;
   /** Durably marks the current catalog as damaged, so that the next `open` returns no catalog. */
   markCatalogDamaged(): Promise<void>;
   /**
-   * Durably drops the current catalog; the next `open` deletes its files. The log and the acknowledged position are
-   * kept.
+   * For stores without a catalog: opens the one that seemed damaged, and clears its mark if `verify` resolves.
+   * @throws {DepositoError} `catalog-damaged`; any error from `verify`
+   */
+  recheckCatalog(verify: (catalog: CatalogStore) => Promise<void>): Promise<void>;
+  /**
+   * Durably drops the current catalog and its spare; the next `open` deletes the catalog's files. The log and the
+   * acknowledged position are kept.
    */
   discardCatalog(): Promise<void>;
   /** Measures the current disk usage. @throws {DepositoError} `storage-unreadable` */
@@ -129,6 +140,8 @@ export interface LogStore {
      */
     readonly promised: LogPosition;
   };
+  /** Whether the log reaches the acknowledged position, as far as the hard-state file still shows that. */
+  readonly hasAckedEntries: boolean;
   /** The current size, excluding trimmed entries. */
   readonly size: LogSize;
   /** The last index that is followed by at least `sizeBytes` of entries; the base if the log is smaller. */
@@ -151,6 +164,8 @@ export interface LogStore {
    * Removes entries up to `through`, which becomes the new base. Their effects must already be durable in the catalog.
    */
   trim(through: LogPosition): Promise<void>;
+  /** Rewrites the log's spare without the entries up to `durable`, which the catalog has synced. */
+  renewSpare(durable: LogIndex): Promise<void>;
   /** Removes the trimmed entries from the files, as `LevelDbHandle.eraseDeleted` does. */
   eraseTrimmed(signal: AbortSignal): Promise<boolean>;
   /** Removes all entries and continues after `base`, which a snapshot covers. Must not run concurrently with `read`. */

@@ -253,10 +253,11 @@ test("A node with damaged metadata recovers from its peers and serves no wrong d
   });
 
   await t.test(
-    "both slots of the hard-state file are damaged: the node refuses to start, and the others keep serving",
+    "both slots of the hard-state file and its spare are damaged: the node refuses to start, and the others keep serving",
     async () => {
       await member.kill();
       for (const offset of [100, 4096 + 100]) damage(join(member.dataDir, "hard-state"), offset);
+      damage(join(member.dataDir, "lock", "spare-hard-state"), 100);
       member.start();
       member.expectExit();
       const { code } = await member.exited;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { levelDbFolder } from "../support/disk-faults.ts";
 
-/** Kills every node, empties LevelDB's CURRENT file on the `damaged` ones, and restarts those in `back`. */
+/** Kills every node, destroys the database and its spare on the `damaged` ones, and restarts those in `back`. */
 async function damageAndRestart(
   cluster: Cluster,
   damaged: readonly string[],
@@ -16,6 +16,7 @@ async function damageAndRestart(
 ): Promise<void> {
   await Promise.all(cluster.members.map((member) => member.kill()));
   for (const id of damaged) writeFileSync(join(levelDbFolder(cluster.node(id).dataDir, kind), "CURRENT"), "");
+  for (const id of damaged) rmSync(join(cluster.node(id).dataDir, "lock", `spare-${kind}`), { force: true });
   for (const member of back) member.start();
 }
 

@@ -42,7 +42,8 @@ test("Server recovery: the commands back up a running server and restore it, by 
   assert.deepEqual(await server.buckets(), ["files", "site"]);
   assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
   await server.stop();
-  writeFileSync(join(server.directory, ".deposito/data/hard-state"), "");
+  for (const name of ["hard-state", "lock/spare-hard-state"])
+    writeFileSync(join(server.directory, ".deposito/data", name), "");
   const warnings: string[] = [];
   await restoreServer({ ...request, replace: true, warn: (line) => void warnings.push(line) });
   assert.match(warnings.join(), /may be newer than the backup, and is not saved: .*hard-state is damaged/);

@@ -71,13 +71,14 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  /** Creates a directory with entries 2 to 20 and some rows, on a disk that allows fault injection. */
+  /** Creates a directory with entries 2 to 20, some rows and no spare log, on a disk that allows fault injection. */
   async function filled(): Promise<SpiedLocation> {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ log, catalog }) => {
       await log.persist({ hardState: vote(2), append: entries(2, 20, 2) });
       await requireCatalog(catalog).write([put("k1", "1"), put("k2", "2")], { sync: true });
     });
+    await disk.unlink(layout(path).spareLog);
     return { path, disk: spyDisk(disk) };
   }
 

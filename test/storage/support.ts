@@ -82,6 +82,7 @@ export async function openStores(options: OpenOptions): Promise<OpenDirectory> {
       catalog: stores.catalog,
       installCatalog: () => stores.installCatalog(),
       markCatalogDamaged: () => stores.markCatalogDamaged(),
+      recheckCatalog: (verify) => stores.recheckCatalog(verify),
       discardCatalog: () => stores.discardCatalog(),
       space: () => stores.space(),
     };
@@ -99,6 +100,16 @@ export async function withStores<T>(options: OpenOptions, work: (stores: OpenDir
   } finally {
     await stores.directory.close();
   }
+}
+
+/** Like `withStores`, for a log that has lost its spare. */
+export async function withoutSpareLog<T>(
+  options: OpenOptions,
+  work: (stores: OpenDirectory) => Promise<T>,
+): Promise<T> {
+  const { path, disk = systemDisk } = typeof options === "string" ? { path: options } : options;
+  await disk.unlink(layoutOf(path).spareLog);
+  return await withStores(options, work);
 }
 
 export function entry(

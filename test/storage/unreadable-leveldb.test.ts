@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 
@@ -25,15 +25,18 @@ async function assertIntact(path: string): Promise<void> {
 }
 
 for (const what of ["log", "catalog"] as const)
-  test(`Start: a missing ${what} file, as in a partial copy, fails the start with the file's name, and nothing is lost once it is restored`, async () => {
+  test(`Start: a missing ${what} file, as in a partial copy, is not replaced without a spare, and nothing is lost once it is restored`, async () => {
     const path = await written();
+    await rm(layout(path).spareLog);
     const folder = layout(path)[what](1);
     const names = await readdir(folder);
     const needed = names.filter((name) => /\.(ldb|log)$|^CURRENT$|^MANIFEST/.test(name));
     assert.ok(needed.length >= 4, names.join());
     for (const name of needed) {
       await rename(join(folder, name), `${path}-away`);
-      await assert.rejects(openStores(path), { code: "storage-failed", message: new RegExp(`ENOENT.*${name}`) });
+      if (what === "catalog" && name !== "CURRENT")
+        await withStores(path, async ({ catalog }) => assert.equal(catalog, undefined));
+      else await assert.rejects(openStores(path), { code: "storage-failed", message: new RegExp(`ENOENT.*${name}`) });
       await rename(`${path}-away`, join(folder, name));
     }
     await rename(folder, `${path}-away`);

@@ -26,6 +26,7 @@ export const jobNames = [
   "resealing",
   "risk-count",
   "scrub",
+  "spare-catalog",
   "upload-expiry",
   "upload-huge",
   "upload-large-1",

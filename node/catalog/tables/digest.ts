@@ -4,6 +4,7 @@
  */
 
 import { hash } from "node:crypto";
+import { DepositoError } from "../../base/errors.ts";
 import { keyText, metaKey } from "./keys.ts";
 
 /**
@@ -20,6 +21,15 @@ const metaKeyText = keyText(metaKey);
 /** Formats the digest as 32 hexadecimal digits. */
 export function digestHex(digest: Digest): string {
   return digest.map((lane) => lane.toString(16).padStart(8, "0")).join("");
+}
+
+/** @throws {DepositoError} `catalog-damaged` unless the rows that were read have the expected digest */
+export function requireDigest(found: Digest, expected: Digest): void {
+  if (digestHex(found) === digestHex(expected)) return;
+  throw new DepositoError(
+    "catalog-damaged",
+    `expected catalog digest ${digestHex(expected)}, found ${digestHex(found)}`,
+  );
 }
 
 /** A reusable buffer in which rows are assembled for hashing, if they fit. */

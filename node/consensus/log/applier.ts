@@ -46,6 +46,8 @@ export interface ApplierOptions extends ApplyLimits {
   readonly retention: LogRetention;
   /** Called when the catalog is durable and the log can be trimmed up to `through`. */
   readonly onTrimmable: (through: LogPosition) => void;
+  /** Called when the catalog is durable up to `index`. */
+  readonly onSynced?: (index: LogIndex) => void;
   readonly onFatal: (error: unknown) => void;
   /** The catalog is synced, and the log trimmed, after this many entries or bytes. */
   readonly syncEveryEntries: number;
@@ -184,6 +186,7 @@ export class Applier {
     if (!sync) return;
     this.#syncedIndex = index;
     this.#unsyncedBytes = 0;
+    this.#options.onSynced?.(index);
     const through = await retention.trimThrough(index);
     if (through !== undefined) onTrimmable(through);
   }

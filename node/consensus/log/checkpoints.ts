@@ -76,6 +76,13 @@ function evictOldest(map: Map<LogIndex, unknown>): void {
   if (oldest !== undefined) map.delete(oldest);
 }
 
+/** Such a catalog and its spare may pass every local check, so only a peer's can replace it. */
+export class CatalogOutvotedError extends DepositoError {
+  constructor() {
+    super("catalog-damaged", "this node's catalog differs from that of a majority of the nodes");
+  }
+}
+
 interface CatalogComparisonOptions {
   readonly checkpoints: Checkpoints;
   /** How many other nodes have a catalog to compare with. */
@@ -103,7 +110,6 @@ export class CatalogComparison {
     if (this.#mismatchIndexes.get(peer) !== checkpoint.index)
       logger.error({ peer, index: checkpoint.index }, "the catalogs differ");
     this.#mismatchIndexes.set(peer, checkpoint.index);
-    if (verdict === "outvoted")
-      onFatal(new DepositoError("catalog-damaged", "this node's catalog differs from that of a majority of the nodes"));
+    if (verdict === "outvoted") onFatal(new CatalogOutvotedError());
   }
 }

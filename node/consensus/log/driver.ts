@@ -132,6 +132,11 @@ export class ConsensusDriver {
     });
   }
 
+  /** Runs `LogStore.renewSpare` between two writes. */
+  renewSpare(durable: LogIndex): Promise<void> {
+    return this.#enqueueJob(() => this.#options.log.renewSpare(durable));
+  }
+
   /** Stops sending and writing. Resolves when the write in flight has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;

@@ -8,7 +8,13 @@ import type { NodeId } from "../../base/ids.ts";
 import type { MemberInfo } from "../../catalog/model/types.ts";
 import { addNodeHint } from "../membership/founding.ts";
 import { disasterRecoveryHint } from "../membership/quorum-monitor.ts";
-import { type PulledSnapshot, pullSnapshot, type SnapshotPullOptions, SourceBehindError } from "./pull-snapshot.ts";
+import {
+  type PulledSnapshot,
+  pullSnapshot,
+  type SnapshotPullOptions,
+  SourceBehindError,
+  tryEachSource,
+} from "./pull-snapshot.ts";
 
 export interface InitialCatalogPullOptions extends Omit<SnapshotPullOptions, "onRefusal" | "onTransfer"> {
   readonly self: MemberInfo;
@@ -28,6 +34,11 @@ export class InitialCatalogPull {
 
   constructor(options: InitialCatalogPullOptions) {
     this.#options = options;
+  }
+
+  /** Asks each peer once. */
+  tryOnce(): Promise<PulledSnapshot | undefined> {
+    return tryEachSource(this.#options);
   }
 
   pull(): Promise<PulledSnapshot> {

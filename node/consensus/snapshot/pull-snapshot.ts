@@ -115,6 +115,18 @@ export async function pullSnapshot(options: SnapshotPullOptions): Promise<Pulled
   }
 }
 
+/** Like `pullSnapshot`, but asks each source only once. */
+export async function tryEachSource(options: SnapshotPullOptions): Promise<PulledSnapshot | undefined> {
+  const draft = new CatalogDraft(options.createInstaller, options.currentCatalog);
+  let pulled: PulledSnapshot | undefined;
+  try {
+    for (const source of options.sources()) pulled ??= await tryPull(options, draft, source);
+    return pulled;
+  } finally {
+    if (pulled === undefined) await draft.discard();
+  }
+}
+
 async function tryPull(
   options: SnapshotPullOptions,
   draft: CatalogDraft,

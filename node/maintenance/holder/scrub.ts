@@ -10,7 +10,6 @@
  * again within the interval, wherever it falls in each round.
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { steadyBackoff } from "../../base/flow/backoff.ts";
@@ -18,7 +17,7 @@ import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { BlobInfo, CatalogReader } from "../../catalog/model/types.ts";
-import { type Digest, DigestAccumulator, digestHex } from "../../catalog/tables/digest.ts";
+import { type Digest, DigestAccumulator, requireDigest } from "../../catalog/tables/digest.ts";
 import { allRowsRange, blobRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { blobOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
@@ -39,7 +38,7 @@ const maxPauseMs = 3_600_000;
 export interface ScrubOptions
   extends Pick<
     MaintenanceOptions,
-    "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "jobs"
+    "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "jobs" | "checkSpares"
   > {
   readonly throttle: Throttle;
   /** Returns a snapshot of the applied catalog, which the caller must close. */
@@ -160,6 +159,7 @@ export class Scrub {
       const rows = await checkCatalog(view, { throttle, signal, takeBytes: (bytes) => this.#rate.acquire(bytes) });
       if (rows === undefined) return;
       this.#metrics.checkedRows(rows);
+      this.#options.checkSpares?.();
       this.#options.record.catalogCheckedInRound = this.#progress.roundStartedAt;
     } finally {
       await view.close();
@@ -216,7 +216,7 @@ interface CatalogCheckOptions {
   readonly throttle: Throttle;
   readonly signal: AbortSignal;
   /** Rate limit, awaited after each page. Resolving to false stops the check. */
-  readonly takeBytes: (bytes: number) => Promise<boolean>;
+  readonly takeBytes?: (bytes: number) => Promise<boolean>;
 }
 
 /**
@@ -226,7 +226,7 @@ interface CatalogCheckOptions {
  */
 export async function checkCatalog(
   view: CatalogReader,
-  { throttle, signal, takeBytes }: CatalogCheckOptions,
+  { throttle, signal, takeBytes = async () => true }: CatalogCheckOptions,
 ): Promise<number | undefined> {
   const expected: Digest = readMeta(view).digest;
   const digest = new DigestAccumulator();
@@ -243,7 +243,6 @@ export async function checkCatalog(
     if (!(await takeBytes(page.reduce((sum, { key, value }) => sum + key.length + value.length, 0)))) return undefined;
     from = keyAfter(last.key);
   }
-  const found = digestHex(digest.value);
-  if (found === digestHex(expected)) return rows;
-  throw new DepositoError("catalog-damaged", `expected catalog digest ${digestHex(expected)}, found ${found}`);
+  requireDigest(digest.value, expected);
+  return rows;
 }

@@ -211,7 +211,7 @@ export async function withStoredCatalog<T>(
     if (catalog === undefined)
       throw new DepositoError(
         "no-catalog",
-        `the catalog in ${self.dataDir} is damaged or missing; try the data directory of another node`,
+        `the catalog in ${self.dataDir} is damaged or missing. Start the node, which repairs it if it can, or try the data directory of another node`,
       );
     const throwIfAborted = () => stop?.throwIfAborted();
     // Migrate a copy, because the release that wrote this directory must still be able to open it.

@@ -16,6 +16,7 @@ import { type Row, readFileByBlob, readTask } from "../../catalog/tables/read-ro
 import type { ReplicatedCatalog } from "../../consensus/replicated-catalog.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { hasRoomForOptionalWork } from "../../maintenance/disk/capacity.ts";
+import type { SpareCatalogJob } from "../../maintenance/disk/spare-catalog-job.ts";
 import { compareDisk } from "../../maintenance/holder/disk-comparison.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { MaintenanceOptions } from "../../maintenance/options.ts";
@@ -32,6 +33,7 @@ export interface ErasureOptions
   > {
   readonly replication: Replication & Pick<ReplicatedCatalog, "history">;
   readonly blobs: Pick<BlobStore, "eraseRemoved" | "eraseIndex" | "usage">;
+  readonly spare: Pick<SpareCatalogJob, "eraseBefore">;
   readonly freeBytes: () => number;
   readonly file: ErasureFile;
   readonly coverage: Pick<BackupCoverage, "current" | "onRaised">;
@@ -51,6 +53,9 @@ const pollMs = 500;
 const usualWaitMs = 60_000;
 /** Garbage collection takes an orphan in its second pass. */
 const orphanWaitMs = 4 * 3_600_000;
+
+/** Writing the spare yields to clients. */
+const spareWaitMs = 3_600_000;
 
 /** Has no job until there is something to erase. */
 export class ErasureJob {
@@ -118,11 +123,13 @@ export class ErasureJob {
   }
 
   async *#erase({ kind, mark }: DueErasure, signal: AbortSignal): Steps {
-    const { replication, file, logger } = this.#options;
+    const { replication, spare, file, logger } = this.#options;
     const { history } = replication;
     await unlessAborted(signal, replication.barrier());
     if (kind === "files") yield* this.#eraseBlobs(signal);
     const through = replication.applied;
+    yield* this.#awaitRoom();
+    yield* this.#until("replacing the catalog's spare", () => spare.eraseBefore(through), spareWaitMs);
     yield* this.#compact("the catalog", () => history.eraseCatalog(signal));
     yield* this.#until("waiting for every node to be up and to catch up with the log", () =>
       unlessAborted(signal, history.trimLog(through)),

@@ -7,10 +7,10 @@ import { hasCode } from "../../base/errors.ts";
 import type { CatalogView, Write } from "../../catalog/model/types.ts";
 import type { LogPosition } from "../../raft/types.ts";
 import { syncDirectory } from "../disk/directories.ts";
-import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
+import { isLikelyDamage, unreadableAtStartMessage } from "../disk/disk-errors.ts";
 import { createLevelDb, openLevelDb } from "../disk/leveldb-store.ts";
 import { catalogDbOptions, type StorageContext } from "../disk/storage-context.ts";
-import { LevelDbDamagedError } from "../disk/storage-disk.ts";
+import { LevelDbDamagedError, type WalTruncation } from "../disk/storage-disk.ts";
 import { CatalogStoreOnDisk } from "./catalog-store.ts";
 
 /**
@@ -39,9 +39,14 @@ export async function openCatalog(
   readApplied: ReadApplied,
 ): Promise<UsableCatalog | string> {
   const path = context.layout.catalog(generation);
-  const truncation = await context.failStop.guard(unreadableAtStartMessage(path), () =>
-    context.disk.repairLevelDb(path),
-  );
+  let truncation: WalTruncation | undefined;
+  context.failStop.check();
+  try {
+    truncation = await context.disk.repairLevelDb(path);
+  } catch (error) {
+    if (isLikelyDamage(error)) return String(error);
+    throw context.failStop.fail(unreadableAtStartMessage(path), error);
+  }
   if (truncation !== undefined)
     context.logger.warn(
       { ...truncation },
@@ -49,7 +54,8 @@ export async function openCatalog(
     );
   let db: Awaited<ReturnType<typeof openLevelDb>>;
   try {
-    db = await openLevelDb(catalogDbOptions(context, generation));
+    // A damaged catalog stays on the disk until a verified one has replaced it.
+    db = await openLevelDb(catalogDbOptions(context, generation), { isReplaceable: true });
   } catch (error) {
     if (error instanceof LevelDbDamagedError) return error.message;
     throw error;

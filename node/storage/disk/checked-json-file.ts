@@ -1,12 +1,11 @@
 /** Small state files. Each holds a CRC32 as 8 hexadecimal digits, a space, and JSON. */
 
-import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { z } from "zod";
 import type { Logger } from "../../base/telemetry/logger.ts";
-import { syncDirectory } from "./directories.ts";
 import { isMediaError } from "./disk-errors.ts";
 import type { StorageDisk } from "./storage-disk.ts";
+import { replaceWholeFile } from "./whole-file.ts";
 
 /** Is told the path of each file that was damaged, and has been replaced (`repairs.ts`). */
 export interface RepairRecorder {
@@ -61,18 +60,7 @@ export async function readDispensable<Schema extends z.ZodType>(
 
 /** Replaces the file atomically and durably, through `<path>.new`. @throws the disk's error */
 export async function writeCheckedJson(disk: StorageDisk, path: string, content: unknown): Promise<void> {
-  const bytes = encodeCheckedJson(content);
-  const temporary = `${path}.new`;
-  await disk.unlink(temporary);
-  const fd = await disk.create(temporary);
-  try {
-    await disk.write(fd, [bytes], 0);
-    await disk.syncFile(fd);
-  } finally {
-    disk.close(fd);
-  }
-  await disk.rename(temporary, path);
-  await syncDirectory(disk, dirname(path));
+  await replaceWholeFile(disk, path, [encodeCheckedJson(content)]);
 }
 
 export function encodeCheckedJson(content: unknown): Buffer {

@@ -28,6 +28,21 @@ export function isMediaError(error: unknown): boolean {
   return systemErrorCode(error) === "EIO" || /(Input\/output|I\/O) error/.test(String(error));
 }
 
+/**
+ * Whether a read met a bad sector, or a LevelDB names a missing file, as it does with a damaged manifest or `CURRENT`.
+ * The data may yet be intact, so only a verified copy of all of it may replace it.
+ */
+export function isLikelyDamage(error: unknown): boolean {
+  const code = systemErrorCode(error);
+  return isMediaError(error) || (code === "ENOENT" && /(MANIFEST-\d+|\d+\.(ldb|log))'?$/.test(String(error)));
+}
+
+/** Whether an error, or one of its causes, is corruption in a LevelDB. */
+export function isCausedByCorruption(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return classifyDiskError(error, "reading") === "corrupt" || isCausedByCorruption(error.cause);
+}
+
 /** Whether a write failed for lack of space or quota. LevelDB tells that only in the text of its error. */
 export function isDiskFull(error: unknown): boolean {
   const code = systemErrorCode(error);

@@ -8,6 +8,9 @@
  *   │   ├── erased          how far the traces of encryption are erased            (erasure-file.ts)
  *   │   ├── coverage        whether a backup has the files that were rewritten     (backup-coverage.ts)
  *   │   ├── place           tells the directory from a copy of it                  (copied-directory.ts)
+ *   │   ├── spare-catalog   a snapshot of the catalog, which the log continues     (backup/spare-catalog.ts)
+ *   │   ├── spare-log       the entries that the catalog has not synced            (log/spare-log.ts)
+ *   │   ├── spare-hard-state  a third slot of `hard-state`                         (log/hard-state-file.ts)
  *   │   └── ballast-<n>     space that the node releases when the disk is full     (ballast.ts)
  *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
  *   ├── hard-state.new      temporary file for creating `hard-state`; never read
@@ -61,6 +64,9 @@ export function layoutOf(root: string) {
     erased: join(root, "lock", "erased"),
     coverage: join(root, "lock", "coverage"),
     place: join(root, "lock", "place"),
+    spareCatalog: join(root, "lock", "spare-catalog"),
+    spareLog: join(root, "lock", "spare-log"),
+    spareHardState: join(root, "lock", "spare-hard-state"),
     scrub: join(root, "scrub"),
     ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),
     log: (generation: number) => join(root, `log-${generation}`),

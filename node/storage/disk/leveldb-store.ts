@@ -4,10 +4,11 @@
  */
 
 import type { KeyGroups, Write } from "../../catalog/model/types.ts";
-import { classifyDiskError, unreadableAtStartMessage } from "./disk-errors.ts";
+import { classifyDiskError, isLikelyDamage, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { FailStop } from "./fail-stop.ts";
 import {
   type KeyRange,
+  LevelDbDamagedError,
   type LevelDbHandle,
   type LevelDbMemory,
   type LevelDbReader,
@@ -32,17 +33,18 @@ export async function createLevelDb(options: LevelDbOptions): Promise<LevelDbSto
 }
 
 /**
- * Opens an existing LevelDB.
+ * Opens an existing LevelDB. With `isReplaceable`, likely damage counts as damage.
  * @throws {LevelDbDamagedError}
  * @throws {DepositoError} `storage-failed` for any other error, such as a full disk. The content may be intact.
  */
-export async function openLevelDb(options: LevelDbOptions): Promise<LevelDbStore> {
+export async function openLevelDb(options: LevelDbOptions, { isReplaceable = false } = {}): Promise<LevelDbStore> {
   const { path, memory, disk, failStop } = options;
   failStop.check();
   try {
     return new LevelDbStore(await disk.openLevelDb(path, memory), options);
   } catch (error) {
     if (classifyDiskError(error, "reading") === "corrupt") throw error;
+    if (isReplaceable && isLikelyDamage(error)) throw new LevelDbDamagedError(String(error), { cause: error });
     throw failStop.fail(unreadableAtStartMessage(path), error);
   }
 }

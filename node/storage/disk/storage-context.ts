@@ -21,6 +21,8 @@ export interface StorageContext {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly logger: Logger;
+  /** Called with a damaged file or database that has been replaced without loss. */
+  readonly onRepaired?: ((path: string) => void) | undefined;
   readonly tuning: StorageTuning;
   /** Every open LevelDB except the lock's. */
   readonly openDatabases: Set<LevelDbStore>;

@@ -20,6 +20,7 @@ import type { Entry, EntryKind, LogPosition } from "../../raft/types.ts";
 const kinds: readonly EntryKind[] = ["noop", "command", "configuration"];
 const chainBytes = 16;
 const headerBytes = 49;
+export const baseBytes = 48;
 
 /** A log position with its chain hash (32 hexadecimal digits). */
 export interface ChainedPosition extends LogPosition {
@@ -79,6 +80,11 @@ export function decodeUnchained(
   };
 }
 
+/** The index that an encoded entry claims, unverified; 0 if it is too short for one. */
+export function indexOfEntry(value: Buffer): number {
+  return value.byteLength < headerBytes ? 0 : Number(value.readBigUInt64BE(32));
+}
+
 /** Returns the start of a new hash chain. `base` is the position of the cluster's bootstrap or of a snapshot. */
 export function newLogBase(base: LogPosition): ChainedPosition {
   return { index: base.index, term: base.term, chain: digest(Buffer.from(`log after ${base.index} of ${base.term}`)) };
@@ -86,7 +92,7 @@ export function newLogBase(base: LogPosition): ChainedPosition {
 
 /** Encodes the base row: checksum (16 bytes), chain hash (16), index (8), term (8). */
 export function encodeBase(base: ChainedPosition): Uint8Array {
-  const value = Buffer.alloc(48);
+  const value = Buffer.alloc(baseBytes);
   value.write(base.chain, chainBytes, "hex");
   value.writeBigUInt64BE(BigInt(base.index), 32);
   value.writeBigUInt64BE(BigInt(base.term), 40);
@@ -97,7 +103,7 @@ export function encodeBase(base: ChainedPosition): Uint8Array {
 /** Decodes the base row, or returns undefined if it is damaged. */
 export function decodeBase(bytes: Uint8Array): ChainedPosition | undefined {
   const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (value.byteLength !== 48 || value.toString("hex", 0, chainBytes) !== digest(value.subarray(chainBytes))) {
+  if (value.byteLength !== baseBytes || value.toString("hex", 0, chainBytes) !== digest(value.subarray(chainBytes))) {
     return undefined;
   }
   return {

@@ -8,19 +8,25 @@
  *   8192  end of file; the size never changes, so that a sync is one disk write
  *
  * Term, vote, identity and generations are written to both slots before they are relied on. Losing one slot can
- * therefore roll back the acknowledged position, but never a vote or a generation.
+ * therefore roll back the acknowledged position, but never a vote or a generation. They also go into a third slot,
+ * `lock/spare-hard-state`, which is read only if both others are damaged.
  */
 
+import { join } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncAncestors, syncDirectory } from "../disk/directories.ts";
+import { isLikelyDamage } from "../disk/disk-errors.ts";
 import type { FailStop } from "../disk/fail-stop.ts";
 import type { Layout } from "../disk/layout.ts";
 import { orMissing, type StorageDisk } from "../disk/storage-disk.ts";
+import { readWholeFile, removeWholeFile, replaceWholeFile } from "../disk/whole-file.ts";
 import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "./hard-state-slot.ts";
 
 const fileBytes = 8192;
 const pageBytes = 4096;
+/** More writes than the spare can have missed. With a lower count, peers would take the directory for an older copy. */
+const maxUnseenWrites = 2 ** 36;
 
 export interface LoadedHardState {
   readonly file: HardStateFile;
@@ -56,6 +62,7 @@ export async function createHardState(
 ): Promise<HardStateFile> {
   const { disk, failStop } = options;
   return failStop.guard("creating the hard-state file", async () => {
+    await removeWholeFile(disk, layout.spareHardState);
     await disk.unlink(layout.newHardState);
     const fd = await disk.create(layout.newHardState);
     try {
@@ -72,6 +79,7 @@ export async function createHardState(
     return new HardStateFile(
       await disk.open(layout.hardState, "synced"),
       { sequence: 1, state, writesAtOpen: 1 },
+      layout,
       options,
     );
   });
@@ -91,18 +99,18 @@ async function syncHardStateName({ root }: Layout, { disk, failStop }: HardState
 
 /**
  * Reads the file and makes its directory entry durable. Returns undefined if the file does not exist.
- * @throws {DepositoError} `data-directory-foreign` if both slots are damaged; `storage-failed`.
+ * @throws {DepositoError} `data-directory-foreign` if all three slots are damaged; `storage-failed`.
  */
 export async function loadHardState(layout: Layout, options: HardStateOptions): Promise<LoadedHardState | undefined> {
   const { disk, failStop } = options;
   const slots = await readSlots(layout, options);
   if (slots === undefined) return undefined;
-  const newest = newestOf(slots);
+  const newest = newestOf(slots) ?? (await readSpare(layout, disk));
   if (newest === undefined) {
     throw new DepositoError(
       "data-directory-foreign",
       `${layout.hardState} is damaged: this node's vote and acknowledged log position are lost. Remove the node from the ` +
-        "cluster, move its data directory away, and add it again.",
+        "cluster, move its data directory away, and add it again. If it was the only node, use deposito salvage instead.",
     );
   }
   const { page, state } = newest;
@@ -110,15 +118,34 @@ export async function loadHardState(layout: Layout, options: HardStateOptions): 
   const sequence = newest.sequence + (isOnExpectedPage(newest) ? 0 : 1);
   invariant((sequence + 1) % 2 !== page, () => `slot ${sequence + 1} would replace the newest one`);
   const fd = await failStop.guard(`opening ${layout.hardState}`, () => disk.open(layout.hardState, "synced"));
+  // Writing only a slot would make the kernel read the rest of its page, which may be a bad sector.
+  for (const [at, slot] of slots.entries())
+    if (slot === undefined)
+      await failStop.guard(`writing ${layout.hardState}`, () =>
+        disk.writeSynced(fd, [Buffer.alloc(pageBytes)], at * pageBytes),
+      );
   const slotDamaged = !slots.every((slot) => slot !== undefined && isOnExpectedPage(slot));
   // The damaged slot may have held the newest write.
   const writesAtOpen = newest.sequence + (slotDamaged ? 1 : 0);
-  return { file: new HardStateFile(fd, { sequence, state, writesAtOpen }, options), slotDamaged };
+  return { file: new HardStateFile(fd, { sequence, state, writesAtOpen }, layout, options), slotDamaged };
 }
 
 /** Reads the state without the directory's lock; undefined if there is none. @throws {DepositoError} `storage-failed` */
 export async function peekHardState(layout: Layout, options: HardStateOptions): Promise<StoredHardState | undefined> {
-  return newestOf((await readSlots(layout, options)) ?? [])?.state;
+  const slots = await readSlots(layout, options);
+  return slots && (newestOf(slots) ?? (await readSpare(layout, options.disk)))?.state;
+}
+
+async function readSpare(layout: Layout, disk: StorageDisk): Promise<FoundSlot | undefined> {
+  const [bytes] = await Array.fromAsync(readWholeFile(disk, layout.spareHardState)).catch(() => []);
+  const slot = bytes && decodeSlot(bytes.subarray(0, slotBytes));
+  if (slot === undefined) return undefined;
+  // An earlier release ignores the spare. If it has switched generations, the spare would have the current ones deleted.
+  const paths = (await disk.names(layout.root)).map((name) => join(layout.root, name));
+  const { state, sequence } = slot;
+  if (!paths.includes(layout.log(state.logGeneration)) || !paths.includes(layout.catalog(state.catalogGeneration)))
+    return undefined;
+  return { page: sequence % 2, sequence: sequence + maxUnseenWrites, state };
 }
 
 function newestOf(slots: readonly (FoundSlot | undefined)[]): FoundSlot | undefined {
@@ -135,10 +162,16 @@ async function readSlots(
   if (fd === undefined) return undefined;
   try {
     await syncHardStateName(layout, options);
-    return await failStop.guard(`reading ${layout.hardState}`, async () => [
-      await readSlot(disk, fd, 0),
-      await readSlot(disk, fd, 1),
-    ]);
+    return await failStop.guard(`reading ${layout.hardState}`, async () => {
+      const reads = await Promise.allSettled([readSlot(disk, fd, 0), readSlot(disk, fd, 1)]);
+      // One unreadable page is a bad sector. With two, the whole disk may be away for a moment.
+      const hasRead = reads.some(({ status }) => status === "fulfilled");
+      return reads.map((read) => {
+        if (read.status === "fulfilled") return read.value;
+        if (hasRead && isLikelyDamage(read.reason)) return undefined;
+        throw read.reason;
+      });
+    });
   } finally {
     disk.close(fd);
   }
@@ -172,6 +205,8 @@ export class HardStateFile {
   readonly #writesAtOpen: number;
   /** The number of earlier starts that were never reported to the cluster. */
   readonly uncountedStarts: number;
+  readonly #sparePath: string;
+  #spareFd: number | undefined;
   #sequence: number;
   #state: StoredHardState;
   #counts: WriteCounts;
@@ -180,8 +215,10 @@ export class HardStateFile {
   constructor(
     fd: number,
     at: { readonly sequence: number; readonly state: StoredHardState; readonly writesAtOpen: number },
+    layout: Layout,
     options: HardStateOptions,
   ) {
+    this.#sparePath = layout.spareHardState;
     this.#fd = fd;
     this.#disk = options.disk;
     this.#failStop = options.failStop;
@@ -205,7 +242,7 @@ export class HardStateFile {
 
   /**
    * Makes the changed fields durable atomically. Changing only `promised` or `commitIndex` takes one write; anything
-   * else takes two.
+   * else takes three.
    * @throws {DepositoError} `storage-failed`
    */
   update(change: Partial<StoredHardState>): Promise<void> {
@@ -235,6 +272,7 @@ export class HardStateFile {
   async close(): Promise<void> {
     await this.#queue;
     this.#disk.close(this.#fd);
+    if (this.#spareFd !== undefined) this.#disk.close(this.#spareFd);
   }
 
   async #apply(change: Partial<StoredHardState>, counts: WriteCounts): Promise<void> {
@@ -249,12 +287,12 @@ export class HardStateFile {
     const fields = Object.keys(change);
     const isOneWrite = fields.length > 0 && fields.every((field) => field === "promised" || field === "commitIndex");
     await this.#write(next, counts);
-    if (!isOneWrite) await this.#write(next, counts);
+    if (!isOneWrite) await this.#writeSpare(await this.#write(next, counts));
     this.#state = next;
     this.#counts = counts;
   }
 
-  async #write(state: StoredHardState, { ackWrites, start }: WriteCounts): Promise<void> {
+  async #write(state: StoredHardState, { ackWrites, start }: WriteCounts): Promise<Buffer> {
     const sequence = this.#sequence + 1;
     const refused: StoredHardState["refused"] = [sequence - ackWrites, this.uncountedStarts + (start ? 0 : 1)];
     const hasCounts = !this.#keepsFirstFormat && state.outdated === undefined;
@@ -263,6 +301,16 @@ export class HardStateFile {
       await this.#disk.writeSynced(this.#fd, [slot], (sequence % 2) * pageBytes);
     });
     this.#sequence = sequence;
+    return slot;
+  }
+
+  async #writeSpare(slot: Buffer): Promise<void> {
+    await this.#failStop.guard(`writing ${this.#sparePath}`, async () => {
+      if (this.#spareFd !== undefined) return await this.#disk.writeSynced(this.#spareFd, [slot], 0);
+      // A new file for each start, because the old one may be missing or unreadable.
+      await replaceWholeFile(this.#disk, this.#sparePath, [slot]);
+      this.#spareFd = await this.#disk.open(this.#sparePath, "synced");
+    });
   }
 }
 

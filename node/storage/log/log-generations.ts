@@ -7,6 +7,7 @@ import { logIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { LogPosition } from "../../raft/types.ts";
 import { classifyDiskError, unreadableAtStartMessage } from "../disk/disk-errors.ts";
+import { classifyName } from "../disk/layout.ts";
 import { createLevelDb, type LevelDbStore, openLevelDb } from "../disk/leveldb-store.ts";
 import { logDbOptions, type StorageContext } from "../disk/storage-context.ts";
 import { LevelDbClosedError, LevelDbDamagedError } from "../disk/storage-disk.ts";
@@ -21,6 +22,7 @@ import {
 } from "./entry-codec.ts";
 import { EntrySizes } from "./entry-sizes.ts";
 import { type AckedEntry } from "./hard-state-slot.ts";
+import type { SpareLogContent } from "./spare-log.ts";
 
 const groupBytes = 1 << 20;
 
@@ -58,10 +60,11 @@ export async function readLog(
   context: StorageContext,
   generation: number,
   promised: AckedEntry,
+  options?: { readonly isReplaceable: boolean },
 ): Promise<LogContent | string> {
   let db: LevelDbStore;
   try {
-    db = await openLevelDb(logDbOptions(context, generation));
+    db = await openLevelDb(logDbOptions(context, generation), options);
   } catch (error) {
     if (error instanceof LevelDbDamagedError) return error.message;
     throw error;
@@ -137,6 +140,39 @@ export async function copyLog(context: StorageContext, content: LogContent, gene
   await db.write([{ key: baseKey, value: encodeBase(content.base) }], { sync: true });
   await db.sync();
   return db;
+}
+
+/** Writes the spare's entries into a new generation, syncs it and reads it back. */
+export async function copySpare(
+  context: StorageContext,
+  { base, entries }: SpareLogContent,
+  generation: number,
+  promised: AckedEntry,
+): Promise<LogContent> {
+  const db = await createLog(context, generation, base);
+  await db.write(
+    entries.map(({ at, value }) => ({ key: entryKey(at.index), value })),
+    { sync: true },
+  );
+  await db.sync();
+  const read = await verifyEntries(context, db, base, promised);
+  if (read.damage !== undefined) throw context.failStop.fail("the repaired log cannot be read back", read.damage);
+  return { db, base, ...read };
+}
+
+/** Removes the generations that `current` has replaced. */
+export async function removeEarlierLogs(
+  { disk, layout }: StorageContext,
+  current: number,
+  { keepsFirst = false } = {},
+): Promise<void> {
+  const earlier = (await disk.names(layout.root))
+    .map(classifyName)
+    .flatMap((kind) =>
+      kind.type === "generation" && kind.of === "log" && kind.generation < current ? kind.generation : [],
+    )
+    .sort((one, other) => one - other);
+  for (const generation of earlier.slice(keepsFirst ? 1 : 0)) await disk.removeTree(layout.log(generation));
 }
 
 /** Returns the key range of all entries after `base`. */

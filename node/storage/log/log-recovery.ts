@@ -3,6 +3,7 @@
  * hard-state file:
  *
  *   intact, and contains the acknowledged entry     → used as it is
+ *   damaged, but the spare has that entry           → the spare is copied into a new generation
  *   damaged, or lacks or contradicts that entry     → its valid prefix is copied into a new generation
  *   cannot be opened                                → a new, empty generation starts after the last applied entry
  *   lacks or contradicts the last applied entry     → likewise (a snapshot was installed, but the log not yet reset)
@@ -19,8 +20,10 @@ import type { StorageContext } from "../disk/storage-context.ts";
 import { newLogBase } from "./entry-codec.ts";
 import { EntrySizes } from "./entry-sizes.ts";
 import type { HardStateFile } from "./hard-state-file.ts";
-import { copyLog, createLog, type LogContent, readLog } from "./log-generations.ts";
+import type { AckedEntry } from "./hard-state-slot.ts";
+import { copyLog, copySpare, createLog, type LogContent, readLog } from "./log-generations.ts";
 import { ackedPosition, LogStoreOnDisk, toAckedEntry } from "./log-store.ts";
+import { positionIn, readSpareLog, type SpareLogContent } from "./spare-log.ts";
 
 interface RecoveryPlan {
   /** Whether the log reaches the acknowledged position. */
@@ -36,13 +39,24 @@ export async function openLog(
   applied: LogPosition | undefined,
 ): Promise<LogStoreOnDisk> {
   const { promised: stored, lost, logGeneration, votedFor, term: currentTerm } = hardState.state;
-  const found = await readLog(context, logGeneration, stored);
-  const finding = typeof found === "string" ? found : found.damage;
+  const spare = await readCompleteSpare(context, stored, applied);
+  let found = await readLog(context, logGeneration, stored, { isReplaceable: spare !== undefined });
+  // A damaged hard state may show too low a position, and then only the spare can show that the log has lost its end.
+  const spareEnd = lost === "claim" ? (spare?.entries.at(-1)?.at.index ?? 0) : 0;
+  const finding =
+    typeof found === "string"
+      ? found
+      : (found.damage ?? (found.last.index < spareEnd ? "the log ends before its spare" : undefined));
   if (finding !== undefined)
     context.logger.error({ generation: logGeneration, promised: stored, finding }, "the log is damaged");
 
+  let generation = logGeneration;
+  if (finding !== undefined && spare !== undefined) {
+    if (typeof found !== "string") await found.db.close();
+    found = await copySpare(context, spare, ++generation, stored);
+  }
   const plan = planRecovery(found, applied);
-  const generation = plan.replaceWith === undefined ? logGeneration : logGeneration + 1;
+  if (plan.replaceWith !== undefined) generation += 1;
   const log = await executePlan(context, plan, found, { generation, applied });
   const { db, base, last, termRuns, sizes } = log;
   const before = ackedPosition(hardState.state);
@@ -63,10 +77,8 @@ export async function openLog(
     lost: lost === "claim" ? "claim" : "nothing",
     promised: promised === last ? toAckedEntry(last) : { ...stored, term: promised.term },
   });
-  if (plan.replaceWith !== undefined) {
-    if (typeof found !== "string") await found.db.close();
-    await context.disk.removeTree(context.layout.log(logGeneration));
-  }
+  if (plan.replaceWith !== undefined && typeof found !== "string") await found.db.close();
+  if (finding !== undefined && promised === last) context.onRepaired?.(context.layout.log(logGeneration));
   return new LogStoreOnDisk(context, hardState, db, {
     hardState: vote,
     base,
@@ -76,6 +88,20 @@ export async function openLog(
     commitIndex,
     promised: lost === "claim" ? { term: vote.term, index: maxIndex } : promised,
   });
+}
+
+/** The log's spare, if it has every acknowledged entry that the catalog lacks. */
+async function readCompleteSpare(
+  context: StorageContext,
+  promised: AckedEntry,
+  applied: LogPosition | undefined,
+): Promise<SpareLogContent | undefined> {
+  const spare = await readSpareLog(context);
+  if (spare === undefined || applied === undefined || applied.index < spare.base.index) return undefined;
+  const isInCatalog =
+    promised.index < spare.base.index && (promised.term ?? Number.POSITIVE_INFINITY) <= spare.base.term;
+  const isComplete = isInCatalog || positionIn(spare, promised.index)?.chain === promised.chain;
+  return isComplete ? spare : undefined;
 }
 
 /** Stands in for an acknowledged index that is unknown and could be any value. */

@@ -12,7 +12,7 @@ import { isUpToDateWith } from "../../raft/log-position.ts";
 import type { Entry, HardState, LogPosition } from "../../raft/types.ts";
 import type { LevelDbStore } from "../disk/leveldb-store.ts";
 import type { StorageContext } from "../disk/storage-context.ts";
-import { LevelDbClosedError } from "../disk/storage-disk.ts";
+import { LevelDbClosedError, LevelDbDamagedError } from "../disk/storage-disk.ts";
 import type { LogSize, LogStore } from "../types.ts";
 import {
   baseKey,
@@ -28,10 +28,11 @@ import {
 import { EntrySizes } from "./entry-sizes.ts";
 import type { HardStateFile } from "./hard-state-file.ts";
 import type { AckedEntry, StoredHardState } from "./hard-state-slot.ts";
-import { createLog } from "./log-generations.ts";
+import { createLog, removeEarlierLogs } from "./log-generations.ts";
+import { SpareLog } from "./spare-log.ts";
 
 const entriesPerTrim = 4096;
-const damagedMessage = "the log is damaged on disk; restart this node to recover the entries from its peers";
+const damagedMessage = "the log is damaged on disk; restart this node to repair it";
 
 /** The log as `log-recovery.ts` found it. */
 export interface RecoveredLog {
@@ -48,7 +49,7 @@ export interface RecoveredLog {
  * One `persist` writes in this order:
  *
  *   1  hard state, only if needed: term and vote; the acknowledged position, lowered to before any replaced entry
- *   2  LevelDB, in one synced batch: deletes the replaced entries and adds the new ones
+ *   2  LevelDB, in one synced batch: deletes the replaced entries and adds the new ones; beside it, the spare
  *   3  hard state: the acknowledged position, raised to the last entry; the commit index
  *
  * At any crash point, the position on disk covers every acknowledged entry, and no entry that the log lacks.
@@ -57,6 +58,7 @@ export class LogStoreOnDisk implements LogStore {
   readonly recovered: LogStore["recovered"];
   readonly #context: StorageContext;
   readonly #hardState: HardStateFile;
+  readonly #spare: SpareLog;
   #db: LevelDbStore;
   #base: ChainedPosition;
   #last: ChainedPosition;
@@ -66,6 +68,7 @@ export class LogStoreOnDisk implements LogStore {
   constructor(context: StorageContext, hardState: HardStateFile, db: LevelDbStore, found: RecoveredLog) {
     this.#context = context;
     this.#hardState = hardState;
+    this.#spare = new SpareLog(context);
     this.#db = db;
     this.#base = found.base;
     this.#last = found.last;
@@ -101,7 +104,8 @@ export class LogStoreOnDisk implements LogStore {
     if (first === undefined) {
       const { commitIndex = this.#commitIndex } = change;
       if (vote !== undefined) await this.#hardState.updateBeforeAck({ ...vote, commitIndex });
-      else if (commitIndex !== this.#commitIndex) await this.#hardState.update({ commitIndex });
+      else if (commitIndex !== this.#commitIndex)
+        await Promise.all([this.#hardState.update({ commitIndex }), this.#spare.sync()]);
       return;
     }
     invariant(
@@ -113,8 +117,8 @@ export class LogStoreOnDisk implements LogStore {
       () => `cannot replace entry ${first.index}: the commit index is ${this.#commitIndex}`,
     );
     const before = this.positionAt(logIndex(first.index - 1));
-    const { writes, sizes, last } = this.#batchFor(change.append, before);
-    const lowersAcked = first.index <= this.#last.index && this.#hasAckedEntries;
+    const { writes, values, last } = this.#batchFor(change.append, before);
+    const lowersAcked = first.index <= this.#last.index && this.hasAckedEntries;
     if (vote !== undefined || lowersAcked) {
       await this.#hardState.updateBeforeAck({ ...vote, ...(lowersAcked ? { promised: toAckedEntry(before) } : {}) });
     }
@@ -123,9 +127,9 @@ export class LogStoreOnDisk implements LogStore {
     const writing = this.#db.write(writes, { sync: true });
     // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
     if (first.index <= this.#last.index) this.#rewriting = writing.catch(() => undefined);
-    await writing;
+    await Promise.all([writing, this.#spare.append(values)]);
     this.#sizes.keepFirst(before.index - this.#base.index);
-    for (const sizeBytes of sizes) this.#sizes.push(sizeBytes);
+    for (const value of values) this.#sizes.push(value.byteLength);
     this.#last = last;
     this.#rewriting = undefined;
     await this.#advanceAcked(change.commitIndex);
@@ -171,6 +175,26 @@ export class LogStoreOnDisk implements LogStore {
       this.#base = base;
       await this.#db.write(writes, { sync: false });
     }
+    // An erasure relies on the trim, so the spare must not keep these entries either.
+    if (this.#spare.baseIndex < through.index) await this.renewSpare(through.index);
+  }
+
+  async renewSpare(durable: LogIndex): Promise<void> {
+    this.#context.failStop.check();
+    // A follower can apply entries before its own disk has them.
+    const base = this.positionAt(logIndex(Math.max(this.#base.index, Math.min(durable, this.#last.index))));
+    await this.#spare.renew(base, this.#verifiedAfter(base));
+  }
+
+  async *#verifiedAfter(base: ChainedPosition): AsyncGenerator<readonly Uint8Array[]> {
+    for (let at = base; at.index < this.#last.index; ) {
+      const entries = await this.read(logIndex(at.index + 1), 1 << 20);
+      yield entries.map((entry) => {
+        const encoded = encodeEntry(entry, at);
+        at = encoded.at;
+        return encoded.value;
+      });
+    }
   }
 
   async eraseTrimmed(signal: AbortSignal): Promise<boolean> {
@@ -178,7 +202,7 @@ export class LogStoreOnDisk implements LogStore {
     await this.#context.failStop.guard("deleting trimmed entries", async () => {
       // `#base` can be ahead of the disk, and no entry above the durable base may go.
       const base = decodeBase(this.#db.get(baseKey) ?? new Uint8Array());
-      if (base === undefined) throw new Error(damagedMessage);
+      if (base === undefined) throw new LevelDbDamagedError(damagedMessage);
       await this.#db.sync();
       const trimmed = { from: entryKey(0), before: entryKey(base.index + 1) };
       for await (const rows of this.#db.rows(trimmed, 1 << 20)) {
@@ -198,7 +222,7 @@ export class LogStoreOnDisk implements LogStore {
     await this.#hardState.updateBeforeAck({
       logGeneration: logGeneration + 1,
       commitIndex: base.index,
-      ...(this.#hasAckedEntries || isUpToDateWith(base, ackedPosition(this.#hardState.state))
+      ...(this.hasAckedEntries || isUpToDateWith(base, ackedPosition(this.#hardState.state))
         ? { promised: toAckedEntry(base) }
         : {}),
     });
@@ -209,20 +233,23 @@ export class LogStoreOnDisk implements LogStore {
     this.#sizes = new EntrySizes();
     await previous.close();
     await this.#context.disk.removeTree(this.#context.layout.log(logGeneration));
+    await this.renewSpare(base.index);
   }
 
   async markAcksRestored(): Promise<void> {
     this.#context.failStop.check();
-    if (this.#hardState.state.lost === "nothing" && this.#hasAckedEntries) return;
+    await removeEarlierLogs(this.#context, this.#hardState.state.logGeneration);
+    if (this.#hardState.state.lost === "nothing" && this.hasAckedEntries) return;
     await this.#hardState.update({ lost: "nothing", promised: toAckedEntry(this.#last) });
   }
 
   async close(): Promise<void> {
+    this.#spare.close();
     await this.#db.close();
   }
 
   /** Whether the log reaches the acknowledged position; false after the disk has lost entries. */
-  get #hasAckedEntries(): boolean {
+  get hasAckedEntries(): boolean {
     return isUpToDateWith(this.#last, ackedPosition(this.#hardState.state));
   }
 
@@ -231,7 +258,7 @@ export class LogStoreOnDisk implements LogStore {
    * `raft/lost-acks.ts`.
    */
   async #advanceAcked(commitIndex = this.#commitIndex): Promise<void> {
-    if (this.#hasAckedEntries)
+    if (this.hasAckedEntries)
       await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
   }
 
@@ -241,18 +268,18 @@ export class LogStoreOnDisk implements LogStore {
 
   #batchFor(append: readonly Entry[], before: ChainedPosition) {
     const writes: Write[] = [];
-    const sizes: number[] = [];
+    const values: Uint8Array[] = [];
     let last = before;
     for (const entry of append) {
       const { value, at } = encodeEntry(entry, last);
       writes.push({ key: entryKey(entry.index), value });
-      sizes.push(value.byteLength);
+      values.push(value);
       last = at;
     }
     for (let index = last.index + 1; index <= this.#last.index; index += 1) {
       writes.push({ key: entryKey(index), value: undefined });
     }
-    return { writes, sizes, last };
+    return { writes, values, last };
   }
 
   positionAt(index: LogIndex): ChainedPosition {
@@ -264,7 +291,7 @@ export class LogStoreOnDisk implements LogStore {
     );
     try {
       const read = decodeUnchained(this.#db.get(entryKey(index)) ?? new Uint8Array(), index);
-      if ("damage" in read) throw new Error(read.damage);
+      if ("damage" in read) throw new LevelDbDamagedError(read.damage);
       return read.at;
     } catch (error) {
       throw this.#context.failStop.fail(damagedMessage, error);
@@ -289,7 +316,7 @@ async function readChain(
   for await (const rows of db.rows(range, Math.min(maxBytes, 1 << 20))) {
     for (const { value } of rows) {
       const read = at === undefined ? decodeUnchained(value, logIndex(from - 1)) : decodeEntry(value, at);
-      if ("damage" in read) throw new Error(read.damage);
+      if ("damage" in read) throw new LevelDbDamagedError(read.damage);
       at = read.at;
       if (read.entry.index < from) continue;
       bytes += read.entry.data.byteLength;
@@ -297,7 +324,7 @@ async function readChain(
       entries.push(read.entry);
     }
   }
-  if (at?.chain !== last.chain) throw new Error(`entries after ${at?.index ?? from - 1} are missing`);
+  if (at?.chain !== last.chain) throw new LevelDbDamagedError(`entries after ${at?.index ?? from - 1} are missing`);
   return entries;
 }
 

@@ -244,7 +244,14 @@ class LevelDbDatabase extends DatabaseReader implements LevelDbHandle {
       if (value === undefined) batch.del(key);
       else batch.put(key, value);
     }
-    await batch.write({ sync: options.sync });
+    try {
+      await batch.write({ sync: options.sync });
+    } catch (error) {
+      // A compaction has met a damaged table, so the next opening must verify them all.
+      if (this.#tables !== undefined && systemErrorCode(error) === "LEVEL_CORRUPTION")
+        this.#tables.damage = String(error);
+      throw error;
+    }
   }
 
   sync(): Promise<void> {

@@ -69,6 +69,7 @@ export class TableChecker {
     await this.#running;
     // Failing to write `CHECKED` only slows down the next start.
     if (this.damage === undefined) await this.#write().catch(() => undefined);
+    else await forgetVerifiedTables(this.#folder).catch(() => undefined);
   }
 
   async #run(): Promise<void> {
@@ -92,7 +93,8 @@ export class TableChecker {
       if (fingerprint === undefined || this.#verified.has(fingerprint)) continue;
       const startMs = this.#clock.monotonicMs();
       // A concurrent compaction may have deleted the table.
-      this.damage = await orMissing(verifyTableFile(path));
+      const found = await orMissing(verifyTableFile(path));
+      this.damage ??= found;
       if (this.damage !== undefined) return;
       this.#verified.add(fingerprint);
       await sleep(this.#clock, pauseFactor * (this.#clock.monotonicMs() - startMs), signal);

@@ -14,6 +14,8 @@ export interface GatedWrite {
 
 /** A log whose writes stay pending until the test settles them. `started` lists all writes so far, in order. */
 export class GatedLog implements LogStore {
+  readonly hasAckedEntries = true;
+  readonly renewSpare = async () => {};
   readonly indexBeforeLast = () => assert.fail("the driver does not choose where to trim");
   readonly positionAt = this.indexBeforeLast;
   readonly eraseTrimmed = () => assert.fail("the driver does not erase");

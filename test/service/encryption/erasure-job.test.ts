@@ -33,6 +33,7 @@ async function start(t: TestContext) {
     replication: Object.assign(replication, { history }),
     file,
     coverage,
+    spare: { eraseBefore: () => true },
     setAside: { upTo: 0 },
     freeBytes: () => disk.freeBytes,
     limits: { minFreeBytes },

@@ -123,6 +123,7 @@ onEachDisk((newLocation) => {
         );
       }
       await putFile(disk, layout(path).hardState, file);
+      await disk.unlink(layout(path).spareLog);
       await disk.removeTree(layout(path).log(1));
       await disk.makeDirectory(layout(path).log(1));
       await putFile(disk, join(layout(path).log(1), "CURRENT"), Buffer.alloc(0));
@@ -179,6 +180,7 @@ onEachDisk((newLocation) => {
     assert.equal(await found((log) => log.persist({ hardState: undefined, append: [], commitIndex: logIndex(4) })), 3);
     assert.equal(await found((log) => log.persist({ hardState: undefined, append: entries(5, 6, 7) })), 4);
     assert.equal(await found(), 4);
+    await disk.unlink(layout(path).spareLog);
     await disk.removeTree(layout(path).log(1));
     await disk.makeDirectory(layout(path).log(1));
     await putFile(disk, join(layout(path).log(1), "CURRENT"), Buffer.alloc(0));
@@ -195,11 +197,38 @@ onEachDisk((newLocation) => {
       });
   });
 
-  test("hard state: with both slots damaged, the start fails with recovery instructions instead of creating a fresh voter", async () => {
+  test("hard state: one unreadable slot counts as damaged", async () => {
+    const { path, disk: inner } = await newLocation();
+    const disk = spyDisk(inner);
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    let reads = 0;
+    disk.before = (call) => {
+      if (call.operation === "read" && isHardState(call) && reads++ === 0) throw systemError("EIO");
+    };
+    const { hardState, lostAcks } = await withStores({ path, disk }, async ({ log }) => log.recovered);
+    assert.deepEqual([hardState, lostAcks], [vote(7, "n3"), true]);
+  });
+
+  test("hard state: with both slots damaged, the spare keeps the vote, and the count of writes does not fall", async () => {
+    const { path, disk } = await newLocation();
+    const writes = await withStores({ path, disk }, async ({ log, directory }) => {
+      await log.persist({ hardState: vote(7, "n3"), append: [] });
+      for (const index of [2, 3, 4]) await log.persist({ hardState: undefined, append: entries(index, index, 7) });
+      return directory.hardStateWrites.now;
+    });
+    for (const offset of [100, 4196]) await flipByte(disk, layout(path).hardState, offset);
+    await withStores({ path, disk }, async ({ log: { recovered }, directory }) => {
+      assert.deepEqual([recovered.hardState, recovered.lastIndex, recovered.lostAcks], [vote(7, "n3"), 4, true]);
+      assert.ok(directory.hardStateWrites.found >= writes);
+    });
+  });
+
+  test("hard state: with both slots and the spare damaged, the start fails with recovery instructions instead of creating a fresh voter", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await flipByte(disk, layout(path).hardState, 100);
     await flipByte(disk, layout(path).hardState, 4196);
+    await flipByte(disk, layout(path).spareHardState, 100);
     await assert.rejects(
       openDirectory({ path, disk }),
       (error) => hasCode(error, "data-directory-foreign") && /add it again/.test(error.message),

@@ -19,8 +19,10 @@ import {
   position,
   temporaryDirectory,
   vote,
-  withStores,
+  withoutSpareLog as withStores,
 } from "../support.ts";
+
+// These logs have lost their spares too. `spare-log.test.ts` has the damage that a spare repairs.
 
 const held = entries(2, 601, 2);
 
