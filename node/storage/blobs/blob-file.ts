@@ -11,6 +11,8 @@ import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 export interface BlobFile {
   readonly blobId: BlobId;
   readonly path: string;
+  /** The folder of a linked blob, if it is not beside `path`. */
+  readonly linksPath?: string;
   readonly disk: StorageDisk;
   /** Called once for each failed read, with `blob-damaged` or `storage-unreadable`. */
   readonly onFailure: (error: DepositoError) => void;

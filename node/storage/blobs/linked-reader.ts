@@ -47,7 +47,7 @@ export async function readUnverifiedExtents(
   start: number,
   length: number,
 ): Promise<Buffer | undefined> {
-  const names = await listDirectory(file.disk, file.path + folderSuffix).catch((error: unknown) => {
+  const names = await listDirectory(file.disk, folderOf(file)).catch((error: unknown) => {
     throw readFailure(`blob ${file.blobId}`, error, "blob-damaged");
   });
   const list = encodeExtents(extentsOfNames(names));
@@ -58,6 +58,10 @@ export async function readUnverifiedExtents(
   } finally {
     extents.close();
   }
+}
+
+function folderOf({ path, linksPath }: BlobFile): string {
+  return linksPath ?? path + folderSuffix;
 }
 
 /** Reads across the files of a linked blob, keeping one open at a time. Calls must not overlap. */
@@ -93,7 +97,7 @@ class ExtentFiles {
     if (this.#open?.name === name) return this.#open.fd;
     this.close();
     const file = this.#file;
-    const fd = await openBlobFile({ ...file, path: join(file.path + folderSuffix, name) }).catch((error: unknown) => {
+    const fd = await openBlobFile({ ...file, path: join(folderOf(file), name) }).catch((error: unknown) => {
       throw hasCode(error, "blob-not-found") ? damagedError(file.blobId, `its extent ${name} is missing`) : error;
     });
     this.#open = { name, fd };

@@ -186,7 +186,13 @@ onEachDisk((newLocation) => {
     const shardPath = join(path, "ab");
     await disk.makeDirectory(shardPath);
     const dependencies = { disk, failStop: new FailStop(), metrics: createBlobMetrics(undefined) };
-    const shard = new Shard({ ...dependencies, path: shardPath, parent, maxSegmentBlobBytes: 0 });
+    const shard = new Shard({
+      ...dependencies,
+      path: shardPath,
+      parent,
+      stageDirectory: parent,
+      maxSegmentBlobBytes: 0,
+    });
     await shard.openExisting();
     const stagePath = join(path, "staged");
     innerDisk.close(await innerDisk.create(stagePath));

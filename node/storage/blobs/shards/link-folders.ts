@@ -6,11 +6,11 @@
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { type BlobId, parseBlobId } from "../../../base/ids.ts";
-import { listDirectory } from "../../disk/directories.ts";
+import { listDirectory, syncDirectory } from "../../disk/directories.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
-import type { StorageDisk } from "../../disk/storage-disk.ts";
+import { orMissing, type StorageDisk } from "../../disk/storage-disk.ts";
 import type { BlobFile } from "../blob-file.ts";
 import type { BlobContent } from "../blob-format.ts";
 import { isPlainFile, openBlobContent } from "../blob-reader.ts";
@@ -105,6 +105,11 @@ export class LinkFolders {
       await release();
       throw error;
     }
+  }
+
+  /** Makes the names in the blob's folder durable, if it has one. */
+  async sync(blobId: BlobId): Promise<void> {
+    await orMissing(syncDirectory(this.#options.disk, this.pathOf(blobId)));
   }
 
   /** Marks a folder for the next `cleanUp`. */

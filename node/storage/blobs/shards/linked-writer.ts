@@ -42,7 +42,8 @@ const maxCopiedBytes = 16 * 1024 * 1024;
  *
  *   links, copied extents ──► sync them, the folder, its name, and the blob's own file ──► rename that file ──► sync its name
  *
- * A crash before the rename leaves a folder without a file, which `LinkFolders` removes after the next start.
+ * A crash before the rename leaves a folder without a file. The next start publishes the blob if it is whole
+ * (`stage-recovery.ts`). Otherwise `LinkFolders` removes the folder.
  */
 export class LinkedBlobWriter implements LinkingWriter {
   readonly blobId: BlobId;

@@ -11,11 +11,12 @@ import type { Counts, SavedCounts } from "../../saved-counts.ts";
 import type { CollectResult } from "../../types.ts";
 import { inParallel } from "../in-parallel.ts";
 import { Shard, type ShardOptions } from "./shard.ts";
+import { recoverStage } from "./stage-recovery.ts";
 
 /**
  * The directory tree:
  *
- *   <dir>/blobs/stage/<blobId>.<n>   being written; deleted on opening, because a write does not survive a restart
+ *   <dir>/blobs/stage/<blobId>.<n>   being written; on opening, published if whole, else deleted (stage-recovery.ts)
  *   <dir>/blobs/<xx>/<blobId>        published; <xx> is the first two hex digits of the id
  *   <dir>/blobs/<xx>/<blobId>.links/ the files that hold the payload of a linked blob (linked-format.ts)
  *
@@ -44,7 +45,7 @@ export class ShardStore {
   /** Creates any missing directories below `dataDir`, and empties the staging directory. */
   static async open(
     dataDir: string,
-    options: Omit<ShardOptions, "path" | "parent">,
+    options: Omit<ShardOptions, "path" | "parent" | "stageDirectory">,
     counts?: SavedCounts,
   ): Promise<ShardStore> {
     const { blobs, stage, legacyStage, segments } = layoutOf(dataDir);
@@ -55,16 +56,17 @@ export class ShardStore {
     // it is acknowledged.
     await disk.makeDirectory(segments);
     await syncDirectory(disk, dataDir);
-    await inParallel(await disk.names(stage), 8, (name) => disk.unlink(join(stage, name)));
     const parent = await disk.open(blobs, "read");
     await disk.syncDirectory(parent);
     await disk.removeTree(legacyStage);
-    const shards = new ShardStore({ blobs, stage }, { ...options, parent });
+    const stageDirectory = await disk.open(stage, "read");
+    const shards = new ShardStore({ blobs, stage }, { ...options, parent, stageDirectory });
     const present = new Set(await disk.names(blobs));
     const existing = shardNames.filter((name) => present.has(name));
     await inParallel(existing, 8, (name) =>
       shards.#shardAt(shardNumber(name)).openExisting(counts?.previous.shards?.[name]),
     );
+    await recoverStage(disk, stage, (blobId) => shards.shardFor(blobId));
     counts?.provide("shards", () => shards.#countsToSave());
     return shards;
   }
@@ -143,6 +145,7 @@ export class ShardStore {
   async close(): Promise<void> {
     await Promise.all(this.#created.map((shard) => shard.close()));
     this.#options.disk.close(this.#options.parent);
+    this.#options.disk.close(this.#options.stageDirectory);
   }
 
   #countsToSave(): Counts["shards"] {

@@ -30,6 +30,8 @@ export interface ShardOptions {
   readonly path: string;
   /** The descriptor of the parent directory. */
   readonly parent: number;
+  /** The descriptor of the staging directory. */
+  readonly stageDirectory: number;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
@@ -73,6 +75,8 @@ export class Shard {
   #waiting: QueuedChange[] = [];
   /** Blobs that the change in progress has removed or replaced, and that may have a folder. */
   readonly #unlinked: BlobId[] = [];
+  /** Whether the batch in progress has removed a blob. */
+  #hasRemoved = false;
   #running = false;
   #batches: Promise<void> = Promise.resolve();
   /** For each blob with a damaged header, an upper bound on its lost staging sequence number. */
@@ -314,7 +318,7 @@ export class Shard {
     const { disk, failStop } = this.#options;
     const removed = await this.#sizeBeforeChange(blobId);
     const isCounted = this.#excludeFromCount(blobId);
-    await failStop.guard("removing a blob", () => disk.unlink(this.pathOf(blobId)));
+    if (await failStop.guard("removing a blob", () => disk.unlink(this.pathOf(blobId)))) this.#hasRemoved = true;
     this.#damagedHeaders.delete(blobId);
     this.#updateUsage(isCounted ? removed : undefined, undefined);
     return removed ?? 0;
@@ -431,6 +435,11 @@ export class Shard {
     const directory = this.#directory;
     invariant(directory !== undefined, () => `cannot sync ${this.#options.path}: the directory does not exist`);
     await failStop.guard("syncing a directory", () => disk.syncDirectory(directory));
+    metrics.directorySyncs.inc();
+    if (!this.#hasRemoved) return;
+    this.#hasRemoved = false;
+    // Otherwise a power cut could bring back the blob's staging name, and the next start would publish it again.
+    await failStop.guard("syncing a directory", () => disk.syncDirectory(this.#options.stageDirectory));
     metrics.directorySyncs.inc();
   }
 }

@@ -90,6 +90,15 @@ describe("File blob store: durability before acknowledgement", () => {
     await harness.close();
   });
 
+  test("a removal also syncs the staging directory, from which a start would publish the blob again", async () => {
+    const { blobId } = await stream(harness.store, inSameShard(blobOf(10)));
+    disk.done.length = 0;
+    await harness.store.remove([blobId]);
+    const synced = disk.done.filter(({ operation }) => operation === "sync-directory");
+    assert.equal(synced.map(({ path }) => basename(path)).join(), "ab,stage");
+    await harness.close();
+  });
+
   test("a removal is acknowledged after its directory is synced, even if the file does not exist", async () => {
     const { info } = inSameShard(blobOf(1));
     await harness.store.remove([info.blobId]);
