@@ -3,6 +3,7 @@
  * converts them to `DepositoError`s. All stores use it, so that unreadable data is never discarded as damaged.
  */
 
+import { dirname } from "node:path";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import { LevelDbClosedError, LevelDbDamagedError, systemErrorCode } from "./storage-disk.ts";
 
@@ -50,15 +51,39 @@ export function isDiskFull(error: unknown): boolean {
 }
 
 /**
+ * If LevelDB failed because the file system lacks a feature, returns a whole message that says so. LevelDB reports only
+ * the file and the text of `errno`: mapping a table fails with ENODEV, and locking with ENOLCK or the like.
+ */
+export function unfitFileSystemMessage(error: unknown): string | undefined {
+  const [, table] = /^IO error: (.+\.ldb): No such device$/s.exec(reasonOf(error)) ?? [];
+  if (table !== undefined)
+    return (
+      `the file system of ${dirname(table)} does not support memory mapping (mmap), which the metadata needs. ` +
+      "Use a directory on ext4, XFS or btrfs. A mergerfs pool has this limit with cache.files=off or direct_io: " +
+      "give deposito one directory on each underlying disk instead"
+    );
+  const [, lock, reason] = noLocks.exec(reasonOf(error)) ?? [];
+  if (lock === undefined) return undefined;
+  return (
+    `the file system of ${dirname(lock)} does not provide file locks (${reason}), which keep a second process out ` +
+    "of the directory. Use a directory on ext4, XFS or btrfs, or enable locking on the network share"
+  );
+}
+
+const noLocks =
+  /^IO error: lock (.+): (No locks available|Function not implemented|(?:Operation n|N)ot supported|Invalid argument)$/s;
+
+/**
  * Returns the error for a failed read: code `damaged` for corruption, otherwise `storage-unreadable`. A `DepositoError`
  * or `LevelDbClosedError` is returned unchanged.
  */
 export function readFailure(subject: string, cause: unknown, damaged: ErrorCode): Error {
   if (cause instanceof DepositoError || cause instanceof LevelDbClosedError) return cause;
   const isDamaged = classifyDiskError(cause, "reading") === "corrupt";
+  const reason = unfitFileSystemMessage(cause) ?? reasonOf(cause);
   return isDamaged
-    ? new DepositoError(damaged, `${subject} is damaged: ${reasonOf(cause)}`, { cause })
-    : new DepositoError("storage-unreadable", `${subject} cannot be read now: ${reasonOf(cause)}`, { cause });
+    ? new DepositoError(damaged, `${subject} is damaged: ${reason}`, { cause })
+    : new DepositoError("storage-unreadable", `${subject} cannot be read now: ${reason}`, { cause });
 }
 
 /** @throws {DepositoError} `storage-unreadable`, to report that the free space cannot be determined */

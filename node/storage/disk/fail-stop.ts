@@ -5,6 +5,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { unfitFileSystemMessage } from "./disk-errors.ts";
 
 /** Remembers the first failure, and rejects every guarded write after it. */
 export class FailStop {
@@ -49,7 +50,8 @@ export class FailStop {
   /** Stops all further writes, and returns the error for the caller to throw. */
   fail(operation: string, cause: unknown): DepositoError {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const error = new DepositoError("storage-failed", `${operation}: ${reason}`, { cause });
+    const message = unfitFileSystemMessage(cause) ?? `${operation}: ${reason}`;
+    const error = new DepositoError("storage-failed", message, { cause });
     if (this.#firstFailure === undefined) {
       this.#firstFailure = error;
       this.#onFailure(error);

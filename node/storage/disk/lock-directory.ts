@@ -5,7 +5,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { makeRoomToStart, releaseBallastPiece } from "./ballast.ts";
-import { isDiskFull, unreadableAtStartMessage } from "./disk-errors.ts";
+import { isDiskFull, unfitFileSystemMessage, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { Layout } from "./layout.ts";
 import { type DiskLock, LevelDbLockedError, type StorageDisk } from "./storage-disk.ts";
 
@@ -44,6 +44,8 @@ function lockError({ root }: LockedDirectory, error: unknown): DepositoError {
     const message = `the data directory ${root} is in use by ${error.holder}: stop that process first`;
     return new DepositoError("data-directory-in-use", message, { cause: error });
   }
+  const unfit = unfitFileSystemMessage(error);
+  if (unfit !== undefined) return new DepositoError("storage-failed", unfit, { cause: error });
   if (isDiskFull(error)) {
     const message =
       `the disk of ${root} is full, and the node could not make room; no data was changed. Stop whatever fills the ` +

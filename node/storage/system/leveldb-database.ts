@@ -106,11 +106,15 @@ async function start(
   return new LevelDbDatabase(path, database, tables);
 }
 
+/** Every failure to lock has the code `LEVEL_LOCKED`. Only EAGAIN and EACCES, or Windows' `LockFile`, mean a holder. */
+const heldLock = /(already held by process|Resource temporarily unavailable|Permission denied)$|IO error: LockFile /;
+
 // Classify by message text: LevelDB uses one code for both "no such file" and "no space left", and only the first means
 // that data is lost.
 function openFailure(path: string, cause: unknown): unknown {
   const message = `${path}: ${String(cause)}`;
   if (systemErrorCode(cause) === "LEVEL_LOCKED") {
+    if (!heldLock.test(message)) return cause;
     const holder = message.includes("already held by process") ? "this process" : "another process";
     return new LevelDbLockedError(path, holder, { cause });
   }
