@@ -11,6 +11,7 @@ import { FailStop } from "../storage/disk/fail-stop.ts";
 import { layoutOf } from "../storage/disk/layout.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { peekHardState } from "../storage/log/hard-state-file.ts";
+import { fileSystemWarnings } from "../storage/system/mounts.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
@@ -103,7 +104,12 @@ export async function openServer(
     await lock.release();
     throw error;
   }
-  const warnings = [...lostTlsWarnings(lastStart), ...noteMountedState(layout), ...files.warnings];
+  const warnings = [
+    ...lostTlsWarnings(lastStart),
+    ...noteMountedState(layout),
+    ...fileSystemWarnings(layout.data),
+    ...files.warnings,
+  ];
   return { ...config, settings, inspection, directory, lock, lastStart, warnings, repaired };
 }
 

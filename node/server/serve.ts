@@ -9,6 +9,7 @@ import { runUntilStopped } from "../node.ts";
 import { systemEnvironment } from "../startup/environment.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { refuseForeignDirectory } from "../storage/data-directory.ts";
+import { fileSystemWarnings } from "../storage/system/mounts.ts";
 import { makePrivate, privateUmask } from "../storage/system/private-folder.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
 import { applyRootKey } from "./apply-root-key.ts";
@@ -71,6 +72,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
     config.otherEncryptionKeyFile,
   ];
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
+  for (const warning of fileSystemWarnings(self.dataDir)) logger.warn(warning);
   await runNodeProcess(logger, terminal, memoryLimit, async ({ stop, die }) => {
     await restrictDataDirectory(self.dataDir, logger);
     const prepare = rootKeyPreparation(environmentWith(options.secrets), logger, onRepeat);

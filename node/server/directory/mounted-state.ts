@@ -6,6 +6,7 @@
 
 import * as fs from "node:fs";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
+import { readMounts } from "../../storage/system/mounts.ts";
 import { refusal } from "../refusal.ts";
 import type { ServerLayout } from "./server-directory.ts";
 
@@ -20,10 +21,7 @@ export function isStateElsewhere({ root, state }: ServerLayout): boolean {
 
 /** Two volumes of a container are often folders of one file system. */
 function isListedMount(path: string): boolean {
-  const table = "/proc/self/mountinfo";
-  const escaped = path.replace(/[ \t\n\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, "0")}`);
-  const lines = fs.existsSync(table) ? fs.readFileSync(table, "utf8").split("\n") : [];
-  return lines.some((line) => line.split(" ")[4] === escaped);
+  return readMounts().some((mount) => mount.path === path);
 }
 
 /** The names in `.deposito`, without the file system's own. */
