@@ -13,6 +13,8 @@ export interface LaunchOptions {
   readonly variables?: NodeJS.ProcessEnv;
   /** The working directory. */
   readonly folder?: string;
+  /** A command that replaces itself with the server, such as `nsenter`. */
+  readonly through?: readonly string[];
 }
 
 /** The peer ports of several disks count up from the third. */
@@ -55,12 +57,13 @@ export class ServerProcess {
   }
 
   /** Starts the server, and does not wait for it. `args` are its directories, and any flags but the addresses. */
-  launch(args: readonly string[], { variables, folder }: LaunchOptions = {}): void {
+  launch(args: readonly string[], { variables, folder, through = [] }: LaunchOptions = {}): void {
     assert.ok(!this.isRunning, "the server is still running");
     const ports = { address: this.ports.s3, "console-address": this.ports.api, "peer-address": this.ports.peer };
     const addresses = Object.entries(ports).map(([flag, port]) => `--${flag}=${this.host}:${port}`);
     const options = { cwd: folder, env: { ...process.env, ...variables } };
-    const child = spawn(process.execPath, [bundled("main"), "server", ...args, ...addresses], options);
+    const [program, ...words] = [...through, process.execPath, bundled("main"), "server", ...args, ...addresses];
+    const child = spawn(program as string, words, options);
     const resource = { killAll: () => void child.kill("SIGKILL"), removeFolder: () => undefined };
     cleanUpOnExit(resource);
     this.#child = child;
