@@ -22,7 +22,7 @@ else {
   // The image starts as root. A command that opens a node's folder becomes its owner later (`server/root/`). `reset` and
   // `import --remove-minio` remove what only root may, and `mc` reads files that were mounted for MinIO's image.
   const isImageRoot = () => process.env["DEPOSITO_RUN_AS"] !== undefined && process.getuid?.() === 0;
-  if (isImageRoot() && !/^(?:serve|server|lend|backup|restore|reset|import|mc)$/.test(command ?? "")) {
+  if (isImageRoot() && !/^(?:serve|server|lend|backup|restore|salvage|reset|import|mc)$/.test(command ?? "")) {
     const { exitWithError } = await import("../cli/node/exit-with-error.ts");
     await import("./server/root/become-user.ts").then((module) => module.becomeClientUser()).catch(exitWithError);
   }

@@ -96,6 +96,24 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions): Pr
   printNotes([...describeAccess({ header, access }), ...advice, ...keyNotes]);
 }
 
+export interface SalvageOptions {
+  readonly dryRun?: boolean;
+  readonly out?: string;
+  readonly blobsTo?: string;
+}
+
+export async function salvage(options: node.RecoveryTarget & SalvageOptions): Promise<void> {
+  const isInstalled = await node.salvage({ ...options, report: (line) => print([line]) });
+  if (options.dryRun === true) print(["nothing was changed. To salvage, repeat the command without --dry-run"]);
+  if (options.out !== undefined) print([`${options.out} is a backup of the salvaged metadata, for deposito restore`]);
+  if (!isInstalled) return;
+  print(["the salvaged metadata is installed: check the disk, and start the server"]);
+  printNotes([
+    "as after a restore, blobs that no file names are set aside, folder rules pause for 7 days, webhooks are paused, " +
+      "and remotes are only read. Review deposito status",
+  ]);
+}
+
 function describeAccess({ header, access }: Pick<node.Restored, "header" | "access">): readonly string[] {
   const { clients, keys, users, publishedFolders, publicNames, webhookNames } = access;
   const more = publishedFolders > publicNames.length ? ", …" : "";

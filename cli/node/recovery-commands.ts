@@ -1,11 +1,11 @@
-/** Declares `deposito backup` and `deposito restore`. Each takes a server's directory, or a configuration file and a node. */
+/** Declares `backup`, `restore` and `salvage`. Each takes a server's directory, or a configuration file and a node. */
 
 import type { Command } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { RecoveryTarget } from "../../node/server/server.ts";
 import { addressingOption } from "../options/common-options.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
-import type { BackupOptions, RestoreOptions } from "./commands.ts";
+import type { BackupOptions, RestoreOptions, SalvageOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";
 
 export const secretsOption = [
@@ -46,6 +46,7 @@ const directoryArgument = ["[dir]", "the directory of deposito server, instead o
 export function addRecoveryCommands(program: Command): void {
   addBackupCommand(program);
   addRestoreCommand(program);
+  addSalvageCommand(program);
 }
 
 function addBackupCommand(program: Command): void {
@@ -115,6 +116,25 @@ function addRestoreCommand(program: Command): void {
         exitCode: exitCodes.usage.code,
       });
     await (await import("./commands.ts")).restore({ ...options, ...target }).catch(exitWithError);
+  });
+}
+
+function addSalvageCommand(program: Command): void {
+  withOptionRules(
+    program
+      .command("salvage")
+      .description("recover what is intact of a stopped node's metadata, if a start cannot repair it")
+      .argument(...directoryArgument)
+      .option("--config <file>", "the cluster's configuration file")
+      .option("--node <id>", "the id of the node to salvage")
+      .option(...secretsOption)
+      .option("--dry-run", "report what is lost or doubtful, and change nothing")
+      .option("--blobs-to <folder>", "write the blobs that no file names into this folder")
+      .option("--out <file>", "write the salvaged metadata as a backup, instead of installing it"),
+    { ...targetRules, "--dry-run": { conflicts: ["--blobs-to", "--out"] }, "--blobs-to": "always", "--out": "always" },
+  ).action(async (directory: string | undefined, options: SalvageOptions, command: Command) => {
+    const target = targetOf(directory, command);
+    await (await import("./commands.ts")).salvage({ ...options, ...target }).catch(exitWithError);
   });
 }
 

@@ -152,7 +152,7 @@ class ContentVerifier {
 
 const identityKeys: ReadonlySet<string> = new Set([levelKey, membersKey, metaKey].map(keyText));
 
-function decodeRows(payload: Buffer): readonly BackupRow[] {
+export function decodeRows(payload: Buffer): readonly BackupRow[] {
   const rows: BackupRow[] = [];
   for (let offset = 0; offset < payload.length; ) {
     if (payload.length - offset < 8) throw damagedBackupError("a row is cut off");

@@ -30,6 +30,7 @@ export const s3Codecs = onDemand(async () => (await import("./s3-codecs.ts")).s3
 export const checkConfig = onDemand(async () => (await import("./check-config.ts")).checkConfig);
 export const backup = onDemand(async () => (await import("./recovery/recover.ts")).backup);
 export const restore = onDemand(async () => (await import("./recovery/recover.ts")).restore);
+export const salvage = onDemand(async () => (await import("./recovery/recover.ts")).salvage);
 export const resetDirectory = onDemand(async () => (await import("./directory/write-directory.ts")).resetDirectory);
 export const minioOptions = onDemand(async () => (await import("./settings/server-settings.ts")).minioOptions);
 export const readServerSettings = onDemand(

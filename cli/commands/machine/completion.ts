@@ -130,7 +130,7 @@ const fish = `function __deposito_words
   deposito complete-words -- $before[2..] (commandline -ct) 2>/dev/null
 end
 complete -c deposito -f -a '(__deposito_words)'
-complete -c deposito -F -n '__fish_seen_subcommand_from put check sync serve backup restore'
+complete -c deposito -F -n '__fish_seen_subcommand_from put check sync serve backup restore salvage'
 `;
 
 export function completionScript(shell: (typeof shells)[number]): string {

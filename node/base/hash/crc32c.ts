@@ -68,3 +68,20 @@ for (let index = 256; index < tables.length; index += 1) {
   const shorter = tables[index - 256] as number;
   tables[index] = (tables[shorter & 0xff] as number) ^ (shorter >>> 8);
 }
+
+/**
+ * Returns whether `bytes` have this masked checksum, after flipping one bit back if that is all that it takes. A CRC is
+ * linear, so the difference between two checksums tells the position of the bit.
+ */
+export function correctOneBit(bytes: Buffer, masked: number): boolean {
+  const unmask = (value: number) => ((value - 0xa282_ead8) >>> 17) | ((value - 0xa282_ead8) << 15);
+  const difference = unmask(masked) ^ unmask(maskedCrc32c(bytes));
+  if (difference === 0) return true;
+  for (let [bit, effect] = [8 * bytes.length - 1, 1]; bit >= 0; bit -= 1) {
+    effect = (effect >>> 1) ^ (effect & 1 ? 0x82f6_3b78 : 0);
+    if (effect !== difference) continue;
+    bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
+    return true;
+  }
+  return false;
+}

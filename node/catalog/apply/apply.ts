@@ -90,6 +90,13 @@ export function applyEntries(
   return batch.finish();
 }
 
+/** Like `applyEntries`, for a change that is in no log. Only a salvage makes such changes. */
+export function applyChange(view: CatalogView, meta: CatalogMeta, change: (draft: Draft) => void): AppliedEntries {
+  const batch = new ApplyBatch(view, meta, commandWindowEntries);
+  batch.edit(change);
+  return batch.finish();
+}
+
 const jobTables: readonly (number | undefined)[] = [table.clusterKeys, table.encryptionRun, table.webhooks];
 
 class ApplyBatch {
@@ -134,6 +141,11 @@ class ApplyBatch {
         this.#results.push({ index, id: proposal.id, outcome: this.#outcomeOf(index, proposal) });
     }
     this.#applied = { index, term };
+  }
+
+  edit(change: (draft: Draft) => void): void {
+    this.#draft.index = this.#applied.index;
+    change(this.#draft);
   }
 
   finish(): AppliedEntries {

@@ -15,10 +15,11 @@ import { openBlobStore } from "../../storage/blobs/blob-store.ts";
 import { listDirectory } from "../../storage/disk/directories.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { systemDisk as disk } from "../../storage/system/system-disk.ts";
+import type { BlobStore } from "../../storage/types.ts";
 import type { StoppedNode } from "./backup.ts";
 
 /** A stopped node whose directory this process has locked. */
-type LockedNode = StoppedNode & { readonly boots: number };
+export type LockedNode = StoppedNode & { readonly boots: number };
 
 interface Counts {
   /** The versions that the backup has on this node, and those of them that the disk lacks. */
@@ -76,15 +77,25 @@ async function count(node: LockedNode, read: ReadRows): Promise<Counts> {
   }
 }
 
-async function* storedBlobIds({ self: { dataDir }, boots, logger }: LockedNode): AsyncGenerator<BlobId, void> {
+/** Undefined if the directory has no blobs. The caller must close the store. */
+export async function openStoredBlobs({
+  self: { dataDir },
+  boots,
+  logger,
+}: LockedNode): Promise<BlobStore | undefined> {
   const { blobs, segments, segmentIndex } = layoutOf(dataDir);
   const names = await listDirectory(disk, dataDir);
   const exists = (path: string) => names.includes(basename(path));
-  if (![blobs, segments, segmentIndex].some(exists)) return;
+  if (![blobs, segments, segmentIndex].some(exists)) return undefined;
   // Opening would create an index, which would not know the segments that are copied or mounted afterwards.
   if (!exists(segmentIndex)) throw new DepositoError("storage-unreadable", `${segmentIndex} is missing`);
   const onFatal = (error: unknown) => logger.warn({ error: String(error) }, "the blob store has failed");
-  const store = await openBlobStore({ dataDir, boots, disk, logger, metrics: undefined, onFatal });
+  return await openBlobStore({ dataDir, boots, disk, logger, metrics: undefined, onFatal });
+}
+
+async function* storedBlobIds(node: LockedNode): AsyncGenerator<BlobId, void> {
+  const store = await openStoredBlobs(node);
+  if (store === undefined) return;
   try {
     for await (const blobIds of store.blobIds()) yield* blobIds;
   } finally {

@@ -1,4 +1,4 @@
-/** Backs up or restores a node, whether a configuration file names it or it has a directory of `deposito server`. */
+/** Backs up, restores or salvages a node of a configuration file, or of a directory of `deposito server`. */
 
 import { DepositoError } from "../../base/errors.ts";
 import { createLogger } from "../../base/telemetry/logger.ts";
@@ -16,7 +16,8 @@ import { readVariables } from "../settings/variables.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
 import type { RemoteBackup, RemoteSource } from "./remote-restore.ts";
 import { type RestoreCommandOptions, type RestoredNode, restoreNode } from "./restore.ts";
-import { backupSourceOf, chooseSecret, restoreServer } from "./server-recovery.ts";
+import { type SalvageRequest, salvageNode } from "./salvage/salvage.ts";
+import { backupSourceOf, chooseSecret, restoreServer, salvageServer } from "./server-recovery.ts";
 
 /** The node to back up or restore: one of a configuration file, or that of a directory of `deposito server`. */
 export type RecoveryTarget = NodeSelection | (Pick<NodeSelection, "secrets"> & { readonly directory: string });
@@ -117,6 +118,22 @@ async function restoreServerDirectory(
   const secretNote = "start the server with the same DEPOSITO_SECRET, or it cannot open the keys and the remotes";
   const advice = [...result.advice, ...(isSecretUnstored ? [secretNote] : [])];
   return { ...result, directory, others: [], advice, remoteBackup };
+}
+
+/** Returns whether the node's metadata was replaced. */
+export async function salvage(options: RecoveryTarget & SalvageRequest): Promise<boolean> {
+  await dropRootOrWarn({ folders: jobOf(options).folders, files: [options.secrets] });
+  process.umask(privateUmask);
+  const logger = createLogger({}, "warn", process.stderr.fd);
+  return await runUntilSignal(async (stop) => {
+    if ("directory" in options) return await salvageServer({ ...options, logger, stop });
+    const { config, self } = loadNodeConfig(options);
+    const configured = config.nodes.map(({ id }) => id);
+    const from = await salvageNode({ ...options, self, configured, clusterName: config.cluster, logger, stop });
+    if (from === undefined) return false;
+    await restoreNode({ self, from, replace: true, isSaved: true, warn: options.report, logger, stop });
+    return true;
+  });
 }
 
 /** Calls `work` with the backup that the options name. A backup on a remote is sealed again under `secret`. */

@@ -29,6 +29,8 @@ export interface RestoreCommandOptions {
   readonly encryptionKeys?: readonly EncryptionKey[];
   /** Allow overwriting the metadata of another cluster in the data directory. */
   readonly replace: boolean;
+  /** The caller has already saved the metadata that is replaced. */
+  readonly isSaved?: boolean;
   readonly logger: Logger;
   /** Aborts the restore like a failure, provided that the directory has not been changed yet. */
   readonly stop?: AbortSignal;
@@ -59,7 +61,7 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Resto
   const isRehearsal = typeof from !== "string" && from.isRehearsal === true;
   const keyNotes = checkNeededKey(survey.clusterKeys, options.encryptionKeys ?? [], isRehearsal);
   const firstCreated = await firstMissingAncestor(self.dataDir);
-  if (replace && firstCreated === undefined)
+  if (replace && options.isSaved !== true && firstCreated === undefined)
     await saveNewerMetadata(options, { header, lineage: survey.lineage }, warn);
   await restoreDirectory({
     path: self.dataDir,

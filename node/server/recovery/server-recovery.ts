@@ -25,6 +25,7 @@ import { parseBindAddress } from "../settings/addresses.ts";
 import type { Variables } from "../settings/variables.ts";
 import type { BackupSource } from "./backup.ts";
 import { type RestoreCommandOptions, type RestoredNode, restoreNode } from "./restore.ts";
+import { type SalvageRequest, salvageNode } from "./salvage/salvage.ts";
 
 /** `variables` override the stored secrets. @throws {DepositoError} `config-invalid` */
 export function backupSourceOf(directory: string, variables: Variables, offline: boolean): BackupSource {
@@ -116,6 +117,24 @@ export async function restoreServer(
         "Without the old secret, S3 accepts each other key once it has been used with the HTTP API",
   ];
   return { header, access, keyNotes, advice: advice.filter((line) => line !== false) };
+}
+
+/** Returns whether the metadata was replaced. @throws {DepositoError} as `salvageNode` and `restoreServer` do */
+export async function salvageServer(
+  options: SalvageRequest & Pick<ServerRestoreOptions, "directory" | "logger" | "stop">,
+): Promise<boolean> {
+  const { directory, logger, report: warn } = options;
+  const { layout, manifest } = readServerDirectory(directory);
+  const self = { id: checkedNodeId(manifest.nodeId), dataDir: layout.data };
+  const configured = [
+    ...(manifest.joined ?? []).map(({ id, peer }) => id ?? peer.host),
+    ...(manifest.disks ?? []).map(({ nodeId }) => nodeId),
+  ];
+  const node = { ...options, self, configured, clusterName: manifest.cluster };
+  const from = await whileLocked(directory, logger, () => salvageNode(node));
+  if (from === undefined) return false;
+  await restoreServer({ ...options, from, warn, others: [], secrets: {}, replace: true, isSaved: true });
+  return true;
 }
 
 /** The backup has the addresses at which the members joined. The directory may know where they have moved since. */

@@ -20,6 +20,10 @@ export function addChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
   return stored;
 }
 
+export function hasValidChecksum(key: Uint8Array, stored: Uint8Array): boolean {
+  return Buffer.compare(stored, addChecksum(key, stored.subarray(checksumBytes))) === 0;
+}
+
 /** Verifies the stored bytes and returns the value without its checksum. @throws {DepositoError} `catalog-damaged` */
 export function verifyChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array {
   const bytes = Buffer.isBuffer(stored) ? stored : Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);

@@ -36,13 +36,16 @@ interface Fragment {
  * Returns the records up to the first invalid one. LevelDB itself would continue past that record: it skips zeros
  * silently, and skips records with wrong checksums with only a line in its own log.
  */
-export function readLevelDbLog(file: Buffer): {
+export function readLevelDbLog(
+  file: Buffer,
+  start = 0,
+): {
   readonly records: readonly LevelDbRecord[];
   readonly end: LevelDbLogEnd;
 } {
   const records: LevelDbRecord[] = [];
   let parts: Buffer[] = [];
-  for (let at = 0; ; ) {
+  for (let at = start; ; ) {
     const left = blockBytes - (at % blockBytes);
     if (left < headerBytes) {
       at += left;

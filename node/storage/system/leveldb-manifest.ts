@@ -17,7 +17,7 @@ interface TableKeys {
 }
 
 /** A stored key ends with its sequence number and type. */
-const keySuffixBytes = 8;
+export const keySuffixBytes = 8;
 
 /** The files that make up a LevelDB. Its folder may also contain leftovers of an interrupted compaction. */
 export interface LiveFiles {

@@ -53,11 +53,11 @@ export async function verifyTableFile(path: string): Promise<string | undefined>
   return damage && `${path}: ${damage}`;
 }
 
-const footerBytes = 48;
-const trailerBytes = 5;
+export const footerBytes = 48;
+export const trailerBytes = 5;
 const magic = Buffer.from("57fb808b247547db", "hex");
 
-function verifyTable(table: Buffer): string | undefined {
+export function verifyTable(table: Buffer): string | undefined {
   const footer = table.subarray(Math.max(0, table.byteLength - footerBytes));
   if (!footer.subarray(-magic.byteLength).equals(magic)) return "it has no footer";
   const handles = new ByteReader(footer);
@@ -77,14 +77,16 @@ function blockAt(table: Buffer, handles: ByteReader): Buffer | undefined {
   const offset = handles.varint();
   const size = handles.varint();
   if (offset === undefined || size === undefined) return undefined;
-  const end = offset + size;
-  if (end + trailerBytes > table.byteLength || table.readUInt8(end) !== 0) return undefined;
-  if (table.readUInt32LE(end + 1) !== maskedCrc32c(table.subarray(offset, end + 1))) return undefined;
-  return table.subarray(offset, end);
+  return isBlockIntact(table, offset, offset + size) ? table.subarray(offset, offset + size) : undefined;
+}
+
+export function isBlockIntact(table: Buffer, offset: number, end: number): boolean {
+  if (end + trailerBytes > table.byteLength || table.readUInt8(end) !== 0) return false;
+  return table.readUInt32LE(end + 1) === maskedCrc32c(table.subarray(offset, end + 1));
 }
 
 /** Returns the block handles in an index block, or undefined if it is malformed. */
-function handlesIn(block: Buffer): Buffer[] | undefined {
+export function handlesIn(block: Buffer): Buffer[] | undefined {
   if (block.byteLength < 4) return undefined;
   const restartsBytes = (block.readUInt32LE(block.byteLength - 4) + 1) * 4;
   if (restartsBytes > block.byteLength) return undefined;

@@ -88,7 +88,7 @@ function nameOf(number: number): string {
   return `${String(number).padStart(6, "0")}.log`;
 }
 
-const batchHeaderBytes = 12;
+export const batchHeaderBytes = 12;
 
 /**
  * Returns the length of the run of consecutive batches at the start of the file and, if the run ends early, the reason.

@@ -1,0 +1,52 @@
+/** Temporary LevelDBs in which a salvage sorts rows, so that its memory does not grow with the catalog. */
+
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CommandIndex } from "../../../catalog/journal/command-index.ts";
+import type { WritableCatalog } from "../../../catalog/salvage/remains.ts";
+import type { LevelDbHandle } from "../../../storage/disk/storage-disk.ts";
+import { systemDisk } from "../../../storage/system/system-disk.ts";
+
+const memory = { writeBufferBytes: 4 << 20, cacheBytes: 1 << 20 };
+
+export class Scratch {
+  readonly folder: string = mkdtempSync(join(tmpdir(), "deposito-salvage-"));
+  readonly #databases: LevelDbHandle[] = [];
+  readonly #stop: AbortSignal | undefined;
+
+  constructor(stop: AbortSignal | undefined) {
+    this.#stop = stop;
+  }
+
+  async rows(): Promise<WritableCatalog> {
+    const db = await systemDisk.createLevelDb(join(this.folder, `${this.#databases.length}`), memory);
+    this.#databases.push(db);
+    return {
+      get: (key) => db.get(key),
+      range: ({ from, before, limit }) => db.first({ from, before }, limit),
+      write: (writes) => {
+        this.#stop?.throwIfAborted();
+        return db.write(writes, { sync: false });
+      },
+    };
+  }
+
+  /** Rows to which log entries can be applied. */
+  async catalog(): Promise<WritableCatalog> {
+    const [rows, commands] = [await this.rows(), new CommandIndex()];
+    return {
+      ...rows,
+      commands,
+      write(writes) {
+        for (const { key, value } of writes) commands.onWrite(key, value);
+        return rows.write(writes);
+      },
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const db of this.#databases) await db.close();
+    await systemDisk.removeTree(this.folder);
+  }
+}
