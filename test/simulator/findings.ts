@@ -26,6 +26,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     upgradesFrom,
     checksClaims,
     encryptsStore,
+    damagesSoleNode,
   } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
@@ -35,6 +36,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     upgradesFrom === undefined ? "" : ` --upgrade-from ${upgradesFrom}`,
     checksClaims === undefined ? "" : checksClaims ? " --claims" : " --no-claims",
     encryptsStore === undefined ? "" : encryptsStore ? " --encryption" : " --no-encryption",
+    damagesSoleNode === undefined ? "" : damagesSoleNode ? " --spares" : " --no-spares",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

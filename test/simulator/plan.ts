@@ -14,7 +14,7 @@ import { SeededRandom } from "./runtime/seeded-random.ts";
 export interface Plan {
   readonly seed: number;
   /** `load` runs clients under brief faults. The other scenarios are in the folders of their names. */
-  readonly scenario: "load" | "claims" | "encryption";
+  readonly scenario: "load" | "claims" | "encryption" | "spares";
   readonly nodes: number;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
@@ -87,6 +87,8 @@ export interface PlanOverrides {
   readonly checksClaims?: boolean | undefined;
   /** Whether to run the scenario `encryption`. By default, one in 24 seeds does, with the same exceptions. */
   readonly encryptsStore?: boolean | undefined;
+  /** Whether to run the scenario `spares`. By default, one in 24 seeds does, unless a cluster size is asked for too. */
+  readonly damagesSoleNode?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -159,10 +161,11 @@ const crashFaults: readonly FaultName[] = [
 ];
 
 export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
-  const { checksClaims, encryptsStore, upgradesFrom, hurtsCopies } = overrides;
-  const mayDraw = upgradesFrom === undefined && !hurtsCopies && !checksClaims && !encryptsStore;
+  const { checksClaims, encryptsStore, damagesSoleNode, nodes, upgradesFrom, hurtsCopies } = overrides;
+  const mayDraw = upgradesFrom === undefined && !hurtsCopies && !checksClaims && !encryptsStore && !damagesSoleNode;
   if (checksClaims ?? (mayDraw && seed % 12 === 0)) return drawClaimsPlan(seed, overrides);
   if (encryptsStore ?? (mayDraw && seed % 24 === 22)) return drawEncryptionPlan(seed, overrides);
+  if (damagesSoleNode ?? (mayDraw && nodes === undefined && seed % 24 === 17)) return drawSparesPlan(seed);
   return drawLoadPlan(seed, overrides);
 }
 
@@ -209,6 +212,24 @@ function drawEncryptionPlan(seed: number, overrides: PlanOverrides): Plan {
     durationMs: overrides.durationMs ?? random.between(20_000, 90_000),
     faults: crashFaults.filter((name) => random.happens(0.4) && !overrides.without?.includes(name)),
     faultIntervalMs: random.pick([8000, 20_000]),
+  };
+}
+
+function drawSparesPlan(seed: number): Plan {
+  const random = new SeededRandom(seed, "tuning of spares");
+  return {
+    ...drawClaimsPlan(seed, { nodes: 1, remotes: false }),
+    scenario: "spares",
+    // With a short log, the spare is written often, and the log alone cannot rebuild the catalog.
+    tuning: {
+      ...defaultTuning,
+      syncEveryEntries: random.pick([4, 16]),
+      keepEntries: random.pick([0, 4, 16]),
+      awayPeerCatalogRatio: random.pick([0, 0.1]),
+      commandWindowEntries: 128,
+    },
+    // Only the scrub finds damage within the spare of an idle node.
+    scrubIntervalHours: 0.002,
   };
 }
 

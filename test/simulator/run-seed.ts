@@ -5,9 +5,10 @@ import { runClaims } from "./claims/run-claims.ts";
 import { runEncryption } from "./encryption/run-encryption.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
+import { runSpares } from "./spares/run-spares.ts";
 import { World } from "./world.ts";
 
-const scenarios = { load: runScenario, claims: runClaims, encryption: runEncryption };
+const scenarios = { load: runScenario, claims: runClaims, encryption: runEncryption, spares: runSpares };
 
 export interface SeedReport {
   readonly seed: number;

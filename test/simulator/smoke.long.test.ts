@@ -42,6 +42,17 @@ test("Simulator: a nearly full store is encrypted, rotated and restored without 
     assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
 });
 
+test("Simulator: a sole node survives damage to each file of its metadata, and the run replays identically", async () => {
+  const run = (seed: number) => runSeed(seed, { damagesSoleNode: true });
+  const [first, replay, other] = [await run(1), await run(1), await run(2)];
+
+  assert.deepEqual([first.violation, other.violation], [undefined, undefined]);
+  assert.equal(replay.traceHash, first.traceHash);
+  const reached = new Map([...first.coverage, ...other.coverage]);
+  for (const state of ["metadata of a sole node damaged", "crashes while writing a spare", "crashes during a repair"])
+    assert.ok(reached.get(`state ${state}`), `the seeds no longer reach "${state}"; choose others`);
+});
+
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
   const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];

@@ -32,6 +32,7 @@ export type CheckName =
   | "EventsReal"
   | "ForecastHolds"
   | "FoundAgain"
+  | "HealsItself"
   | "Invariant"
   | "KnownLevel"
   | "HistoryStays"

@@ -1,5 +1,7 @@
 /** Disk faults: full and slow disks, failed writes and syncs, bit flips, and wiped data directories. */
 
+import { layoutOf } from "../../../node/storage/disk/layout.ts";
+import { baseBytes } from "../../../node/storage/log/entry-codec.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import { capacityBytes, type SimulatedNode } from "../runtime/simulated-node.ts";
 import type { Fault } from "./fault.ts";
@@ -41,7 +43,17 @@ export const slowDisk: Fault = {
 };
 
 /** Parts of the data directory whose syncs or writes may fail. The empty string matches any path. */
-const failingPaths = ["", "/log-", "/catalog-", "/hard-state", "/blobs", "/stage", "/segments/", "/segment-index"];
+const failingPaths = [
+  "",
+  "/log-",
+  "/catalog-",
+  "/hard-state",
+  "/blobs",
+  "/stage",
+  "/segments/",
+  "/segment-index",
+  "/spare-",
+];
 
 /**
  * One sync fails. The process exits, and is restarted when the fault heals. The data stays readable from the page cache
@@ -114,7 +126,13 @@ export const flipNewestAndLosePower: Fault = {
     return () => node.start();
   },
 };
-export const flipLog = damageFault(bitFlipper(/\/log-/));
+
+/** With an intact spare, the node loses no acknowledged entry. So most of these faults damage the spare's base too. */
+export const flipLog = damageFault((node, random) => {
+  if (!bitFlipper(/\/log-/)(node, random)) return false;
+  if (random.happens(0.75)) node.disk.flip(layoutOf(`/${node.id}`).spareLog, random.int(baseBytes), random.int(8));
+  return true;
+});
 export const flipCatalog = damageFault(bitFlipper(/\/catalog-/));
 export const flipHardState = damageFault(bitFlipper(/\/hard-state/));
 

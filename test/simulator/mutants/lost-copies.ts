@@ -121,15 +121,11 @@ export const lostCopyMutants: readonly Mutant[] = [
     foundBy: ["LastCopy", "Liveness"],
     edits: [
       {
-        file: "storage/disk/leveldb-store.ts",
-        from: "throw failStop.fail(unreadableAtStartMessage(path), error);",
-        to: 'throw new (await import("./storage-disk.ts")).LevelDbDamagedError(String(error));',
+        file: "storage/disk/disk-errors.ts",
+        from: "isLikelyDamage(error: unknown): boolean {",
+        to: "isLikelyDamage(error: unknown): boolean { return true;",
       },
-      {
-        file: "storage/catalog/catalog-generations.ts",
-        from: "await context.failStop.guard(unreadableAtStartMessage(path), () =>\n    context.disk.repairLevelDb(path),\n  );",
-        to: "await context.disk.repairLevelDb(path).catch(() => undefined);",
-      },
+      { file: "storage/log/log-recovery.ts", from: "isReplaceable: spare !== undefined", to: "isReplaceable: true" },
     ],
   },
 ];

@@ -24,6 +24,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
     checksClaims: mutant.checksClaims ?? false,
     encryptsStore: mutant.encryptsStore ?? false,
+    damagesSoleNode: mutant.damagesSoleNode ?? false,
     nodes,
     hurtsCopies,
     others,

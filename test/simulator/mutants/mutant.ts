@@ -20,6 +20,8 @@ export interface Mutant {
   readonly checksClaims?: boolean;
   /** Whether to use runs that encrypt a nearly full store. Defaults to false. */
   readonly encryptsStore?: boolean;
+  /** Whether to use runs that damage a sole node's metadata. Defaults to false. */
+  readonly damagesSoleNode?: boolean;
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

@@ -16,6 +16,8 @@ for (const name of [
   "history: the migration drops delete markers",
   "a small blob is acknowledged without a sync",
   "health: the forecast ignores keys",
+  "spares: the old spare goes before the new one is written",
+  "spares: a repair gives up the spare before it is complete",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

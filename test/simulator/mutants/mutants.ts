@@ -12,6 +12,7 @@ import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
 import { remoteMutants } from "./remotes.ts";
 import { roleMutants } from "./roles.ts";
+import { spareMutants } from "./spares.ts";
 import { storedModelMutants } from "./stored-model.ts";
 
 /** The checks that detect a lost or replaced committed entry. */
@@ -35,6 +36,7 @@ export const mutants: readonly Mutant[] = [
   ...linkedBlobMutants,
   ...encryptionMutants,
   ...healthMutants,
+  ...spareMutants,
   ...eventMutants,
   ...roleMutants,
   ...remoteMutants,
