@@ -5,11 +5,13 @@ import { type NodeId, newIncarnation, type Sha256 } from "../../node/base/ids.ts
 import type { MemberInfo } from "../../node/catalog/model/types.ts";
 import { clientKey } from "../../node/catalog/tables/keys.ts";
 import { readClient } from "../../node/catalog/tables/read-rows.ts";
+import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { LogStoreOnDisk } from "../../node/storage/log/log-store.ts";
 import type { CatalogStore } from "../../node/storage/types.ts";
 import { ifMatch, remove } from "../catalog/support/fixture.ts";
 import type { Violation } from "../simulator/checkers/violation.ts";
 import { simulate } from "../simulator/scripted-world.ts";
+import { hasSpareCatalog } from "../simulator/spares/metadata-files.ts";
 import { register, registerMany } from "./support/clients.ts";
 import { registerClient } from "./support/node-disk.ts";
 
@@ -139,8 +141,9 @@ describe("replicated catalog: stopping", () => {
     }));
 });
 
-test("replicated catalog: one that differs from the majority is detected by its digest and replaced from a peer", (t) =>
-  simulate({}, async (world) => {
+test("replicated catalog: one that differs from the majority is detected by its digest and replaced only from a peer", (t) =>
+  // With a short log the node would renew its spare, and find the damage by itself.
+  simulate({ tuning: { keepEntries: 1024 } }, async (world) => {
     // The simulator would notice the difference before the nodes do.
     const fail = world.world.fail.bind(world.world);
     t.mock.method(
@@ -151,6 +154,9 @@ test("replicated catalog: one that differs from the majority is detected by its 
     const [leader, damaged, good] = world.roles;
     const clientId = await register(leader);
     await world.caughtUp(leader);
+    const { disk } = damaged.machine;
+    const hasSpare = () => disk.visibleFile(layoutOf(`/${damaged.id}`).spareCatalog) !== undefined;
+    await world.until("the node has a spare", hasSpare);
     const before = [leader, damaged, good].map(({ replicated }) => replicated);
     const store = damaged.replicated.catalog as CatalogStore;
     const key = clientKey(clientId);
@@ -159,9 +165,37 @@ test("replicated catalog: one that differs from the majority is detected by its 
     await store.write([{ key, value: Buffer.from(row.replace("a client", "b client"), "latin1") }], { sync: true });
     // The digest is incremental: updating the row subtracts the old value as each node has it on disk.
     await leader.replicated.propose({ type: "rotate-secret", clientId, secretHash: "1".repeat(64) as Sha256, at: 2 });
-    await registerMany(leader, 20);
+    const registering = registerMany(leader, 20);
+    // Poll often, so that the node cannot fetch a catalog first.
+    while (damaged.isServing) await world.world.timeline.sleep(0.5);
+    await world.abandon(damaged);
+    await registering;
+    assert.deepEqual([damaged.isServing, hasSpare()], [false, false], "its own spare is not trusted");
+    world.reconnect(damaged);
     await world.until("the node has restarted", () => damaged.replicated !== before[1]);
     await world.ready();
     assert.equal(readClient(damaged.replicated.catalog, clientId)?.label, "a client");
     assert.ok(leader.replicated === before[0] && good.replicated === before[2], "one node does not outvote two");
+  }));
+
+test("replicated catalog: if that of every node is damaged, the cluster heals from the spares", () =>
+  simulate({}, async (world) => {
+    const [leader] = world.roles;
+    const early = await register(leader);
+    await registerMany(leader, 60);
+    for (const { machine } of world.nodes) await world.until("there is a spare", () => hasSpareCatalog(machine));
+    const late = await register(leader);
+    for (const { id, machine } of world.nodes) {
+      machine.crash("power-cut");
+      const [catalog = ""] = machine.disk.levelDbsIn(`/${id}`, "catalog-");
+      for (let row = 0; machine.disk.flip(catalog, row, row); ) row += 1;
+    }
+    await world.start(...world.nodes);
+    await world.ready();
+    const fresh = await register(leader);
+    for (const { id, machine, replicated } of world.nodes) {
+      await replicated.barrier();
+      assert.ok(!machine.disk.levelDbsIn(`/${id}`, "catalog-").includes(`/${id}/catalog-1`), "it was replaced");
+      for (const clientId of [early, late, fresh]) assert.ok(readClient(replicated.catalog, clientId));
+    }
   }));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { ReplicatedCatalog } from "../../../node/consensus/replicated-catalog.ts";
+import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import { copyDirectory, type DirectoryCopy, writeDirectoryCopy } from "../../simulator/scenarios/directory-copy.ts";
 import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
 import { register, registerMany } from "../support/clients.ts";
@@ -10,10 +11,12 @@ import { registerClient } from "../support/node-disk.ts";
 /** The log stays whole, so that lost entries come back from a log and not in a snapshot. */
 const options = { tuning: { syncEveryEntries: 1024, keepEntries: 1024 } };
 
-/** Kills the node and destroys its log. The power cut may take the unsynced changes of its catalog too. */
+/** Kills the node and destroys its log and the log's spare. The power cut may take its catalog's unsynced changes too. */
 async function loseLog({ world }: ScriptedWorld, { id, machine }: ScriptedNode, earlier: DirectoryCopy): Promise<void> {
   const isCatalog = ({ path }: DirectoryCopy[number]) => path.startsWith(`/${id}/catalog-`);
-  const kept = copyDirectory(machine.disk).filter((item) => !isCatalog(item));
+  const kept = copyDirectory(machine.disk).filter(
+    (item) => !isCatalog(item) && item.path !== layoutOf(`/${id}`).spareLog,
+  );
   machine.crash("kill");
   machine.replaceDisk();
   await writeDirectoryCopy(machine.disk.boot(), `/${id}`, [...kept, ...earlier.filter(isCatalog)]);

@@ -164,13 +164,14 @@ describe("start state", () => {
     });
   });
 
-  test("with a damaged log, the node starts from the catalog and knows that it lost acknowledged entries", async (t) => {
+  test("with a damaged log and spare, the node starts from the catalog and knows that it lost acknowledged entries", async (t) => {
     const { path, withStores } = disk(t);
     await withStores(async ({ catalog, log }) => {
       await persist(log, 12);
       await apply(catalog, 9);
     });
     await writeFile(join(layoutOf(path).log(1), "CURRENT"), "");
+    await writeFile(layoutOf(path).spareLog, "");
     await withStores(async ({ catalog, log }) => {
       const state = await readStartState(catalog, log);
       assert.deepEqual([state.applied, state.lastIndex, state.entries, state.logBase], [9, 9, [], at(9)]);
