@@ -18,6 +18,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   failover: ["cluster/failover.test.ts", "cluster/partition.test.ts"],
   "catching up": ["cluster/rejoin.test.ts"],
   repair: ["cluster/repair.test.ts"],
+  "damaged metadata": ["cluster/bad-page/{catalog,zeroed-page}.test.ts"],
   "full disks": ["cluster/full-disks.test.ts"],
   "adding and removing nodes": ["cluster/growth/growth.test.ts", "cluster/drain.test.ts"],
   "several disks": ["cluster/growth/several-disks.test.ts"],

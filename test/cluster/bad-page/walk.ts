@@ -27,7 +27,7 @@ const root = "admin:admin-password";
 /** Every other file counts as metadata, so a new kind of file is covered without a change here. */
 const notMetadata = /\/data\/(blobs|segments)\/|\/ballast-|\/LOG(\.old)?$/;
 
-class Store {
+export class Store {
   readonly server: ServerProcess;
   readonly directory: string;
   files = new Map<string, Buffer>();
@@ -38,8 +38,19 @@ class Store {
     this.directory = directory;
   }
 
-  start() {
-    return this.server.start([this.directory], { variables });
+  static async create(t: TestContext) {
+    const server = await ServerProcess.create(t);
+    const folder = mkdtempSync(join(tmpdir(), "deposito-bad-page-"));
+    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    return { server, folder, store: new Store(server, join(folder, "store")) };
+  }
+
+  async problems() {
+    return JSON.stringify(JSON.parse(String(await this.#ask("GET", "cluster"))).problems);
+  }
+
+  start(...flags: string[]) {
+    return this.server.start([this.directory, ...flags], { variables });
   }
 
   async #send(method: string, path: string, body?: Buffer<ArrayBuffer> | string, credentials = root) {
@@ -103,7 +114,7 @@ class Store {
 }
 
 /** In place, and without a new modification time, as a disk does it. */
-function damageFile(path: string, damage: Damage) {
+export function damageFile(path: string, damage: Damage) {
   const { atimeMs, mtimeMs } = statSync(path);
   const bytes = readFileSync(path);
   const middle = bytes.length >> 1;
@@ -116,10 +127,7 @@ function damageFile(path: string, damage: Damage) {
 }
 
 export async function walk(t: TestContext, state: (typeof states)[number], damage: Damage) {
-  const server = await ServerProcess.create(t);
-  const folder = mkdtempSync(join(tmpdir(), "deposito-bad-page-"));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const store = new Store(server, join(folder, "store"));
+  const { server, folder, store } = await Store.create(t);
   const copy = { recursive: true, preserveTimestamps: true, filter: (path: string) => !path.includes("/ballast-") };
   // The second start moves the first changes into tables.
   for (const round of [0, 1]) {
