@@ -94,12 +94,20 @@ const zeros = Buffer.alloc(4);
 
 function isDamaged(path: string, { bytes, mtimeMs }: FileCopy, spare: FileCopy): boolean {
   if (bytes.equals(spare.bytes)) return false;
-  if (bytes.includes(zeros)) return true;
+  if (bytes.length === 0 || bytes.includes(zeros)) return true;
+  // A new secret differs in many bits, whereas a new port in a JSON file may differ in one.
+  if (path.endsWith(".env") && differsInOneBit(bytes, spare.bytes)) return true;
   if (bytes.length > spare.bytes.length) return false;
   // Tools that restore a time round it, and tar keeps only whole seconds.
   if (Math.abs(mtimeMs - spare.mtimeMs) < 1 || mtimeMs === 1000 * Math.floor(spare.mtimeMs / 1000)) return true;
   const changed = bytes.filter((byte, at) => byte !== spare.bytes[at]).length;
   if (!isParsable(path, bytes)) return changed <= 1;
   const aroundEnd = spare.bytes.toString("latin1", bytes.length - 1, bytes.length + 1);
-  return changed === 0 && bytes.length > 0 && /^[!-~]{2}$/.test(aroundEnd);
+  return changed === 0 && /^[!-~]{2}$/.test(aroundEnd);
+}
+
+function differsInOneBit(one: Buffer, other: Buffer): boolean {
+  if (one.length !== other.length) return false;
+  const masks = Array.from(one, (byte, at) => byte ^ other.readUInt8(at)).filter((mask) => mask !== 0);
+  return masks.length === 1 && masks.every((mask) => (mask & (mask - 1)) === 0);
 }

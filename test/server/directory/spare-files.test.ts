@@ -81,10 +81,19 @@ test("Spares: a file in a bad sector is replaced", async (t) => {
   assert.match(fs.readFileSync(layout.secrets, "utf8"), /secret1/);
 });
 
-test("Spares: an edit stays, even of one bit, and what it removed is in no copy", async (t) => {
+for (const [name, how] of Object.entries({ "are emptied": () => "", "differ in one bit": flip }))
+  test(`Spares: secrets that ${name} are repaired, whatever their time`, async (t) => {
+    const { layout, repair } = await stored(t);
+    change(layout.secrets, how, 9);
+    await repair(layout.secrets);
+    assert.match(fs.readFileSync(layout.secrets, "utf8"), /secret1/);
+  });
+
+test("Spares: an edit stays, even of one character, and what it removed is in no copy", async (t) => {
   const { layout, repair, copies } = await stored(t);
-  for (const how of [flip, () => "A=secret3\n", () => "A=secret3", () => ""]) {
-    const edited = change(layout.secrets, how, 9);
+  change(layout.manifest, flip, 9);
+  for (const edited of ["A=secret2\nB=other\n", "A=secret2\n", "A=secret2", "# moved\n"]) {
+    change(layout.secrets, () => edited, 9);
     await repair();
     assert.deepEqual(copies(), ["spare-secrets.env"]);
     change(layout.secrets, () => zero("a page"));
