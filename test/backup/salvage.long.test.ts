@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
@@ -12,6 +12,7 @@ import type { SalvageRequest } from "../../node/server/recovery/salvage/salvage.
 import { backupSourceOf, salvageServer } from "../../node/server/recovery/server-recovery.ts";
 import { streamFile } from "../../node/storage/system/atomic-file.ts";
 import { readRemains } from "../../node/storage/system/leveldb-remains.ts";
+import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { TestCatalog } from "../catalog/support/fixture.ts";
 import { checkCatalog } from "../catalog/support/invariant-checker.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
@@ -23,13 +24,18 @@ useCheapKeyDerivation();
 const names = Array.from({ length: 120 }, (_, number) => `files/${100 + number}-photo`);
 const guest = { id: "guest", secret: "the guest's password" };
 
-/** A stopped server whose rows are in a table of the catalog, and that has no spares, as after an earlier release. */
+/** A stopped server whose rows are in one table of the catalog, and that has no spares, as after an earlier release. */
 async function filledServer(t: TestContext): Promise<InProcessServer> {
   const server = await InProcessServer.create(t);
   await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files,site:download" });
   await server.client().addKey({ can: "read", keyId: guest.id, secret: guest.secret });
   await Promise.all([...names, "site/page"].map((name) => server.s3("PUT", `/${name}`, { body: name })));
   await server.stop();
+  // Erasing merges the tables. With an older table, the log would bring back every row.
+  const memory = { writeBufferBytes: 4 << 20, cacheBytes: 1 << 20 };
+  const catalog = await systemDisk.openLevelDb(pathsOf(server, "catalog-*")[0]!, memory);
+  await catalog.eraseDeleted(t.signal);
+  await catalog.close();
   await server.start();
   await server.stop();
   remove(server, "lock/spare-*");
@@ -100,6 +106,7 @@ test("Salvage: a damaged row costs one file, which is named and can be written o
 
   const [line = "", name, blobId = ""] = /^lost: "(.*)", client .*, blob (.*)$/m.exec(report) ?? [];
   assert.ok(dryRun.code === 0 && dryRun.stdout.includes(line), dryRun.stderr);
+  assert.doesNotMatch(report, /encrypted/);
   assert.deepEqual(await unreadable(server), [name]);
   assert.deepEqual(await accessOf(server), [true, true]);
   assert.deepEqual(readFileSync(pathsOf(server, `replaced/*/${table}`)[0]!), damaged);
@@ -127,7 +134,6 @@ test("Salvage: nothing is lost to a flipped bit, to a lost index or manifest, or
     index: () => truncateSync(pathsOf(server, table)[0]!, statSync(pathsOf(server, table)[0]!).size - 100),
     manifest: () => damage(server, "catalog-*/MANIFEST-*", (bytes) => bytes.fill(0)),
     "write-ahead log": () => damage(server, "catalog-*/*.log", (bytes) => bytes.fill(0, 0, 40)),
-    "hard state": () => damage(server, "hard-state", (bytes) => bytes.fill(0)),
     "both write-ahead logs, and the start of the log's spare": () => {
       for (const kind of ["catalog", "log"])
         damage(server, `${kind}-*/*.log`, (bytes) => bytes.fill(0, 100, bytes.length - 20));
@@ -154,7 +160,7 @@ test("Salvage: without the rows of members, clients and keys, only the root vari
   const report = await salvage(server);
   await server.start();
 
-  assert.match(report, /access is closed/);
+  assert.match(report, /encrypted files become unreadable.*deposito restore.*access is closed/s);
   assert.deepEqual(await accessOf(server), [false, false]);
   const lost = await unreadable(server);
   assert.ok(lost.length < 40 && lost.every((name) => report.includes(`lost: "${name}"`)), report);
@@ -182,6 +188,69 @@ test("Salvage: a key whose revocation both the log and the catalog have lost sta
   assert.equal((await server.s3("HEAD", "/site/page", { key: user })).status, 403);
 });
 
+test("Salvage: without a hard state, a log that looks whole may lack its end, so access is closed", async (t) => {
+  const server = await filledServer(t);
+  await server.start();
+  await server.client().removeKey(guest.id);
+  await server.stop();
+  remove(server, "lock/spare-*");
+  for (const path of pathsOf(server, "{hard-state,{catalog,log}-*/*.log}")) truncateSync(path);
+
+  assert.match(await salvage(server), /may have returned.*access is closed/s);
+  await server.start();
+
+  assert.deepEqual(await accessOf(server), [false, false]);
+  assert.deepEqual(await unreadable(server), []);
+});
+
+test("Salvage: the older tables replace a damaged one, but only with all later log entries", async (t) => {
+  const server = await InProcessServer.create(t);
+  for (const batch of [[], names, []]) {
+    await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files" });
+    await Promise.all(batch.map((name) => server.s3("PUT", `/${name}`, { body: name })));
+    await server.stop();
+  }
+  remove(server, "lock/spare-*");
+  damage(server, table, (bytes) => bytes.fill(0, 0, 4096));
+
+  assert.match(await salvage(server, { out: join(server.folder, "out") }), /nothing is lost.*\n120 files/);
+  remove(server, "log-*/*");
+  assert.match(await salvage(server), /^lost: "files.*^\d{2,} files/ms);
+});
+
+test("Salvage: a repetition before the first start installs nothing, and does not deny the loss", async (t) => {
+  const server = await filledServer(t);
+  damage(server, table, spoilRow);
+  await salvage(server);
+
+  await assert.rejects(salvage(server), /needs no salvage/);
+  await assert.rejects(salvage(server, { dryRun: true }), /with --out FILE instead of --dry-run/);
+  assert.doesNotMatch(await salvage(server, { blobsTo: server.folder }), /nothing is lost/);
+  assert.equal(pathsOf(server, "replaced/*").length, 1);
+});
+
+test("Salvage: the damaged hard state is kept as it was", async (t) => {
+  const server = await filledServer(t);
+  damage(server, table, spoilRow);
+  damage(server, "hard-state", (bytes) => bytes.fill("x", 0, 8));
+  const damaged = readFileSync(pathsOf(server, "hard-state")[0]!);
+
+  await salvage(server);
+
+  assert.ok(readFileSync(pathsOf(server, "replaced/*/hard-state")[0]!).equals(damaged));
+});
+
+test("Salvage: without a usable TMPDIR, rows are sorted in the data directory, and leftovers are removed", async (t) => {
+  const server = await filledServer(t);
+  damage(server, table, spoilRow);
+  mkdirSync(join(pathsOf(server, "lock")[0]!, "salvage/report.txt"), { recursive: true });
+
+  const { code, stderr } = await runDeposito(["salvage", server.directory], { TMPDIR: "/dev/null/missing" });
+
+  assert.equal(code, 0, stderr);
+  assert.deepEqual(pathsOf(server, "lock/salvage*"), []);
+});
+
 test("Salvage: a node that has a peer is refused, unless only a backup is asked for", async (t) => {
   const [first, second] = [await InProcessServer.create(t), await InProcessServer.create(t)];
   await first.start();
@@ -192,5 +261,6 @@ test("Salvage: a node that has a peer is refused, unless only a backup is asked 
   remove(first, "{lock/spare-*,catalog-*/CURRENT}");
 
   await assert.rejects(salvage(first), /n1 can get its metadata from n2/);
+  await assert.rejects(salvage(first, { dryRun: true }), /with --out FILE instead of --dry-run/);
   assert.match(await salvage(first, { out: join(first.folder, "out") }), /nothing is lost/);
 });

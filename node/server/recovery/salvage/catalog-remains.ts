@@ -1,5 +1,9 @@
-/** Reads the intact rows of the catalog, and fills its gaps from the spare. A matching digest proves that none is left. */
+/**
+ * Reads the intact rows of the catalog. Fills its gaps from the spare, or else goes back to an older state that the log
+ * can advance. A matching digest proves that no gap is left.
+ */
 
+import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import {
   type BackupHeader,
@@ -32,14 +36,32 @@ export interface CatalogRemains extends Remains {
   readonly isSpare?: true;
 }
 
+interface StoredRemains extends CatalogRemains {
+  readonly sequences: CatalogReader;
+  readonly folder: string;
+  /** The lowest number of a damaged table, or infinity. */
+  readonly firstDamaged: number;
+}
+
 export async function readCatalogRemains(source: Source, log: LogRemains): Promise<CatalogRemains> {
   const stored = await readStored(source, log);
+  if (isComplete(stored, log) && stored.isUsable) return stored;
+  const filled = await fillFromSpare(source, stored, log);
+  // A log that ends before the stored rows would undo changes that those rows have.
+  if (filled.gaps.length === 0 || log.last < (appliedOf(stored.catalog) ?? 0)) return filled;
+  const older = await readOlderTables(source, stored);
+  return isComplete(older, log) ? older : filled;
+}
+
+function isComplete({ gaps, applied }: CatalogRemains, log: LogRemains): boolean {
+  return gaps.length === 0 && hasAllAfter(log, applied ?? 0);
+}
+
+async function fillFromSpare(source: Source, stored: StoredRemains, log: LogRemains): Promise<CatalogRemains> {
   const { catalog, sequences, applied } = stored;
-  const isComplete = (each: CatalogRemains) => each.gaps.length === 0 && hasAllAfter(log, each.applied ?? 0);
-  if (isComplete(stored) && stored.isUsable) return stored;
   const spare = await readSpare(source);
   if (spare === undefined) return stored;
-  if (isComplete(spare)) return spare;
+  if (isComplete(spare, log)) return spare;
   if (spare.gaps.length === 0 && (spare.applied ?? 0) >= (applied ?? log.last)) return spare;
   if (stored.gaps.length === 0) return stored;
   if (spare.applied !== undefined) await replay(spare.catalog, log, applied);
@@ -50,10 +72,7 @@ export async function readCatalogRemains(source: Source, log: LogRemains): Promi
   return applied !== undefined && (await matchesDigest(catalog)) ? { ...stored, gaps: [] } : stored;
 }
 
-async function readStored(
-  { layout, state, scratch, report }: Source,
-  log: LogRemains,
-): Promise<CatalogRemains & { readonly sequences: CatalogReader }> {
+async function readStored({ layout, state, scratch, report }: Source, log: LogRemains): Promise<StoredRemains> {
   const folders = await generationsOf(layout, "catalog");
   const named = layout.catalog(state?.catalogGeneration ?? 1);
   // A later generation is an installation that may not have finished.
@@ -62,8 +81,10 @@ async function readStored(
   const gaps: KeyRange[] = [];
   const afterBreak: (readonly Change[])[] = [];
   let [isDamaged, isMetaInWal] = [false, false];
-  for await (const file of readRemains(folder, (key, value) => isMarkerKey(key) || hasValidChecksum(key, value))) {
+  let firstDamaged = Number.POSITIVE_INFINITY;
+  for await (const file of readRemains(folder, isIntact)) {
     if (file.isDamaged) report(`damaged: ${file.path}`);
+    if (file.isDamaged) firstDamaged = Math.min(firstDamaged, tableNumber(file.path));
     isDamaged ||= file.isDamaged;
     isMetaInWal ||= file.path.endsWith(".log") && file.changes.some(({ key }) => isMetaKey(key));
     gaps.push(...file.gaps);
@@ -76,13 +97,31 @@ async function readStored(
     isMetaInWal = true;
   }
   const applied = appliedOf(catalog);
-  if (await matchesDigest(catalog))
-    return { catalog, sequences, gaps: [], applied, isUsable: !isDamaged && folder === named };
+  const read = { catalog, sequences, folder, firstDamaged };
+  if (await matchesDigest(catalog)) return { ...read, gaps: [], applied, isUsable: !isDamaged && folder === named };
   const found = gaps.filter(
     ({ from, before }) => Buffer.compare(from, before) < 0 && Buffer.compare(from, metaKey) <= 0,
   );
-  const remains = { catalog, sequences, gaps: found.length > 0 ? found : [allRowsRange], isUsable: false };
+  const remains = { ...read, gaps: found.length > 0 ? found : [allRowsRange], isUsable: false };
   return { ...remains, applied: isMetaInWal || !isDoubtful(remains, metaKey) ? applied : undefined };
+}
+
+/** The tables from before the first damaged one hold an earlier state, unless a compaction has merged some away. */
+async function readOlderTables({ scratch }: Source, { folder, firstDamaged }: StoredRemains): Promise<CatalogRemains> {
+  const [catalog, sequences] = [await scratch.catalog(), await scratch.rows()];
+  for await (const { path, changes } of readRemains(folder, isIntact))
+    if (tableNumber(path) < firstDamaged) await keepNewest(catalog, sequences, changes);
+  const gaps = (await matchesDigest(catalog)) ? [] : [allRowsRange];
+  return { catalog, gaps, applied: appliedOf(catalog), isUsable: false };
+}
+
+/** Infinity for any other file than a table. */
+function tableNumber(path: string): number {
+  return path.endsWith(".ldb") ? Number.parseInt(basename(path), 10) : Number.POSITIVE_INFINITY;
+}
+
+function isIntact(key: Uint8Array, value: Uint8Array): boolean {
+  return isMarkerKey(key) || hasValidChecksum(key, value);
 }
 
 async function keepNewest(

@@ -18,7 +18,6 @@ export interface LogRemains {
   readonly last: number;
   /** A start can read the entries after this index by itself. */
   readonly readableAfter: number;
-  readonly isDamaged: boolean;
 }
 
 export async function readLogRemains({ layout, state, isStateCurrent, scratch, report }: Source): Promise<LogRemains> {
@@ -53,7 +52,7 @@ export async function readLogRemains({ layout, state, isStateCurrent, scratch, r
     at = entry === undefined ? at + 1 : end;
   }
   isDamaged ||= folders.length !== 1;
-  return { entries, last, isDamaged, readableAfter: isDamaged ? Number.POSITIVE_INFINITY : base };
+  return { entries, last, readableAfter: isDamaged ? Number.POSITIVE_INFINITY : base };
 }
 
 function entryOf(value: Uint8Array | undefined): Entry | undefined {

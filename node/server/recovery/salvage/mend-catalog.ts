@@ -22,13 +22,13 @@ import { accessRange, closeAccess, dependsOnTags, type Randomness } from "../../
 import { rebuildCatalog } from "../../../catalog/salvage/rebuild.ts";
 import { hasGapIn, isDoubtful, rowsIn, tablesRange, type WritableCatalog } from "../../../catalog/salvage/remains.ts";
 import { table } from "../../../catalog/tables/key-space.ts";
-import { levelKey, migrationKey } from "../../../catalog/tables/keys.ts";
+import { clusterKeysKey, levelKey, migrationKey } from "../../../catalog/tables/keys.ts";
 import { metaWrite, readMeta } from "../../../catalog/tables/meta.ts";
 import { fileOfRow, readLevel } from "../../../catalog/tables/read-rows.ts";
 import { refusal } from "../../refusal.ts";
 import type { CatalogRemains } from "./catalog-remains.ts";
 import { type LogRemains, replay } from "./log-remains.ts";
-import type { Source } from "./source.ts";
+import { awaitsFounding, type Source } from "./source.ts";
 
 const random: Randomness = {
   newHash: () => randomBytes(32).toString("hex") as Sha256,
@@ -73,10 +73,15 @@ export async function mendCatalog(source: Source, remains: CatalogRemains, log: 
   if (hasGaps && tail > 0) report(`doubtful: the last ${tail} log entries, as far as they depend on lost rows`);
   const lostEntries = await replay(catalog, log);
   if (lostEntries > 0) report(`lost: ${lostEntries} log entries`);
-  const mayLackChanges = lostEntries > 0 || remains.applied === undefined || (log.isDamaged && !source.isStateCurrent);
+  // A truncated log looks whole. Only a current hard state says where the log ended.
+  const mayLackChanges = lostEntries > 0 || remains.applied === undefined || !source.isStateCurrent;
   if (mayLackChanges) report("doubtful: recent changes may be undone, so deleted or replaced files may have returned");
   if (!hasGaps && !mayLackChanges) {
-    report("nothing is lost: the rows match the catalog's digest, and the log is complete");
+    report(
+      awaitsFounding(source)
+        ? "the rows are as the last salvage or restore installed them; whatever that lost is still lost"
+        : "nothing is lost: the rows match the catalog's digest, and the log is complete",
+    );
     return catalog;
   }
   if (isAccessDoubtful || mayLackChanges) {
@@ -93,6 +98,11 @@ export async function mendCatalog(source: Source, remains: CatalogRemains, log: 
 async function reportGaps({ report }: Source, remains: CatalogRemains): Promise<boolean> {
   for (const [first, last, subject] of subjects)
     if (hasGapIn(remains, tablesRange(first, last))) report(`may be missing or outdated: ${subject}`);
+  if (isDoubtful(remains, clusterKeysKey) && remains.catalog.get(clusterKeysKey) === undefined)
+    report(
+      "no encryption keys are left, so any encrypted files become unreadable, even with your own key. " +
+        "If the store has such files, run deposito restore with a backup instead",
+    );
   const types = new Set<string>();
   for await (const { type, file } of checkFiles(remains)) {
     const original = originalName(file.name);

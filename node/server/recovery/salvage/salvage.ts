@@ -25,7 +25,7 @@ import { type CatalogRemains, readCatalogRemains } from "./catalog-remains.ts";
 import { hasAllAfter, type LogRemains, readLogRemains } from "./log-remains.ts";
 import { mendCatalog, supplyIdentity } from "./mend-catalog.ts";
 import { Scratch } from "./scratch.ts";
-import { generationsOf, readHardState, type Source } from "./source.ts";
+import { awaitsFounding, generationsOf, readHardState, type Source } from "./source.ts";
 import { writeUnnamedBlobs } from "./unnamed-blobs.ts";
 
 export interface SalvageRequest {
@@ -53,7 +53,7 @@ export async function salvageNode(options: SalvageOptions): Promise<string | und
     throw refusal(`${layout.root} holds no metadata: is this the right directory, and is its disk mounted?`);
   const lock = await lockDirectory(disk, layout);
   try {
-    await using scratch = new Scratch(options.stop);
+    await using scratch = new Scratch(layout, options.stop);
     return await salvageLocked(options, layout, scratch);
   } finally {
     await lock.release();
@@ -78,7 +78,7 @@ async function salvageLocked(options: SalvageOptions, layout: Layout, scratch: S
   if (canStart && (out ?? blobsTo) === undefined)
     throw refusal(
       `${layout.root} needs no salvage: start the server, which repairs the rest by itself. If it does not, ` +
-        "repeat this command with --out FILE, and restore that file",
+        `${repeatWithOut(options)}, and restore that file`,
     );
   await supplyIdentity(source, remains, { id: self.id, clusterName, lastIndex: log.last });
   if (out === undefined && !canStart) await refuseWithPeers(options, remains);
@@ -103,6 +103,7 @@ async function salvageLocked(options: SalvageOptions, layout: Layout, scratch: S
 /** A start needs one whole catalog and the log after it. It replaces a damaged log only if the catalog itself is whole. */
 async function isRepairedByStart(source: Source, remains: CatalogRemains, log: LogRemains): Promise<boolean> {
   const { applied = 0, isUsable, isSpare } = remains;
+  if (awaitsFounding(source)) return isUsable;
   if (source.state === undefined || !isUsable || !hasAllAfter(log, applied)) return false;
   if (applied >= log.readableAfter) return true;
   if (isSpare || !source.isStateCurrent) return false;
@@ -110,7 +111,12 @@ async function isRepairedByStart(source: Source, remains: CatalogRemains, log: L
   return spare !== undefined && spare.base.index <= applied && positionIn(spare, log.last) !== undefined;
 }
 
-async function refuseWithPeers({ self, configured, logger }: SalvageOptions, remains: Remains): Promise<void> {
+function repeatWithOut({ dryRun }: SalvageRequest): string {
+  return `repeat this command with --out FILE${dryRun === true ? " instead of --dry-run" : ""}`;
+}
+
+async function refuseWithPeers(options: SalvageOptions, remains: Remains): Promise<void> {
+  const { self, configured, logger } = options;
   const ids: string[] = readMembers(remains.catalog).flatMap(({ id, state }) => (state === "lost" ? [] : id));
   if (isDoubtful(remains, membersKey))
     ids.push(
@@ -121,17 +127,18 @@ async function refuseWithPeers({ self, configured, logger }: SalvageOptions, rem
   if (peers.size === 0) return;
   throw refusal(
     `${self.id} can get its metadata from ${[...peers].join(", ")}: start all nodes. If none of them has usable ` +
-      "metadata, repeat this command with --out FILE, and restore the cluster from that file",
+      `metadata, ${repeatWithOut(options)}, and restore the cluster from that file`,
   );
 }
 
-/** Links need no space, and read no bad sector. The restore only removes or replaces the original names. */
+/** Links need no space, and read no bad sector. The restore writes into no original but the hard state. */
 async function keepOriginals(layout: Layout, folder: string): Promise<void> {
+  const copy = async (path: string, to: string) => writeFile(to, await readPages(path), { flush: true });
   const keep = async (paths: readonly string[], into: string) => {
     await mkdir(into, { recursive: true });
     for (const path of paths) {
       const to = join(into, basename(path));
-      await orMissing(link(path, to)).catch(async () => writeFile(to, await readPages(path), { flush: true }));
+      await orMissing(link(path, to)).catch(() => copy(path, to));
     }
     await syncDirectory(disk, into);
   };
@@ -140,6 +147,7 @@ async function keepOriginals(layout: Layout, folder: string): Promise<void> {
       (await listDirectory(disk, path)).map((name) => join(path, name)),
       join(folder, basename(path)),
     );
-  await keep([layout.hardState, layout.spareCatalog, layout.spareLog], folder);
+  await copy(layout.hardState, join(folder, basename(layout.hardState)));
+  await keep([layout.spareCatalog, layout.spareLog], folder);
   await syncAncestors(disk, folder);
 }

@@ -17,6 +17,11 @@ export interface Source {
   readonly report: (line: string) => void;
 }
 
+/** Whether a restore or a salvage has installed the catalog, and no start has founded a cluster on it. It has no log yet. */
+export function awaitsFounding({ state }: Source): boolean {
+  return state?.restored !== undefined && state.clusterId === undefined;
+}
+
 /** The paths, oldest first. */
 export async function generationsOf(layout: Layout, of: "log" | "catalog"): Promise<readonly string[]> {
   return (await listDirectory(systemDisk, layout.root))
