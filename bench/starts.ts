@@ -1,20 +1,22 @@
 /**
  * `node bench/starts.ts`: measures how the start of one node, and its idle work afterwards, depend on the number of its
  * files. Each store is filled and stopped cleanly. Then all start and stay idle at the same time, and each is killed
- * while it writes and started again. Linux only.
+ * while it writes and started again. Last, within 256 MiB, each repairs a damaged catalog and writes its spare. Linux only.
  */
 
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../client/index.ts";
+import { serverLayout } from "../node/server/directory/server-directory.ts";
+import { layoutOf } from "../node/storage/disk/layout.ts";
 import { integerOption, readOptions } from "../scripts/options.ts";
 import { freePorts } from "../test/support/free-ports.ts";
-import { cpuSecondsOf, peakMemoryBytes } from "../test/support/process-stats.ts";
+import { anonymousMemoryBytes, cpuSecondsOf, peakMemoryBytes } from "../test/support/process-stats.ts";
 import { fetchWhenReady } from "./systems/system.ts";
 
 const usage = `node bench/starts.ts [--files COUNT …] [--minutes M]
@@ -58,10 +60,10 @@ class Store {
   }
 
   /** Returns the seconds until the node is ready. */
-  async start(): Promise<number> {
+  async start(variables: NodeJS.ProcessEnv = {}): Promise<number> {
     const [s3, api, peer] = this.#addresses;
     const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
-    const env = { ...process.env, DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret };
+    const env = { ...process.env, ...variables, DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret };
     const startMs = performance.now();
     const args = [join(root, "dist", "node", "main.js"), "server", this.#folder, ...flags];
     this.#child = spawn(process.execPath, args, { env, stdio: "ignore" });
@@ -71,6 +73,30 @@ class Store {
 
   async stop(signal: NodeJS.Signals): Promise<void> {
     if (this.#child?.kill(signal) === true) await once(this.#child, "exit");
+  }
+
+  /** For a stopped node. Returns the times of a repair and of writing the spare, and the peak of anonymous memory. */
+  async repair(): Promise<readonly string[]> {
+    const { root: data, spareCatalog } = layoutOf(serverLayout(this.#folder).data);
+    let peakBytes = 0;
+    const measure = async (isDone: () => boolean): Promise<string> => {
+      const startMs = performance.now();
+      const started = this.start({ DEPOSITO_MEMORY_LIMIT: "256MiB" });
+      const timer = setInterval(
+        () => (peakBytes = Math.max(peakBytes, anonymousMemoryBytes(this.#child?.pid ?? 0))),
+        50,
+      );
+      await started;
+      while (!isDone()) await delay(100);
+      clearInterval(timer);
+      const seconds = (performance.now() - startMs) / 1000;
+      await this.stop("SIGTERM");
+      return `${seconds.toFixed(1)} s`;
+    };
+    for (const path of globSync(join(data, "catalog-*", "CURRENT"))) writeFileSync(path, "");
+    const repaired = await measure(() => true);
+    rmSync(spareCatalog);
+    return [repaired, await measure(() => existsSync(spareCatalog)), `${Math.round(peakBytes / 2 ** 20)} MiB`];
   }
 
   /** Deposits files of 100 bytes in batches. */
@@ -126,6 +152,7 @@ for (const [store, row] of rows) {
   await store.stop("SIGKILL");
   row.push(await store.start());
   await store.stop("SIGKILL");
+  sizes.set(store, [...(sizes.get(store) ?? []), ...(await store.repair())]);
 }
 
 const head = [
@@ -136,6 +163,9 @@ const head = [
   "ready after `kill -9`",
   "peak memory while it was filled",
   "disk",
+  "ready after a repair",
+  "spare written after",
+  "anonymous memory for both",
 ];
 const lines = [...rows].map(([store, row]) => [
   store.files.toLocaleString("en-US"),
