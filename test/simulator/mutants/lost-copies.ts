@@ -126,6 +126,8 @@ export const lostCopyMutants: readonly Mutant[] = [
         to: "isLikelyDamage(error: unknown): boolean { return true;",
       },
       { file: "storage/log/log-recovery.ts", from: "isReplaceable: spare !== undefined", to: "isReplaceable: true" },
+      // The spare would hide the loss.
+      { file: "storage/log/log-recovery.ts", from: "return isComplete ? spare : undefined;", to: "return undefined;" },
     ],
   },
 ];
