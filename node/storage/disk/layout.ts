@@ -11,6 +11,7 @@
  *   │   ├── spare-catalog   a snapshot of the catalog, which the log continues     (backup/spare-catalog.ts)
  *   │   ├── spare-log       the entries that the catalog has not synced            (log/spare-log.ts)
  *   │   ├── spare-hard-state  a third slot of `hard-state`                         (log/hard-state-file.ts)
+ *   │   ├── salvage/        a salvage's scratch space, if TMPDIR is unusable       (server/recovery/salvage/)
  *   │   └── ballast-<n>     space that the node releases when the disk is full     (ballast.ts)
  *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
  *   ├── hard-state.new      temporary file for creating `hard-state`; never read
