@@ -63,7 +63,7 @@ export class LogStoreOnDisk implements LogStore {
   #base: ChainedPosition;
   #last: ChainedPosition;
   #sizes: EntrySizes;
-  #rewriting: Promise<void> | undefined;
+  #rewriting: Promise<unknown> | undefined;
 
   constructor(context: StorageContext, hardState: HardStateFile, db: LevelDbStore, found: RecoveredLog) {
     this.#context = context;
@@ -124,10 +124,10 @@ export class LogStoreOnDisk implements LogStore {
     }
     const { term } = this.#hardState.state;
     invariant(last.term <= term, () => `entry ${last.index} has term ${last.term}, above the current term ${term}`);
-    const writing = this.#db.write(writes, { sync: true });
+    const writing = Promise.all([this.#db.write(writes, { sync: true }), this.#spare.append(values)]);
     // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
     if (first.index <= this.#last.index) this.#rewriting = writing.catch(() => undefined);
-    await Promise.all([writing, this.#spare.append(values)]);
+    await writing;
     this.#sizes.keepFirst(before.index - this.#base.index);
     for (const value of values) this.#sizes.push(value.byteLength);
     this.#last = last;

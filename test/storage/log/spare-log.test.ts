@@ -71,6 +71,22 @@ onEachDisk((newLocation) => {
     await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lastIndex, 14));
   });
 
+  test("spare log: a read that waits for replaced entries lets a slower write of the spare finish", async () => {
+    const { path, disk: inner } = await filled();
+    const disk = spyDisk(inner);
+    await withStores({ path, disk }, async ({ log }) => {
+      let reading: ReturnType<typeof contentOf> | undefined;
+      disk.before = async (call) => {
+        if (call.operation !== "write" || call.path !== layout(path).spareLog) return;
+        await inner.sizeAt(call.path);
+        reading = contentOf(log, 12, 12);
+        for (let turn = 0; turn < 200; turn++) await inner.sizeAt(call.path);
+      };
+      await log.persist({ hardState: vote(4), append: entries(12, 12, 4) });
+      assert.deepEqual(await reading, entries(12, 12, 4).map(lineOf));
+    });
+  });
+
   test("spare log: it keeps no entry that the log has trimmed", async () => {
     const { path, disk } = await filled();
     await withStores({ path, disk }, ({ log }) => log.trim(position(11, 3)));
