@@ -33,6 +33,7 @@ const [clientId, secret] = ["bench", randomUUID()];
 const writers = 4;
 const filesBeforeKill = 20_000;
 const statusEveryMs = 60_000;
+const maxStartMs = 1_800_000;
 
 class Store {
   readonly files: number;
@@ -67,7 +68,7 @@ class Store {
     const startMs = performance.now();
     const args = [join(root, "dist", "node", "main.js"), "server", this.#folder, ...flags];
     this.#child = spawn(process.execPath, args, { env, stdio: "ignore" });
-    await fetchWhenReady(`http://${api}/readyz`);
+    await fetchWhenReady(`http://${api}/readyz`, {}, maxStartMs);
     return (performance.now() - startMs) / 1000;
   }
 

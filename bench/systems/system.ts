@@ -88,8 +88,12 @@ const pollMs = 100;
  * Retries until the request succeeds, because a starting system refuses first connections and then requests.
  * @throws after a minute.
  */
-export async function fetchWhenReady(url: string, options: RequestInit = {}): Promise<string> {
-  const deadlineMs = performance.now() + startTimeoutMs;
+export async function fetchWhenReady(
+  url: string,
+  options: RequestInit = {},
+  timeoutMs = startTimeoutMs,
+): Promise<string> {
+  const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     const response = await fetch(url, options).catch((error: unknown) => error as Error);
     if (response instanceof Response && response.ok) return await response.text();
