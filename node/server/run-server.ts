@@ -69,6 +69,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       repeatedSettings,
       repairs,
       nodeId: self.id,
+      commandArguments: [directory.layout.root],
       ...checks,
       checkCatalog: async (catalog) => {
         await checks.checkCatalog?.(catalog);

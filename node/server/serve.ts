@@ -1,5 +1,6 @@
 /** `deposito serve`: runs one node of a configuration file. */
 
+import { resolve } from "node:path";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
 import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
@@ -81,6 +82,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
       die,
       config,
       nodeId,
+      commandArguments: argumentsOf(options),
       logger,
       environment: systemEnvironment,
       prepare,
@@ -88,6 +90,12 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
       succession: { isSeparate: options.separate },
     });
   });
+}
+
+/** The paths are absolute, because the reader of a service's log is in another working directory. */
+function argumentsOf({ config, node, secrets }: NodeSelection): readonly string[] {
+  const selection = ["--config", resolve(config), "--node", node];
+  return secrets === undefined ? selection : [...selection, "--secrets", resolve(secrets)];
 }
 
 /**

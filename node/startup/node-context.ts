@@ -46,6 +46,8 @@ export interface NodeOptions {
   /** Given by a caller that repairs files of its own. */
   readonly repairs?: Repairs | undefined;
   readonly nodeId: NodeId;
+  /** The arguments that select this node in a command such as `deposito salvage`, for messages. */
+  readonly commandArguments?: readonly string[] | undefined;
   readonly logger: Logger;
   readonly environment: Environment;
   /** Aborted to stop gracefully. */

@@ -98,12 +98,11 @@ export async function settleAcksOfSoleVoter(self: NodeId, catalog: CatalogStore,
 }
 
 /** For a node without peers, which would otherwise wait for ever. */
-export function needsSalvageError({ nodeConfig }: NodeContext, reason: string): DepositoError {
-  const [, server] = /^(.*)\/\.deposito\/data$/.exec(nodeConfig.dataDir) ?? [];
-  const target = server === undefined ? `--config FILE --node ${nodeConfig.id}` : shellQuote(server);
+export function needsSalvageError({ nodeConfig, commandArguments }: NodeContext, reason: string): DepositoError {
+  const target = commandArguments?.map(shellQuote).join(" ") ?? "DIR";
   return new DepositoError(
     "storage-failed",
-    `the metadata in ${nodeConfig.dataDir} cannot be repaired without loss: ${reason}. Check the disk. To see what ` +
+    `a start cannot repair the metadata in ${nodeConfig.dataDir}: ${reason}. Check the disk. To see what ` +
       `can be recovered, run: deposito salvage ${target} --dry-run`,
   );
 }

@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { readMeta } from "../../node/catalog/tables/meta.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup } from "../../node/server/recovery/backup.ts";
@@ -106,6 +107,7 @@ test("Salvage: a damaged row costs one file, which is named and can be written o
 
   const [line = "", name, blobId = ""] = /^lost: "(.*)", client .*, blob (.*)$/m.exec(report) ?? [];
   assert.ok(dryRun.code === 0 && dryRun.stdout.includes(line), dryRun.stderr);
+  assert.match(report, /^files and versions listed as lost: 1\. .*--blobs-to FOLDER/m);
   assert.doesNotMatch(report, /encrypted/);
   assert.deepEqual(await unreadable(server), [name]);
   assert.deepEqual(await accessOf(server), [true, true]);
@@ -115,6 +117,24 @@ test("Salvage: a damaged row costs one file, which is named and can be written o
   await assert.rejects(salvage(server), /needs no salvage/);
   assert.match(await salvage(server, { blobsTo: server.folder }), /has the 1 blobs/);
   assert.equal(readFileSync(join(server.folder, blobId), "utf8"), name);
+});
+
+test("Salvage: a node of a configuration file names a command that works as it is printed", async (t) => {
+  const server = await filledServer(t);
+  damage(server, table, spoilRow);
+  const { layout, manifest, lastStart } = readServerDirectory(server.directory);
+  const config = join(server.folder, "cluster.json");
+  const node = { id: "n1", dataDir: layout.data, api: lastStart.api, peer: lastStart.s3 };
+  writeFileSync(config, JSON.stringify({ cluster: manifest.cluster, nodes: [node] }));
+  const target = ["--config", config, "--node", "n1", "--secrets", layout.secrets];
+
+  const start = await runDeposito(["serve", ...target], {});
+  assert.ok(start.stderr.includes(`deposito salvage ${target.map(shellQuote).join(" ")} --dry-run`), start.stderr);
+  const { code, stderr } = await runDeposito(["salvage", ...target], {});
+
+  assert.equal(code, 0, stderr);
+  await server.start({});
+  assert.equal((await unreadable(server)).length, 1);
 });
 
 test("Salvage: nothing is lost to a flipped bit, to a lost index or manifest, or to what the other copy has", async (t) => {

@@ -103,17 +103,22 @@ async function reportGaps({ report }: Source, remains: CatalogRemains): Promise<
       "no encryption keys are left, so any encrypted files become unreadable, even with your own key. " +
         "If the store has such files, run deposito restore with a backup instead",
     );
-  const types = new Set<string>();
+  const counts = { lost: 0, doubtful: 0, returned: 0 };
   for await (const { type, file } of checkFiles(remains)) {
     const original = originalName(file.name);
     const name = `${original === undefined ? "" : "a version of "}${JSON.stringify(original ?? file.name)}`;
     report(`${labels[type]}: ${name}, client ${file.clientId}, blob ${file.blob.blobId}`);
-    types.add(type);
+    counts[type] += 1;
   }
-  if (types.has("doubtful"))
+  if (counts.lost > 0)
+    report(
+      `files and versions listed as lost: ${counts.lost}. To write out their blobs, salvage with --blobs-to FOLDER, ` +
+        "which also works afterwards",
+    );
+  if (counts.doubtful > 0)
     report("the files that may have earlier settings lose their public ACLs; review their locks");
-  if (hasGapIn(remains, accessRange) || types.has("returned")) return true;
-  return types.has("doubtful") && (await dependsOnTags(remains.catalog));
+  if (hasGapIn(remains, accessRange) || counts.returned > 0) return true;
+  return counts.doubtful > 0 && (await dependsOnTags(remains.catalog));
 }
 
 /** Makes up the rows that every catalog has, if they are lost. The restore replaces the members and the identity anyway. */
