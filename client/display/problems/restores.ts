@@ -12,7 +12,7 @@ const en = {
     "rules-paused": ({ until }: Pause) =>
       `After the restore, expiry, eviction and replica count changes by folder rules pause until ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }: Blobs) =>
-      `Set aside on ${node}: ${blobs.toLocaleString("en")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "en")}) that the restored backup does not know.`,
+      `Set aside on ${node}: ${blobs.toLocaleString("en")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "en")}) that the restored backup does not know. While the node is stopped, deposito salvage with --blobs-to writes such blobs out as files.`,
   },
   steps: {
     "back-up-metadata": () => "When the job has ended or is stopped, run deposito backup DIR --out FILE on a server.",
@@ -29,7 +29,7 @@ const pt: typeof en = {
     "rules-paused": ({ until }) =>
       `Após a restauração, a expiração, a remoção antecipada de versões e as mudanças no número de réplicas pelas regras das pastas ficam suspensas até ${until.slice(0, 10)}.`,
     "blobs-set-aside": ({ node, blobs, bytes }) =>
-      `Postos de lado em ${node}: ${blobs.toLocaleString("pt")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "pt")}) que o backup restaurado não conhece.`,
+      `Postos de lado em ${node}: ${blobs.toLocaleString("pt")} ${blobs === 1 ? "blob" : "blobs"} (${sizeText(bytes, "pt")}) que o backup restaurado não conhece. Com o nó parado, deposito salvage com --blobs-to grava esses blobs como arquivos.`,
   },
   steps: {
     "back-up-metadata": () =>
