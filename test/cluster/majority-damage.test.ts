@@ -82,7 +82,8 @@ test("Damage on a majority of the nodes", async (t) => {
       await loseEntries(cluster, ["n1", "n2"], async () => {
         await client.deposit("n3", "b", randomBytes(1000), { replicas: 3 });
         await cluster.waitFullyReplicated();
-        await client.record("n3", "b");
+        // The last change comes right before the kill, because any scan flushes the catalog.
+        await cluster.registerClient("n3");
       });
       await waitAllReport(cluster, /no node can be elected: n1, n2 lost log entries.*Restore the cluster/, back);
       assert.match((await cluster.status())?.trouble ?? "", /no node can be elected: n1, n2/);
