@@ -185,3 +185,29 @@ test("simulated disk: slowDown multiplies all latencies by its factor", async ()
   const [normal, slow] = [await measureDuration(1), await measureDuration(10)];
   assert.ok(Math.abs(slow / normal - 10) < 1e-6);
 });
+
+test("simulated disk: a power cut does not bring back the end of a truncated file", async () => {
+  for (const seed of seeds) {
+    const { disk } = newDisk(seed);
+    const booted = disk.boot();
+    await booted.write(await syncedFile(booted), [oldPage, newPage], 0);
+    disk.truncate("/file", 100);
+    disk.crash("power-cut");
+    assert.deepEqual(disk.visibleFile("/file"), oldPage.subarray(0, 100));
+  }
+});
+
+test("simulated disk: a truncated write-ahead log loses synced batches without a sign, and a truncated table fails", async () => {
+  const { disk } = newDisk();
+  const db = await disk.boot().createLevelDb("/level", memory);
+  for (const key of [0, 1, 2]) await db.write([{ key: Buffer.of(key), value: Buffer.of(key) }], { sync: true });
+  disk.crash("kill");
+  disk.truncate("/level", 1);
+  const rebooted = disk.boot();
+  assert.equal(await rebooted.repairLevelDb("/level"), undefined);
+  await rebooted.openLevelDb("/level", memory);
+  assert.deepEqual(disk.rowsOf("/level"), [{ key: Buffer.of(0), value: Buffer.of(0) }]);
+  disk.crash("kill");
+  disk.truncate("/level", 0);
+  await assert.rejects(disk.boot().openLevelDb("/level", memory), /truncated/);
+});

@@ -283,6 +283,21 @@ export class SimulatedDisk {
     return inode?.type === "level" && this.#flipRow(inode, at, bit);
   }
 
+  /** Cuts off a file before byte `at`, or the file of a LevelDB that has row number `at`. */
+  truncate(path: string, at: number): void {
+    const { tree } = this.#machine;
+    const inode = tree.lookup(path);
+    if (inode?.type === "level") {
+      const key = inode.keys[at];
+      invariant(key !== undefined, () => `${path} has no row ${at}`);
+      inode.truncate(key);
+    } else {
+      invariant(inode?.type === "file" && at < inode.size, () => `${path} has no byte ${at}`);
+      inode.truncate(at);
+    }
+    tree.recountUsage();
+  }
+
   #pathsOfType(folder: string, type: Inode["type"]): readonly string[] {
     const directory = this.#machine.tree.lookup(folder);
     if (directory?.type !== "directory") return [];

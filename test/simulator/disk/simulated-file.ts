@@ -13,7 +13,7 @@ export const sectorBytes = 512;
  */
 export interface UnsyncedLayer {
   readonly before: Map<number, Buffer | undefined>;
-  readonly sizeBefore: number;
+  sizeBefore: number;
   last: { readonly from: number; readonly to: number };
   /** After a failed sync, the layer is never written, and later syncs report no error. */
   syncFailed: boolean;
@@ -153,6 +153,19 @@ export class SimulatedFile {
 
   flip(offset: number, bit: number): void {
     this.#bytes.writeUInt8(this.#bytes.readUInt8(offset) ^ (1 << bit), offset);
+  }
+
+  /** Cuts off the end, as damage does: a power cut does not bring it back. */
+  truncate(size: number): void {
+    this.#bytes.fill(0, size);
+    this.#size = size;
+    for (const layer of this.#layers) {
+      layer.sizeBefore = Math.min(layer.sizeBefore, size);
+      for (const [page, previous] of layer.before) {
+        if (page * pageBytes >= size) layer.before.delete(page);
+        else layer.before.set(page, previous?.subarray(0, size - page * pageBytes));
+      }
+    }
   }
 
   #topLayer(last: UnsyncedLayer["last"]): UnsyncedLayer {

@@ -188,6 +188,19 @@ export class SimulatedLevelDb {
     return "table";
   }
 
+  /** Cuts off the table or log file that has this row. Only the next start reads the shorter file. */
+  truncate(key: string): void {
+    const first = this.#batches.findLast(({ changes }) => changes.some((change) => change.key === key));
+    if (first === undefined) {
+      this.damage = "a table is truncated";
+      return;
+    }
+    const isCut = ({ file, number }: WalBatch) => file === first.file && number >= first.number;
+    // A process writes on at its old offset, which leaves a hole. Otherwise nothing shows that the file was longer.
+    if (this.isOpen) for (const batch of this.#batches.filter(isCut)) batch.state = "lost";
+    else this.#batches = this.#batches.filter((batch) => !isCut(batch));
+  }
+
   #sync(through: WalBatch, isIncluded: (batch: WalBatch) => boolean): void {
     for (const batch of this.#batches) {
       if (batch.number > through.number) return;

@@ -15,12 +15,16 @@ export function metadataOf({ id, disk }: SimulatedNode): ReadonlyMap<string, Dis
   return new Map(entries.map((entry) => [entry.path.slice(`/${id}/`.length).replace(/-\d+$/, ""), entry]));
 }
 
-/** Flips a bit, or zeroes a page of a plain file. Returns false if there is nothing to damage. */
+/** Truncates, flips a bit, or zeroes a page of a plain file. Returns false if there is nothing to damage. */
 export function damageMetadata(node: SimulatedNode, name: string, random: SeededRandom): boolean {
   const entry = metadataOf(node).get(name);
   if (entry === undefined || entry.flipPositions === 0) return false;
   node.isDamaged = true;
   const at = random.int(entry.flipPositions);
+  if (random.happens(1 / 3)) {
+    node.disk.truncate(entry.path, at);
+    return true;
+  }
   const bytes = node.disk.visibleFile(entry.path);
   if (bytes === undefined || random.happens(0.5)) return node.disk.flip(entry.path, at, random.int(1 << 16));
   const pageStart = at - (at % pageBytes);
