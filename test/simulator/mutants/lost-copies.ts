@@ -116,9 +116,8 @@ export const lostCopyMutants: readonly Mutant[] = [
   },
   {
     name: "a temporarily unreadable LevelDB is treated as damaged",
-    hurtsCopies: true,
-    durationMs: 8000,
-    foundBy: ["LastCopy", "Liveness"],
+    damagesSoleNode: true,
+    foundBy: ["HealsItself", "NothingLost"],
     edits: [
       {
         file: "storage/disk/disk-errors.ts",
@@ -126,8 +125,6 @@ export const lostCopyMutants: readonly Mutant[] = [
         to: "isLikelyDamage(error: unknown): boolean { return true;",
       },
       { file: "storage/log/log-recovery.ts", from: "isReplaceable: spare !== undefined", to: "isReplaceable: true" },
-      // The spare would hide the loss.
-      { file: "storage/log/log-recovery.ts", from: "return isComplete ? spare : undefined;", to: "return undefined;" },
     ],
   },
 ];

@@ -42,6 +42,12 @@ export async function runSpares(world: World): Promise<void> {
   const awaitSpare = () => until(run, "has a spare catalog", () => hasSpareCatalog(node), 200);
   await awaitScrub(world);
   await awaitSpare();
+  for (const paths of [["/log-"], ["/catalog-"], ["/log-", "/catalog-"]]) {
+    await repeatDuring(world, world.timeline.sleep(random.between(20, 150)), changeEveryMs, () => files.change());
+    await startUnreadable(run, paths);
+    await files.verify();
+    await awaitSpare();
+  }
   // The catalog's repair has the most steps between which to crash.
   const names = [...metadataOf(node).keys(), "catalog", "catalog"];
   for (const round of random.shuffled(names.flatMap((name) => moments.map((moment) => ({ ...run, name, moment }))))) {
@@ -53,6 +59,20 @@ export async function runSpares(world: World): Promise<void> {
     await files.verify();
     await awaitSpare();
   }
+}
+
+/** After a power cut, the log's spare may be incomplete. So a start must not give up what it merely cannot read. */
+async function startUnreadable(run: Run, paths: readonly string[]): Promise<void> {
+  const { world, node, random } = run;
+  const code = random.pick(["EIO", "EACCES"]);
+  node.crash("power-cut");
+  for (const path of paths) node.disk.failReads(path, code);
+  node.start();
+  await world.timeline.sleep(random.between(100, 1000));
+  node.crash("kill");
+  node.disk.restoreReads();
+  node.start();
+  await until(run, `is ready after ${code} on ${paths.join(" and ")}`, () => isReady(run));
 }
 
 async function damageAtMoment(round: Round): Promise<void> {
