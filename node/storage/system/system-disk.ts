@@ -3,7 +3,13 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { classifyDiskError, isMediaError } from "../disk/disk-errors.ts";
-import { type DiskLock, type LevelDbHandle, LevelDbLockedError, type StorageDisk } from "../disk/storage-disk.ts";
+import {
+  type DiskLock,
+  type LevelDbHandle,
+  LevelDbLockedError,
+  type LevelDbMemory,
+  type StorageDisk,
+} from "../disk/storage-disk.ts";
 import { createDatabase, openDatabase, openOrCreateDatabase } from "./leveldb-database.ts";
 import { forgetVerifiedTables } from "./leveldb-table-checker.ts";
 import { repairWal } from "./leveldb-wal.ts";
@@ -25,8 +31,18 @@ export const systemDisk: StorageDisk = {
   forgetVerifiedTables,
   levelDbBytes: folderBytes,
   repairLevelDb: repairWal,
-  openLevelDb: openDatabase,
+  openLevelDb,
 };
+
+/** Damage that is found after the start can end the process. But verifying a larger LevelDB would delay every start. */
+const maxVerifiedAtOpenBytes = 128 << 20;
+
+async function openLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
+  // If the folder is unreadable, opening names the cause.
+  const sizeBytes = await folderBytes(path).catch(() => 0);
+  if (sizeBytes <= maxVerifiedAtOpenBytes) await forgetVerifiedTables(path);
+  return openDatabase(path, memory);
+}
 
 // Implements `StorageDisk.lock` on the real disk by holding an empty LevelDB open. LevelDB takes a POSIX record lock on
 // the folder's `LOCK` file. The kernel releases it whenever the process dies, so a lock is never stale.

@@ -94,3 +94,13 @@ test("LevelDB tables: an unreadable table is not taken for damaged, and the next
   await rename(`${table}.away`, table);
   await until(clock, () => checker.damage !== undefined);
 });
+
+test("LevelDB tables: a small database is verified before it is opened, even if its tables have passed before", async () => {
+  const { folder, tables } = await filled();
+  await (await systemDisk.openLevelDb(folder, memory)).close();
+  const [damagedTable] = tables as [string];
+  await flipByte(systemDisk, damagedTable, 2000);
+  await utimes(damagedTable, 1, 1);
+  const opening = systemDisk.openLevelDb(folder, memory).then((level) => level.close());
+  await assert.rejects(opening, LevelDbDamagedError);
+});

@@ -62,8 +62,6 @@ const maxPendingRows = 8192;
 const batchRows = 64;
 /** Full scans use pages that are small enough not to delay requests. */
 const rowsPerPage = 250;
-/** Damage that is found after the start ends the process. But verifying a larger index first would delay every start. */
-const maxVerifiedAtOpenBytes = 128 << 20;
 
 /**
  * The segments also record the position of each blob, so storing a blob never syncs the index. A missing row therefore
@@ -352,8 +350,6 @@ async function openExisting(options: LevelDbOptions): Promise<(Opened & { readon
   try {
     // Truncates unsynced writes to a prefix, so that if the index has a write, it also has all earlier ones.
     await disk.repairLevelDb(path);
-    if (disk.forgetVerifiedTables !== undefined && (await disk.levelDbBytes(path)) <= maxVerifiedAtOpenBytes)
-      await disk.forgetVerifiedTables(path);
     store = new LevelDbStore(await disk.openLevelDb(path, memory), options);
     const value = store.get(checkpointKey);
     const checkpoint = value === undefined ? undefined : decodeCheckpoint(value);
