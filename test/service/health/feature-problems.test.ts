@@ -49,6 +49,7 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     [{ repeatedSettings: [{ file: "secret", name: "s3", earlierLine: 1, line: 2 }] }, "info setting-repeated"],
     [{ repairs: [{ path: "secret", at: nowMs }] }, "warning metadata-repaired"],
     [{ waitingForSpace: ["secret"] }, "warning waiting-for-space"],
+    [{ waitingForSpace: ["spare-catalog"] }, "info waiting-for-space"],
     [{ evictionCausedAt: nowMs - 1439 * minuteMs }, "warning repair-evicts-trash"],
     [{ evictionCausedAt: nowMs - 1440 * minuteMs }, ""],
     [{ build: { version: "9.0.0", level: healthy.level + 1 } }, "info upgrade-pending"],

@@ -38,7 +38,11 @@ function* backgroundWork({ nodes, nowMs }: Facts): Generator<Finding<"waiting-fo
     const { node, waitingForSpace: jobs, evictionCausedAt, wallMs = nowMs } = status;
     const steps = [{ code: "add-space", values: {}, command: "deposito status --jobs", reversible: true }];
     const warning = { severity: "warning", subject: node, steps, forClients: false } as const;
-    if (jobs !== undefined) yield { ...warning, code: "waiting-for-space", values: { node, jobs } };
+    if (jobs !== undefined) {
+      // A store whose trash fills the disk passed `status --check` before there were spares.
+      const severity = jobs.every((job) => job === "spare-catalog") ? "info" : "warning";
+      yield { ...warning, severity, code: "waiting-for-space", values: { node, jobs } };
+    }
     if (evictionCausedAt !== undefined && wallMs - evictionCausedAt < evictionLastsMs)
       yield { ...warning, code: "repair-evicts-trash", values: { node } };
   }
