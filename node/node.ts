@@ -212,7 +212,6 @@ async function runNode(options: NodeOptions & Pick<NodeContext, "repairs">, carr
   const directory = await openDirectory(context);
   await options.repairs.open(options.environment.disk, directory.path);
   resources.defer(() => options.repairs.close());
-  if (directory.wasLockRepaired) options.repairs.record(layoutOf(directory.path).lock);
   if (options.succession?.isSeparate && directory.outdated && isAboutAnotherStore(directory.outdated))
     await directory.markOutdated(undefined);
   if (directory.outdated !== undefined) throw new OutdatedDirectoryError(nodeConfig.id, directory.outdated);
@@ -262,7 +261,7 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
       clients: context.clientTraffic,
       clock: context.environment.clock,
       jobs: context.jobs,
-      onRepaired: (path) => context.repairs.record(path),
+      repairs: context.repairs,
     });
     context.resources.adopt(spare, (job) => job.close());
     await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited, spare });
@@ -324,7 +323,7 @@ async function openDirectory({
     disk: environment.disk,
     tuning: environment.storage,
     logger,
-    onRepaired: (path) => repairs.record(path),
+    repairs,
     readApplied: (catalog) => readMeta(catalog).applied,
   });
   resources.defer(() => directory.close());

@@ -63,6 +63,7 @@ export class ReplicatedCatalog implements Replication {
   readonly startCounter: StartCounter;
   readonly #options: ReplicatedCatalogOptions;
   readonly #driver: ConsensusDriver;
+  readonly #retention: LogRetention;
   readonly #applier: Applier;
   readonly #requests: PendingRequests;
   readonly #fetch: CatalogFetch;
@@ -155,6 +156,7 @@ export class ReplicatedCatalog implements Replication {
         return [...ofSpare, ...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)];
       },
     });
+    this.#retention = retention;
     this.history = new HistoryEraser({
       catalog,
       log: options.stores.log,
@@ -378,6 +380,12 @@ export class ReplicatedCatalog implements Replication {
     const { applied } = this;
     await this.#applier.catalog.write([], { sync: true });
     await this.#driver.renewSpare(applied);
+  }
+
+  /** Trims all entries that nothing needs any more. Never resolves if the node stops first. */
+  async trimLog(): Promise<void> {
+    const next = () => this.#retention.trimThrough(this.#applier.synced);
+    for (let through = await next(); through !== undefined; through = await next()) await this.#driver.trim(through);
   }
 
   /** Handles a Raft message or forwarded proposals from a peer. */

@@ -31,7 +31,7 @@ export interface DataDirectoryOptions {
   readonly nodeId: NodeId;
   readonly disk: StorageDisk;
   readonly logger: Logger;
-  readonly onRepaired?: StorageContext["onRepaired"];
+  readonly repairs?: StorageContext["repairs"];
   readonly readApplied: ReadApplied;
   readonly tuning?: Partial<StorageTuning> | undefined;
   /**
@@ -57,6 +57,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   try {
     await refuseForeignDirectory(options);
     const hardState = await bootHardState(context, options);
+    // In a blank directory, a power cut during the first start explains the damage.
+    if (lock.wasRepaired === true && hardState !== undefined) context.repairs?.record(context.layout.lock);
     return new DataDirectoryOnDisk(context, options, lock, hardState);
   } catch (error) {
     await lock.release();
@@ -71,7 +73,7 @@ export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId
     disk: options.disk,
     failStop: new FailStop(),
     logger: options.logger,
-    onRepaired: options.onRepaired,
+    repairs: options.repairs,
     tuning: { ...memoryBudgets().databases, ...options.tuning },
     openDatabases: new Set(),
   };
@@ -112,7 +114,7 @@ async function bootHardState(
     }
     if (slotDamaged) context.logger.error({ boots: state.boots }, "one slot of the hard-state file is damaged");
     await file.update({ boots: state.boots + 1, lost: slotDamaged ? "claim" : state.lost });
-    if (slotDamaged) context.onRepaired?.(context.layout.hardState);
+    if (slotDamaged) context.repairs?.record(context.layout.hardState);
     return file;
   } catch (error) {
     await file.close();
@@ -153,11 +155,6 @@ class DataDirectoryOnDisk implements DataDirectory {
     if (this.#hardState === undefined) return undefined;
     const { nodeId, incarnation, clusterId } = this.#hardState.state;
     return { nodeId, incarnation, clusterId };
-  }
-
-  get wasLockRepaired(): boolean {
-    // In a blank directory, a power cut during the first start explains the damage.
-    return this.#lock.wasRepaired === true && this.#hardState !== undefined;
   }
 
   get boots(): number {

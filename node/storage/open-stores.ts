@@ -64,7 +64,7 @@ export async function openStores(
     await previous.catalog?.close();
     await context.disk.removeTree(context.layout.catalog(previous.generation));
     if (previous.generation > 0 && previous.catalog === undefined)
-      context.onRepaired?.(context.layout.catalog(previous.generation));
+      context.repairs?.record(context.layout.catalog(previous.generation));
   };
   const keepAsCopy: CatalogSwitch = async (generation, catalog) => void copies.push({ generation, catalog });
   return {
@@ -95,7 +95,7 @@ export async function openStores(
         await opened.catalog.close();
       }
       await hardState.update({ catalogCondemned: false });
-      context.onRepaired?.(context.layout.catalog(generation));
+      context.repairs?.record(context.layout.catalog(generation));
     },
     async discardCatalog() {
       const { failStop, disk, layout } = context;

@@ -30,7 +30,6 @@ export interface NodeIdentity {
  * `join` writes only the log. Only these steps create the files, and later steps fail if one is missing.
  */
 export interface DataDirectory {
-  readonly wasLockRepaired: boolean;
   readonly path: string;
   /** Undefined while the directory is blank. */
   readonly identity: NodeIdentity | undefined;

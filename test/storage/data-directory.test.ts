@@ -187,8 +187,9 @@ test("data directory: a damaged lock is repaired, keeps its other files, and sti
   await writeFile(inLock("MANIFEST-000001"), "");
   for (const current of ["MANIFEST-000001\n", "MANIFEST-9\n", "", "\0".repeat(16)]) {
     await writeFile(inLock("CURRENT"), current);
-    const directory = await openDirectory(path);
-    assert.ok(directory.wasLockRepaired);
+    const repaired: string[] = [];
+    const directory = await openDirectory({ path, repairs: { record: (each) => repaired.push(each) } });
+    assert.deepEqual(repaired, [join(path, "lock")]);
     // A second process that has seen the same damage takes this step late.
     await rm(inLock("CURRENT"));
     if (current === "") assert.equal(await openInChild(path), "data-directory-in-use");

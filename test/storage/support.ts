@@ -11,7 +11,7 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { currentLevel } from "../../node/catalog/model/level.ts";
 import type { CatalogView, Founding, Write } from "../../node/catalog/model/types.ts";
 import type { Entry, EntryKind, HardState, LogPosition } from "../../node/raft/types.ts";
-import { openDataDirectory } from "../../node/storage/data-directory.ts";
+import { type DataDirectoryOptions, openDataDirectory } from "../../node/storage/data-directory.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import type { StorageTuning } from "../../node/storage/disk/storage-context.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
@@ -56,12 +56,13 @@ export type OpenOptions =
       readonly path: string;
       readonly disk?: StorageDisk;
       readonly nodeId?: string;
+      readonly repairs?: DataDirectoryOptions["repairs"];
       readonly tuning?: Partial<StorageTuning>;
     };
 
 export function openDirectory(options: OpenOptions): Promise<DataDirectory> {
-  const { path, disk = systemDisk, nodeId = "n1", tuning } = typeof options === "string" ? { path: options } : options;
-  return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, readApplied: appliedOf, tuning });
+  const { path, disk = systemDisk, nodeId = "n1", ...more } = typeof options === "string" ? { path: options } : options;
+  return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, readApplied: appliedOf, ...more });
 }
 
 /** An open data directory with its stores. */

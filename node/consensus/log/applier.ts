@@ -6,7 +6,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import type { LogIndex } from "../../base/ids.ts";
+import { type LogIndex, logIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { applyEntries, type CatalogMeta, type CommandResult, readMeta } from "../../catalog/apply/apply.ts";
 import type { DecidedChange } from "../../catalog/events/file-events.ts";
@@ -85,6 +85,11 @@ export class Applier {
 
   get catalog(): CatalogStore {
     return this.#options.catalog;
+  }
+
+  /** The catalog is durable at least up to this entry. */
+  get synced(): LogIndex {
+    return logIndex(Math.max(0, this.#syncedIndex));
   }
 
   /** The committed entries that are waiting to be applied. */

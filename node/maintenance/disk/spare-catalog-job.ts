@@ -11,6 +11,7 @@ import type { Job } from "../../base/flow/job.ts";
 import { type LogIndex, logIndex } from "../../base/ids.ts";
 import type { RetentionLimits } from "../../consensus/log/log-retention.ts";
 import type { ReplicatedCatalog } from "../../consensus/replicated-catalog.ts";
+import type { RepairRecorder } from "../../storage/disk/checked-json-file.ts";
 import type { DataDirectory, OpenedStores } from "../../storage/types.ts";
 import { checkCatalog } from "../holder/scrub.ts";
 import type { MaintenanceOptions } from "../options.ts";
@@ -19,14 +20,19 @@ import { type DiskSpace, hasRoomForOptionalWork, spaceDeficit } from "./capacity
 export interface SpareCatalogJobOptions extends Pick<MaintenanceOptions, "clients" | "clock" | "limits" | "jobs"> {
   readonly stores: Pick<OpenedStores, "log" | "space"> & { readonly spare: SpareCatalog };
   readonly directory: Pick<DataDirectory, "renewHardState">;
-  readonly replication: Pick<ReplicatedCatalog, "applied" | "totals" | "catalog" | "onCatalogSynced" | "renewSpareLog">;
+  readonly replication: Pick<
+    ReplicatedCatalog,
+    "applied" | "totals" | "catalog" | "onCatalogSynced" | "renewSpareLog" | "trimLog"
+  >;
   readonly retention: RetentionLimits;
   /** The space for replicas, by which eviction goes. */
   readonly replicaSpace: () => DiskSpace;
-  readonly onRepaired: (path: string) => void;
+  readonly repairs: RepairRecorder;
 }
 
 const spacePollMs = 5000;
+/** The spare may lag by this multiple of what a peer may. More makes writes cheaper, and the log and a start longer. */
+const patience = 2;
 
 export class SpareCatalogJob {
   readonly #options: SpareCatalogJobOptions;
@@ -79,7 +85,7 @@ export class SpareCatalogJob {
       replication,
       clients,
       clock,
-      onRepaired,
+      repairs,
     } = this.#options;
     if (this.#isCheckDue) await this.#check(signal);
     if (!this.#isDue()) return undefined;
@@ -88,7 +94,9 @@ export class SpareCatalogJob {
     if (this.#waitsForSpace) return spacePollMs;
     const throttle = index === undefined ? clients.urgentThrottle : clients.backgroundThrottle;
     await spare.renew(replication.catalog, new Date(clock.wallMs()), { throttle, signal });
-    if (isDamaged) onRepaired(spare.path);
+    if (isDamaged) repairs.record(spare.path);
+    // A start verifies the whole log, and the next sync may be far off.
+    await unlessAborted(signal, replication.trimLog());
     return undefined;
   }
 
@@ -120,9 +128,9 @@ export class SpareCatalogJob {
     const { index, sizeBytes = 0 } = spare;
     if (index === undefined || index < this.#wantedIndex) return true;
     const holdsLogBack =
-      index < replication.applied - retention.keepEntries || index < log.indexBeforeLast(retention.keepBytes);
-    // The spare is like a peer that is away, and may hold back as much.
-    return holdsLogBack && index < log.indexBeforeLast(retention.awayPeerCatalogRatio * sizeBytes);
+      index < replication.applied - patience * retention.keepEntries ||
+      index < log.indexBeforeLast(retention.keepBytes);
+    return holdsLogBack && index < log.indexBeforeLast(patience * retention.awayPeerCatalogRatio * sizeBytes);
   }
 
   /** If a second spare would cause an eviction, the new one takes the place of the old one, and of the log since that. */

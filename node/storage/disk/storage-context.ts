@@ -5,6 +5,7 @@
 
 import type { MemoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { RepairRecorder } from "./checked-json-file.ts";
 import type { FailStop } from "./fail-stop.ts";
 import type { Layout } from "./layout.ts";
 import type { LevelDbOptions, LevelDbStore } from "./leveldb-store.ts";
@@ -21,8 +22,7 @@ export interface StorageContext {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly logger: Logger;
-  /** Called with a damaged file or database that has been replaced without loss. */
-  readonly onRepaired?: ((path: string) => void) | undefined;
+  readonly repairs?: RepairRecorder | undefined;
   readonly tuning: StorageTuning;
   /** Every open LevelDB except the lock's. */
   readonly openDatabases: Set<LevelDbStore>;

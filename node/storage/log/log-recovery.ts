@@ -78,7 +78,7 @@ export async function openLog(
     promised: promised === last ? toAckedEntry(last) : { ...stored, term: promised.term },
   });
   if (plan.replaceWith !== undefined && typeof found !== "string") await found.db.close();
-  if (finding !== undefined && promised === last) context.onRepaired?.(context.layout.log(logGeneration));
+  if (finding !== undefined && promised === last) context.repairs?.record(context.layout.log(logGeneration));
   return new LogStoreOnDisk(context, hardState, db, {
     hardState: vote,
     base,

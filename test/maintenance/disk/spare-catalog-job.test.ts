@@ -9,16 +9,16 @@ import { ManualClock } from "../../support/manual-clock.ts";
 import { until } from "../../support/until.ts";
 
 // Each entry has one byte, and the catalog 400. Eviction begins below about 5,400 free bytes.
-const usual = { index: 800 as number | undefined, freeBytes: 50_000, hasTrash: true, lacksRows: false };
+const usual = { index: 750 as number | undefined, freeBytes: 50_000, hasTrash: true, lacksRows: false };
 
 for (const [claim, change, expected] of [
-  ["it stays while the log since it is short", { index: 950 }, []],
-  ["it is renewed beside the old one once that log is long", {}, ["renew"]],
-  ["it takes the old one's place if two would evict", { freeBytes: 5500 }, ["remove", "renew"]],
+  ["it stays while the log since it is short", { index: 850 }, []],
+  ["it is renewed beside the old one once that log is long", {}, ["renew", "trim"]],
+  ["it takes the old one's place if two would evict", { freeBytes: 5500 }, ["remove", "renew", "trim"]],
   ["the old one stays if the catalog is damaged", { freeBytes: 5500, lacksRows: true }, ["fatal"]],
   ["the first one waits if it would evict", { index: undefined, freeBytes: 5500 }, ["wait"]],
-  ["the first one needs no headroom", { index: undefined, freeBytes: 6000 }, ["renew"]],
-  ["without a trash, it only has to fit", { index: undefined, freeBytes: 1000, hasTrash: false }, ["renew"]],
+  ["the first one needs no headroom", { index: undefined, freeBytes: 6000 }, ["renew", "trim"]],
+  ["without a trash, it only has to fit", { index: undefined, freeBytes: 1000, hasTrash: false }, ["renew", "trim"]],
   ["it never fills the disk", { index: undefined, freeBytes: 420, hasTrash: false }, ["wait"]],
 ] as const)
   test(`Spare catalog: ${claim}`, async () => {
@@ -46,6 +46,7 @@ for (const [claim, change, expected] of [
         applied: 1000,
         catalog: { snapshot: () => view },
         totals: () => ({ noncurrent: hasTrash ? {} : undefined }),
+        trimLog: async () => events.push("trim"),
         onCatalogSynced: () => () => {},
       },
       retention: { keepEntries: 10, keepBytes: 10, awayPeerCatalogRatio: 0.25 },
