@@ -154,7 +154,7 @@ export class ReplicaReporter {
     const { catalog, epoch, startCounter } = replication;
     const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? 0;
     if (startCounter.isOlderThan(acceptedReportOf(catalog, self), epoch) || fence > holder.lastWriteSequence)
-      throw new OutdatedDirectoryError(self, "older");
+      throw new OutdatedDirectoryError(self, readMembers(catalog).length > 1 ? "older" : "needed");
   }
 
   #retry(batch: readonly Waiter[], error: Error): void {

@@ -19,7 +19,11 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 const tick = () => new Promise((resolve) => setImmediate(resolve));
 
 /** A reporter with a manual clock, whose proposals the test resolves by hand. */
-function reporting(reported?: { readonly boots: number; readonly membershipEpoch?: number }, fence = 0) {
+function reporting(
+  reported?: { readonly boots: number; readonly membershipEpoch?: number },
+  fence = 0,
+  peers = ["n2", "n3"],
+) {
   const commands: { readonly position: number; readonly reports: number }[] = [];
   const answers: (() => void)[] = [];
   const propose = (command: Command): Promise<Outcome> => {
@@ -37,7 +41,7 @@ function reporting(reported?: { readonly boots: number; readonly membershipEpoch
     };
     catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
   }
-  catalog.write(foundingWrites(foundingOf("n1", "n2", "n3")).writes);
+  catalog.write(foundingWrites(foundingOf("n1", ...peers)).writes);
   const members = readMembers(catalog).map((member) => ({ ...member, collectionFence: writeSequence(fence) }));
   catalog.write([{ key: membersKey, value: encodeMembers(members) }]);
   const caughtUp = Promise.resolve();
@@ -126,4 +130,14 @@ test("Reports: a node that was killed, or rejoined in another membership epoch, 
     await announced;
     assert.deepEqual(fatal, []);
   }
+});
+
+test("Reports: the only member is not advised to give up its outdated directory", async () => {
+  const { reports, clock, fatal } = reporting({ boots: 5 }, 0, []);
+  void reports.announceStart().catch(() => undefined);
+  await tick();
+  clock.advance(1000);
+  await tick();
+  assert.match(String(fatal[0]), /Put the newest directory back/);
+  assert.doesNotMatch(String(fatal[0]), /node remove/);
 });
