@@ -1,16 +1,16 @@
 /** Damages each file of a real server's metadata in turn, and compares all that the server then returns. */
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
-  cpSync,
+  globSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   truncateSync,
-  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -115,7 +115,7 @@ export class Store {
 
 /** In place, and without a new modification time, as a disk does it. */
 export function damageFile(path: string, damage: Damage) {
-  const { atimeMs, mtimeMs } = statSync(path);
+  const { mtimeNs } = statSync(path, { bigint: true });
   const bytes = readFileSync(path);
   const middle = bytes.length >> 1;
   const page = middle - (middle % 4096);
@@ -123,19 +123,25 @@ export function damageFile(path: string, damage: Damage) {
   if (damage === "page") bytes.fill(0, page, Math.min(bytes.length, page + 4096));
   if (damage === "truncation") truncateSync(path, Math.min(middle, 300));
   else writeFileSync(path, bytes, { flag: "r+" });
-  utimesSync(path, atimeMs / 1000, mtimeMs / 1000);
+  // Node's own functions round the time, and a start verifies whatever looks new.
+  execFileSync("touch", ["-d", `@${String(mtimeNs).replace(/\d{9}$/, ".$&")}`, path]);
+}
+
+/** Keeps the exact times. */
+function copy(from: string, to: string) {
+  for (const name of globSync(".deposito/**/ballast-*", { cwd: from })) rmSync(join(from, name));
+  execFileSync("cp", ["-a", from, to]);
 }
 
 export async function walk(t: TestContext, state: (typeof states)[number], damage: Damage) {
   const { server, folder, store } = await Store.create(t);
-  const copy = { recursive: true, preserveTimestamps: true, filter: (path: string) => !path.includes("/ballast-") };
   // The second start moves the first changes into tables.
   for (const round of [0, 1]) {
     await store.start();
     await store.change(round, 20);
     await server.stop(round === 1 && state === "killed" ? "SIGKILL" : "SIGTERM");
   }
-  cpSync(store.directory, join(folder, "intact"), copy);
+  copy(store.directory, join(folder, "intact"));
   const { files } = store;
   const secrets = join(store.directory, ".deposito", "secrets.env");
   const intactSecrets = readFileSync(secrets, "utf8");
@@ -144,7 +150,7 @@ export async function walk(t: TestContext, state: (typeof states)[number], damag
   for (let number = 0; ; number++) {
     await server.stop("SIGKILL");
     rmSync(store.directory, { recursive: true });
-    cpSync(join(folder, "intact"), store.directory, copy);
+    copy(join(folder, "intact"), store.directory);
     store.files = new Map(files);
     if (state === "running") await store.start().then(() => store.change(2, 2));
     const path = store.metadata[number];
