@@ -4,7 +4,7 @@
  *
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
- *   2 to 7  releases 0.2.0 to 0.7.0               plus those that `featureLevels` lists for the level
+ *   2 to 8  releases 0.2.0 to 0.8.0               plus those that `featureLevels` lists for the level
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
@@ -17,7 +17,7 @@ export const firstLevel = 1;
  * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
  * leader raises older clusters to it.
  */
-export const currentLevel = 7;
+export const currentLevel = 8;
 
 /**
  * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
