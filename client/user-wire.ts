@@ -45,6 +45,10 @@ export const user = z
     exceptions: rightExceptions,
     disabled: z.boolean().meta({ description: "If true, the user's credentials are refused as if they were unknown" }),
     admin: admin.optional(),
+    adminThrough: z.array(z.string()).readonly().optional().meta({
+      description:
+        "For an administrator from MinIO: the groups that give `consoleAdmin`. The user is demoted when none is left",
+    }),
     hasPublishedPassword: z.boolean().meta({
       description: "True if the password is a well-known default. The user has no rights until it is replaced",
     }),

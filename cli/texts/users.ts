@@ -30,7 +30,8 @@ export const englishUsers = {
     `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
     `The sessions, temporary keys and share links of ${name} have ended. Their keys still work, and they can sign in again: --disable stops both.`,
-  administrator: "administrator",
+  administrator: (groups: readonly string[] | undefined) =>
+    groups === undefined ? "administrator" : `administrator (through ${groups.join(", ")})`,
   demoted: "The users and --admin keys that they made stay: check deposito user ls and deposito key ls.",
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
@@ -80,7 +81,8 @@ export const portugueseUsers: typeof englishUsers = {
     `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
     `As sessões, as chaves temporárias e os links de compartilhamento de ${name} foram encerrados. Suas chaves continuam valendo, e a pessoa pode entrar de novo: --disable impede as duas coisas.`,
-  administrator: "administrador",
+  administrator: (groups) =>
+    groups === undefined ? "administrador" : `administrador (por meio de ${groups.join(", ")})`,
   demoted: "Os usuários e as chaves --admin que a pessoa criou ficam: confira deposito user ls e deposito key ls.",
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",

@@ -251,7 +251,7 @@ function cellsOf(output: Output, user: User, hasLabel = user.person !== undefine
     lastUsed: user.lastUsedAt && timeText(user.lastUsedAt),
     rights:
       [
-        ...(user.admin ? [users.administrator] : []),
+        ...(user.admin ? [users.administrator(user.adminThrough)] : []),
         ...user.rights.map(describeRight),
         ...user.policies.map(users.policy),
         ...(user.groups ?? []).map(users.group),

@@ -69,6 +69,11 @@ export interface SetGroupCommand
   readonly ifExists?: boolean | undefined;
   readonly addMembers?: readonly KeyId[] | undefined;
   readonly removeMembers?: readonly KeyId[] | undefined;
+  /**
+   * The users whose promotion through this group ends, because they leave or the group loses `consoleAdmin`. The log
+   * cannot list a group's members. The sender cannot miss one, because only the import makes such promotions.
+   */
+  readonly endsPromotions?: readonly KeyId[] | undefined;
 }
 
 export type UserCommand =
@@ -154,6 +159,7 @@ export const userCommandLayouts = {
       detach: { number: 7, ...policyNames },
       addMembers: { number: 8, level: groupLevel, ...repeated(id) },
       removeMembers: { number: 9, level: groupLevel, ...repeated(id) },
+      endsPromotions: { number: 10, level: featureLevels.groupPromotions, ...repeated(id) },
     },
   },
   "remove-group": { level: groupLevel, fields: { clientId: id, group: groupNameField }, extras: request },

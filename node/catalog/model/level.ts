@@ -200,6 +200,8 @@ export const featureLevels = {
   administrators: 7,
   /** A person can be edited even if a policy of the last sign-in has been removed, or there are very many. */
   personEdits: 7,
+  /** An imported administrator's row names the groups that gave the promotion, which ends with the last of them. */
+  groupPromotions: 8,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -78,6 +78,8 @@ export interface AccessKey extends TokenOrigin {
   readonly isAdministrator?: true | undefined;
   /** For such a person from an identity provider: the person's policies at the time of the promotion. */
   readonly promotedWith?: readonly string[] | undefined;
+  /** For an imported administrator who had `consoleAdmin` only through groups: those of them that still give it. */
+  readonly promotedThrough?: readonly string[] | undefined;
   /** A user's own rights, or the limit of a service account that has a policy of its own. */
   readonly rights?: Rights | undefined;
   /** The names of a user's policies, sorted. */
@@ -154,6 +156,7 @@ export const userKeyFields = {
   description: { number: 12, level: featureLevels.users, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
   policyDocument: { number: 13, level: featureLevels.users, ...policyDocumentField },
   isAdministrator: { number: 24, ...flag, level: featureLevels.administrators },
+  promotedThrough: { number: 30, level: featureLevels.groupPromotions, ...repeated(groupNameField) },
   isPolicyExact: { number: 18, ...flag, level: featureLevels.exactPolicies },
 } as const;
 

@@ -24,6 +24,7 @@ export interface Attachments {
   readonly policies: readonly string[];
   readonly groups: readonly string[];
   readonly isAdministrator?: true;
+  readonly promotedThrough?: readonly string[];
 }
 
 export interface Policies {
@@ -121,8 +122,10 @@ export async function readPolicies(
       );
     if (!names.includes("consoleAdmin")) return kept;
     const limit = limitOfAdministrator(names, kept);
-    if (limit === undefined) return { ...kept, isAdministrator: true };
-    const reason = `it has consoleAdmin, but is no administrator here, because ${limit}. To make it one, run deposito user set ${user} --admin`;
+    if (limit === undefined && direct.includes("consoleAdmin")) return { ...kept, isAdministrator: true };
+    const promotedThrough = kept.groups.filter((name) => keptGroups.get(name)?.policies.includes("consoleAdmin"));
+    if (limit === undefined && promotedThrough.length > 0) return { ...kept, isAdministrator: true, promotedThrough };
+    const reason = `it has consoleAdmin, but is no administrator here, because ${limit ?? "the group with that policy is left out"}. To make it one, run deposito user set ${user} --admin`;
     report({ kind: "warning", subject: `user ${user}`, reason });
     return kept;
   };

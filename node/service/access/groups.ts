@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { changesAdministrator } from "../../catalog/apply/prechecks.ts";
 import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
-import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
+import { type AccessKey, publicIdOf, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
 import { groupRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
@@ -104,6 +104,7 @@ async function setGroup(
   refuseBoth(change.attach, change.detach, "attached and detached");
   const idsOf = (users: readonly string[] | undefined) =>
     users && [...new Set(users)].map((user) => requireUser(catalog, grant, user).keyId);
+  const promoted = await losingPromotion(options, clientId, name, change);
   const command = {
     type: "set-group",
     clientId,
@@ -116,9 +117,28 @@ async function setGroup(
     detach: checkPolicies(change.detach, readLevel(catalog)),
     addMembers: idsOf(change.addMembers),
     removeMembers: idsOf(change.removeMembers),
+    endsPromotions: promoted.length === 0 ? undefined : promoted.map(({ keyId }) => keyId),
   } as const;
   if (await maySuspendAdministrator(options, command)) requireManagesAdministrators(catalog, grant);
   requireDone(await proposeOnce(replication, command, context, grant));
+  for (const user of promoted)
+    if (!readAccessKey(catalog, user.keyId)?.isAdministrator)
+      grant.onChange?.({ change: "demote-user", keyId: publicIdOf(user) }, true);
+}
+
+/** The users who are administrators through the group, and to whom it no longer gives `consoleAdmin` after the change. */
+async function losingPromotion(
+  options: Options,
+  clientId: ClientId,
+  group: string,
+  { policies, attach = [], detach = [], removeMembers = [] }: GroupChange,
+): Promise<readonly AccessKey[]> {
+  const isReplaced = policies !== undefined && ![...policies, ...attach].includes("consoleAdmin");
+  const losesPolicy = isReplaced || detach.includes("consoleAdmin");
+  if (!losesPolicy && removeMembers.length === 0) return [];
+  return (await readKeys(options, clientId)).filter(
+    (key) => key.promotedThrough?.includes(group) && (losesPolicy || removeMembers.includes(publicIdOf(key))),
+  );
 }
 
 /** A disabled group suspends its administrators, so such a change can end or bring back their rights. */

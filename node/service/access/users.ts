@@ -51,6 +51,7 @@ export interface User {
   readonly exceptions?: RightExceptions;
   readonly isDisabled: boolean;
   readonly isAdministrator?: true | undefined;
+  readonly promotedThrough?: AccessKey["promotedThrough"];
   /** Everybody knows the password, so the user has no rights until a key with full access sets another. */
   readonly hasPublishedPassword: boolean;
   readonly createdAt: WallMs;
@@ -73,6 +74,8 @@ type UserEdit = UserChange & { readonly password?: string | undefined };
 export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled" | "isAdministrator"> {
   readonly name: string;
   readonly password: string;
+  /** Only for the import, which then adds the user to these groups. */
+  readonly promotedThrough?: AccessKey["promotedThrough"];
 }
 
 /**
@@ -225,6 +228,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
       isUser: true,
       isSecretChosen: true,
       isAdministrator: user.isAdministrator === true ? true : undefined,
+      promotedThrough: hasFeature(readLevel(catalog), "groupPromotions") ? user.promotedThrough : undefined,
       isDisabled: user.isDisabled === true ? true : undefined,
       rights,
       policies: policies.length === 0 ? undefined : policies,
@@ -338,6 +342,7 @@ function storedUser(key: AccessKey): StoredUser {
     createdAt,
     usedAt,
     ...(key.isAdministrator && { isAdministrator: true }),
+    ...(key.promotedThrough && { promotedThrough: key.promotedThrough }),
     ...(key.person && {
       person: { displayName: key.person.displayName, issuer: key.person.issuer, subject: key.person.subject },
     }),

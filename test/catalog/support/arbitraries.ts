@@ -612,6 +612,7 @@ const userCommands = [
       attach: anyPolicyNames,
       detach: anyPolicyNames,
       addMembers: fc.array(anyClientId, { maxLength: 3 }),
+      endsPromotions: fc.array(anyClientId, { maxLength: 3 }),
       removeMembers: fc.array(anyClientId, { maxLength: 3 }),
     },
   ),
@@ -652,6 +653,7 @@ const userKey = {
   policyDocument: anyText,
   isPolicyExact: anyTrue,
   isAdministrator: anyTrue,
+  promotedThrough: fc.constant(["staff"]),
 };
 
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(

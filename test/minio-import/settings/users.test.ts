@@ -135,6 +135,22 @@ test("Import: consoleAdmin makes an administrator, unless something limits the u
   assert.deepEqual(reported, ["warning: user cleo"]);
 });
 
+test("Import: an administrator depends on a group only if consoleAdmin came from groups alone", async (t) => {
+  const { service, grant } = await importSettings(
+    t,
+    volumeOf(
+      user("anna", "consoleAdmin"),
+      user("bob"),
+      group("admins", "consoleAdmin", ["anna", "bob"]),
+      group("staff", "readonly", ["bob"]),
+    ),
+  );
+  assert.deepEqual(
+    (await service.users.list(grant)).map((each) => each.promotedThrough),
+    [undefined, ["admins"]],
+  );
+});
+
 test("Import: what stands in for a refused statement lets nobody read the metrics", async (t) => {
   const { service } = await importSettings(
     t,

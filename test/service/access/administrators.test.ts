@@ -213,3 +213,54 @@ test("Administrators: detaching consoleAdmin demotes a user, and attaching it ag
   await users.set(root, "imported", { attach: ["consoleAdmin"] });
   assert.deepEqual(powersOf(await signIn("imported")), ["files"]);
 });
+
+async function addThroughGroups(name: string, ...promotedThrough: string[]): Promise<Grant> {
+  await users.add(root, { name, password, isAdministrator: true, promotedThrough });
+  for (const group of promotedThrough)
+    await groups.set(root, group, { addMembers: [name], policies: ["consoleAdmin"] });
+  return await signIn(name);
+}
+
+test("Administrators: a promotion through a group ends with the membership or the policy, and does not come back", async () => {
+  const job = await addKey(root);
+  const changes = {
+    left: { removeMembers: ["left"] },
+    detached: { detach: ["consoleAdmin"] },
+    reset: { policies: [] },
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    const user = await addThroughGroups(name, name);
+    const key = await addKey(user);
+    await assert.rejects(groups.set(job, name, change), /only root or an administrator/);
+    await groups.set(root, name, change);
+    assert.deepEqual([await resume(user), await resume(key)].map(powersOf), [[], []], name);
+    await groups.set(job, name, { addMembers: [name], attach: ["consoleAdmin"] });
+    assert.deepEqual(powersOf(await resume(user)), ["files"], name);
+  }
+});
+
+test("Administrators: only the last of the promoting groups demotes, and the audit log says so", async () => {
+  const user = await addThroughGroups("twice", "one", "two");
+  const audited = await signIn("root");
+  const changes: string[] = [];
+  audited.onChange = ({ change }) => changes.push(change);
+  await users.set(root, "twice", { attach: ["readonly"] });
+  await groups.set(audited, "one", { removeMembers: ["twice"] });
+  assert.deepEqual(powersOf(await resume(user)), everything);
+  await groups.set(audited, "two", { removeMembers: ["twice"] });
+  assert.deepEqual([powersOf(await resume(user)), changes], [[], ["set-group", "set-group", "demote-user"]]);
+});
+
+test("Administrators: a promotion by name outlasts the group, and so does one that level 7 stored", async () => {
+  const user = await addThroughGroups("kept", "former");
+  await users.set(root, "kept", { isAdministrator: true });
+  await groups.set(root, "former", { removeMembers: ["kept"] });
+  assert.deepEqual(powersOf(await resume(user)), everything);
+
+  const old = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of the cluster" });
+  const { service: at7 } = old.node(0);
+  await at7.users.add(old.grant, { name: "ana", password, isAdministrator: true, promotedThrough: ["team"] });
+  await at7.groups.set(old.grant, "team", { addMembers: ["ana"], policies: ["consoleAdmin"] });
+  await at7.groups.set(old.grant, "team", { removeMembers: ["ana"], policies: [] });
+  assert.equal((await at7.users.get(old.grant, "ana")).isAdministrator, true);
+});

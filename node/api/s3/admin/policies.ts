@@ -10,6 +10,7 @@ import type { Policy } from "../../../service/access/policies.ts";
 import { isoTime } from "../../iso-time.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
 import { requireGroup } from "./groups.ts";
+import { shownPolicies } from "./users.ts";
 
 const maxNames = 100;
 const names = z.array(nameField).max(maxNames);
@@ -90,19 +91,30 @@ async function removePolicy({ options, grant }: AdminRequest, name: string): Pro
 /** A user or a group. */
 interface PolicyHolder {
   readonly policies: readonly string[];
+  /** Includes the `consoleAdmin` that stands for a promotion. */
+  readonly detachable: readonly string[];
   readonly change: (change: Pick<GroupChange, "policies" | "attach" | "detach">) => Promise<unknown>;
 }
 
 async function findHolder(request: AdminRequest, name: string, isGroup: boolean): Promise<PolicyHolder> {
   const { options, grant, context } = request;
   const { users, groups } = options.service;
-  const { policies } = isGroup ? await requireGroup(request, name) : await users.get(grant, name);
+  if (isGroup) {
+    const { policies } = await requireGroup(request, name);
+    return {
+      policies,
+      detachable: policies,
+      change: (change) => groups.set(grant, name, { ...change, ifExists: true }, context),
+    };
+  }
+  const user = await users.get(grant, name);
   return {
-    policies,
-    change: (change) =>
-      isGroup
-        ? groups.set(grant, name, { ...change, ifExists: true }, context)
-        : users.set(grant, name, change, context),
+    policies: user.policies,
+    detachable: shownPolicies(user),
+    change: (change) => {
+      const isAdministrator = change.detach?.includes("consoleAdmin") ? false : undefined;
+      return users.set(grant, name, { ...change, isAdministrator }, context);
+    },
   };
 }
 
@@ -115,7 +127,9 @@ async function changeAttachments(request: AdminRequest, change: "attach" | "deta
   const holder = await findHolder(request, subject, group !== undefined);
   const given = [...new Set(policies)];
   for (const name of given) await requirePolicy(request, name);
-  const changed = given.filter((name) => holder.policies.includes(name) !== isAttaching);
+  const changed = given.filter((name) =>
+    isAttaching ? !holder.policies.includes(name) : holder.detachable.includes(name),
+  );
   // mc takes this error for success.
   if (changed.length === 0)
     throw new AdminError(

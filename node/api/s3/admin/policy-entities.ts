@@ -2,6 +2,7 @@
 
 import { isoTime } from "../../iso-time.ts";
 import { type AdminCalls, adminCall, namesField } from "./call.ts";
+import { shownPolicies } from "./users.ts";
 
 /** A user or a group. */
 interface Holder {
@@ -13,7 +14,8 @@ export const entityCalls: AdminCalls = {
   "GET idp/builtin/policy-entities": adminCall(
     { query: { user: namesField, group: namesField, policy: namesField }, encryptsResponse: true },
     async ({ options: { service, clock }, grant }, asked) => {
-      const [users, groups] = [await service.users.list(grant), await service.groups.list(grant)];
+      const users = (await service.users.list(grant)).map((user) => ({ ...user, policies: shownPolicies(user) }));
+      const groups = await service.groups.list(grant);
       const isForAll = Object.values(asked).every((names) => names.length === 0);
       return {
         timestamp: isoTime(clock.wallMs()),

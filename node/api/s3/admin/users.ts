@@ -60,7 +60,18 @@ async function addUser(request: AdminRequest, name: string): Promise<void> {
   }
 }
 
-function userJson({ policies, groups, isDisabled }: StoredUser): object {
+/**
+ * MinIO's clients can tell an administrator only by `consoleAdmin`. So an administrator is shown with that policy,
+ * unless the promotion ends with a group, which shows the policy itself.
+ */
+export function shownPolicies({ policies, isAdministrator, promotedThrough }: StoredUser): readonly string[] {
+  if (!isAdministrator || promotedThrough !== undefined) return policies;
+  return [...new Set([...policies, "consoleAdmin"])].sort();
+}
+
+function userJson(user: StoredUser): object {
+  const { groups, isDisabled } = user;
+  const policies = shownPolicies(user);
   return {
     ...(policies.length > 0 && { policyName: policies.join(",") }),
     ...(groups.length > 0 && { memberOf: groups }),

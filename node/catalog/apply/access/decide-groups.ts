@@ -48,10 +48,21 @@ export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome 
     changedUsers.push({ ...user, groups: groups.length === 0 ? undefined : groups });
   }
   for (const user of changedUsers) draft.putAccessKey(user);
+  endPromotions(draft, command);
   const isDisabled = command.isDisabled ?? before?.isDisabled ?? false;
   draft.write(groupKey(clientId, name), encodeGroup({ policies, isDisabled, memberCount, updatedAt: command.at }));
   countAttachments(draft, clientId, { before: before?.policies, after: policies });
   return { type: "done" };
+}
+
+function endPromotions(draft: Draft, { clientId, group, endsPromotions = [] }: SetGroupCommand): void {
+  for (const keyId of endsPromotions) {
+    const user = readUser(draft, clientId, keyId);
+    if (user?.promotedThrough === undefined) continue;
+    const others = user.promotedThrough.filter((each) => each !== group);
+    if (others.length > 0) draft.putAccessKey({ ...user, promotedThrough: others });
+    else draft.putAccessKey({ ...user, promotedThrough: undefined, isAdministrator: undefined });
+  }
 }
 
 /**

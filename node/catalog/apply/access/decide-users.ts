@@ -57,6 +57,8 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     policies: policies.length === 0 ? undefined : policies,
     isDisabled: isDisabled ? true : undefined,
     isAdministrator: isAdministrator ? true : undefined,
+    // A promotion by name no longer depends on a group.
+    promotedThrough: isAdministrator && edit.isAdministrator === undefined ? user.promotedThrough : undefined,
     ...(user.person && edit.isAdministrator !== undefined && { promotedWith: isAdministrator ? policies : undefined }),
     // The same password is sealed again too, because the cluster's secret may have changed.
     ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword }),

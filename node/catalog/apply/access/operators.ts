@@ -23,7 +23,7 @@ export function isOperatorKey(view: CatalogView, key: AccessKey | undefined): bo
   return key !== undefined && (key.isRoot ?? (administers(view, key) && hasOperators(view, key.clientId)));
 }
 
-/** Set-up jobs list a group's members at every run, so only an administrator who joins or leaves counts. */
+/** Set-up jobs list a group's members at every run, so only an administrator who joins, leaves or is demoted counts. */
 export function changesAdministrator(
   view: CatalogView,
   command: CommandOf<"add-key" | "edit-user" | "remove-key" | "set-group">,
@@ -32,6 +32,7 @@ export function changesAdministrator(
     const promotes = command.type !== "remove-key" && command.isAdministrator === true;
     return promotes || readAccessKey(view, command.keyId)?.isAdministrator === true;
   }
+  if (command.endsPromotions !== undefined) return true;
   const { group, addMembers = [], removeMembers = [] } = command;
   const moves = (keyId: KeyId, joins: boolean) => {
     const user = readAccessKey(view, keyId);

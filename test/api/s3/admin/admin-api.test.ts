@@ -79,6 +79,18 @@ test("mc admin: a user is added, listed, disabled, given a new password and remo
   await refused(/^404 XMinioAdminNoSuchUser/, "GET user-info?accessKey=ana");
 });
 
+test("mc admin: an administrator is shown with consoleAdmin, and detaching that demotes", async () => {
+  const chief = await addUser("chief");
+  await cluster.node(0).service.users.set(cluster.grant, "chief", { isAdministrator: true });
+  const info = { policyName: "consoleAdmin", status: "enabled" };
+  assert.deepEqual([await ok("GET user-info?accessKey=chief"), (await ok("GET list-users"))["chief"]], [info, info]);
+  assert.deepEqual((await ok("GET idp/builtin/policy-entities?policy=consoleAdmin"))["policyMappings"], [
+    { policy: "consoleAdmin", users: ["chief"], groups: null },
+  ]);
+  await ok("POST idp/builtin/policy/detach", { user: "chief", policies: ["consoleAdmin"] });
+  assert.deepEqual([await read(chief), await ok("GET user-info?accessKey=chief")], [403, { status: "enabled" }]);
+});
+
 test("mc admin: a policy gives its rights while it is attached, and is not removed meanwhile", async () => {
   const rui = await addUser("rui", "readonly");
   const attachment = { user: "rui", policies: ["photos"] };

@@ -119,6 +119,7 @@ function userJson(described: User): UserJson {
     policies,
     ...(described.groups.length > 0 && { groups: described.groups }),
     admin: described.isAdministrator,
+    adminThrough: described.promotedThrough,
     person: described.person,
     effectiveRights,
     exceptions: described.exceptions,
