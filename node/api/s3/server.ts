@@ -28,7 +28,7 @@ import { createApiServer } from "../server/server.ts";
 import { EventStreams } from "../transfer/event-streams.ts";
 import { AdminApi } from "./admin/admin-api.ts";
 import { sendAdminError } from "./admin/errors.ts";
-import { signInFailureOf } from "./auth/signature-mismatch.ts";
+import { AlteredRequest, signInFailureOf } from "./auth/signature-mismatch.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifyAnySigner } from "./auth/verify-signer.ts";
@@ -134,7 +134,7 @@ class S3Protocol implements Protocol {
       error instanceof S3Error && /^(?:InvalidAccessKeyId|InvalidToken|SignatureDoesNotMatch)$/.test(error.code);
     if (!isAuthFailure) throw error;
     this.#failedSignIns.log(request, error.details["AWSAccessKeyId"], signInFailureOf(error, request));
-    await this.#authFailures.count(request, response);
+    if (!(error instanceof AlteredRequest)) await this.#authFailures.count(request, response);
     throw error;
   }
 

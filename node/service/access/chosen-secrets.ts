@@ -40,7 +40,7 @@ type StoredKey = Pick<AccessKey, "keyId" | "clientId" | "secretHash" | "sealedSe
 export interface GuessGate {
   /** @throws if no guess is left */
   require(): void;
-  /** Calls `isRight` if a guess is left, and counts a wrong one. */
+  /** Calls `isRight` if a guess is left, and counts a wrong one. If `isRight` throws, nothing is counted or trusted. */
   evaluate(isRight: () => boolean): boolean;
 }
 

@@ -8,7 +8,7 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
 import { findSubresource, selectsOperation } from "../request/subresource.ts";
-import { HeadSentAsGet } from "./signature-mismatch.ts";
+import { AlteredRequest, findAlteration } from "./signature-mismatch.ts";
 import {
   expandCompactTime,
   maxSkewMs,
@@ -77,7 +77,8 @@ function checkClockSkew(date: string, nowMs: number): void {
  * does not cover the subresource that the request changes
  */
 export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, secret: string): void {
-  const { request, query } = signed;
+  const { request, target, query } = signed;
+  const { signature } = parsed;
   const subresource = findSubresource(request.method, query);
   const isRead = request.method === "GET" || request.method === "HEAD";
   // Otherwise, `list-type=2&` before the query would turn a link for `?location` into a listing.
@@ -86,30 +87,30 @@ export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, se
     throw new S3Error("AccessDenied", `signature version 2 does not cover ?${subresource}: sign with version 4`);
   // boto3 signs a bucket path with a trailing slash, but sends it without one.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
-  const textsWithout = (omitted: readonly string[]) =>
+  const textsWithout = (omitted: readonly string[], parameters = query) =>
     (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
-      parsed.dates.map((date) => stringToSign(signed, date, pathSuffix, omitted)),
+      parsed.dates.map((date) => stringToSign({ ...signed, query: parameters }, date, pathSuffix, omitted)),
     );
   const texts = textsWithout([]);
   // Node decodes headers as Latin-1, one character per byte. Python signs the UTF-8 encoding of those characters.
-  const isValid = (text: string) =>
+  const isValid = (text: string, given = signature) =>
     [Buffer.from(text, "latin1"), Buffer.from(text)].some((bytes) =>
-      signaturesMatch(parsed.signature, createHmac("sha1", secret).update(bytes).digest("base64")),
+      signaturesMatch(given, createHmac("sha1", secret).update(bytes).digest("base64")),
     );
-  if (texts.some(isValid)) return;
+  if (texts.some((text) => isValid(text))) return;
   const details = {
     AWSAccessKeyId: parsed.accessKey,
     StringToSign: texts[0] ?? "",
-    SignatureProvided: parsed.signature,
+    SignatureProvided: signature,
   };
-  if (request.method === "GET" && texts.some((text) => isValid(text.replace(/^GET/, "HEAD"))))
-    throw new HeadSentAsGet(details);
-  const unsigned = likelyUnsigned(signed).find((names) => textsWithout(names).some(isValid));
-  const cause =
-    unsigned === undefined
-      ? "the signature does not match: check the secret key"
-      : `the signature does not cover ${unsigned.join(", ")}: sign every x-amz- header that the request sends`;
-  throw new S3Error("SignatureDoesNotMatch", cause, details);
+  const textsOf = (original: string) => textsWithout([], new Map(new URLSearchParams(original)));
+  const alteration = findAlteration({ request, query: target.query, signature, textsOf, isValid });
+  if (alteration !== undefined) throw new AlteredRequest(alteration, details);
+  const unsigned = likelyUnsigned(signed).find((names) => textsWithout(names).some((text) => isValid(text)));
+  if (unsigned === undefined)
+    throw new S3Error("SignatureDoesNotMatch", "the signature does not match: check the secret key", details);
+  const advice = "sign every x-amz- header that the request sends";
+  throw new AlteredRequest(`the signature does not cover ${unsigned.join(", ")}: ${advice}`, details, advice);
 }
 
 /** Version 2 does not list what it signs. The user of a link may have added all headers, or only the key of SSE-C. */

@@ -11,7 +11,7 @@ import type { ProxiedRequest } from "../../proxy-signs.ts";
 import type { RequestTarget } from "../../request-target.ts";
 import { headerValue } from "../request/header-value.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
-import { HeadSentAsGet, hostOrSecretMismatch } from "./signature-mismatch.ts";
+import { AlteredRequest, findAlteration, hostOrSecretMismatch } from "./signature-mismatch.ts";
 
 /** The credential scope: `<date>/<region>/<service>/aws4_request`. */
 export interface Scope {
@@ -217,29 +217,27 @@ function requireSigned(signedHeaders: readonly string[], headers: IncomingMessag
 export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, secret: string): SigningKey {
   const { request, target } = signed;
   const key = signingKey(secret, parsed.scope);
-  const { signedAt, scope, signedHeaders, payload } = parsed;
-  const canonicalOf = (method: string, rawHeaders: readonly string[]) =>
-    canonicalRequest({ method, target, rawHeaders, signedHeaders, payload });
-  const isValid = (text: string | Buffer) =>
-    signaturesMatch(parsed.signature, mac(key, stringToSign(signedAt, scope, text)));
-  const isSignedAs = (method: string): boolean => {
-    for (const rawHeaders of headerVariants(signed, signedHeaders)) {
-      const canonical = canonicalOf(method, rawHeaders);
-      // Node decodes headers as Latin-1, one character per byte. Python sends Latin-1 too, but signs the UTF-8 encoding.
-      if (isValid(Buffer.from(canonical, "latin1")) || isValid(canonical)) return true;
-    }
-    return false;
-  };
+  const { signedAt, scope, signedHeaders, payload, signature } = parsed;
   const { method = "" } = request;
-  if (isSignedAs(method)) return { key, signedAt, scope, seed: parsed.signature };
-  const canonical = canonicalOf(method, request.rawHeaders);
+  const canonicalOf = (rawHeaders: readonly string[], query = target.query) =>
+    canonicalRequest({ method, target: { path: target.path, query }, rawHeaders, signedHeaders, payload });
+  const signatureOf = (text: string | Buffer) => mac(key, stringToSign(signedAt, scope, text));
+  // Node decodes headers as Latin-1, one character per byte. Python sends Latin-1 too, but signs the UTF-8 encoding.
+  const isValid = (text: string, given: string) =>
+    signaturesMatch(given, signatureOf(Buffer.from(text, "latin1"))) || signaturesMatch(given, signatureOf(text));
+  for (const rawHeaders of headerVariants(signed, signedHeaders))
+    if (isValid(canonicalOf(rawHeaders), signature)) return { key, signedAt, scope, seed: signature };
+  const canonical = canonicalOf(request.rawHeaders);
   const details = {
     AWSAccessKeyId: parsed.accessKey,
     StringToSign: stringToSign(signedAt, scope, canonical),
-    SignatureProvided: parsed.signature,
+    SignatureProvided: signature,
     CanonicalRequest: canonical,
   };
-  throw method === "GET" && isSignedAs("HEAD") ? new HeadSentAsGet(details) : hostOrSecretMismatch(request, details);
+  const textsOf = (query: string) =>
+    Array.from(headerVariants(signed, signedHeaders), (rawHeaders) => canonicalOf(rawHeaders, query));
+  const alteration = findAlteration({ request, query: target.query, signature, textsOf, isValid });
+  throw alteration === undefined ? hostOrSecretMismatch(request, details) : new AlteredRequest(alteration, details);
 }
 
 /** The Accept-Encoding values that clients sign, `identity` first. A proxy may have changed or removed the header. */

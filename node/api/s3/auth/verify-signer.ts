@@ -8,7 +8,7 @@ import type { Service } from "../../../service/service.ts";
 import { senderOf } from "../../admission/sender.ts";
 import { isTemporaryKey } from "../../admission/session-tokens.ts";
 import type { ApiOptions } from "../../options.ts";
-import { HeadSentAsGet } from "./signature-mismatch.ts";
+import { AlteredRequest } from "./signature-mismatch.ts";
 
 /** The key that a request names. `token` is its `X-Amz-Security-Token`. */
 export interface NamedKey {
@@ -79,9 +79,11 @@ export async function verifySigner<Result>(
     try {
       verified = check();
     } catch (error) {
+      // It is no guess. Nor does it earn trust, because anyone who holds a link can send one.
+      if (error instanceof AlteredRequest) throw error;
       failure = error;
     }
-    return verified !== undefined || failure instanceof HeadSentAsGet;
+    return verified !== undefined;
   });
   if (verified === undefined) throw failure;
   return verified;
