@@ -194,8 +194,10 @@ export class DepositoClient extends ClusterView {
     return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
-  /** Removes a user with its sessions and service accounts. The files stay. */
-  async removeUser(name: string, { signal }: Abortable = {}): Promise<void> {
+  /** Removes a user with its sessions and service accounts. The files stay. `removeKeys` ends its `lastingKeys` too. */
+  async removeUser(name: string, { signal, removeKeys }: Abortable & Pick<UserEdit, "removeKeys"> = {}): Promise<void> {
+    // A disabled user cannot make another key before the removal.
+    if (removeKeys) await this.setUser(name, { disabled: true, removeKeys }, { signal });
     const request = { method: "DELETE", path: userPath(name), isChange: true, signal };
     await onNewerNode(abilities.users, this.connection.requestNoContent(request));
   }

@@ -36,7 +36,7 @@ export const user = z
     groups: z.array(z.string()).readonly().optional().meta({ description: "The names of the user's groups, if any" }),
     person: z.object({ displayName: z.string(), issuer: z.string(), subject: z.string() }).optional().meta({
       description:
-        "Set for a person from the identity provider. `name` is then a generated id, and `displayName` need not be unique. Only `admin`, `disabled` and `signOut` can be changed",
+        "Set for a person from the identity provider. `name` is then a generated id, and `displayName` need not be unique. Only `admin`, `disabled`, `signOut` and `removeKeys` apply",
     }),
     effectiveRights: rights.meta({
       description:
@@ -48,6 +48,10 @@ export const user = z
     adminThrough: z.array(z.string()).readonly().optional().meta({
       description:
         "For an administrator from MinIO: the groups that give `consoleAdmin`. The user is demoted when none is left",
+    }),
+    lastingKeys: z.array(z.string()).readonly().optional().meta({
+      description:
+        "The ids of the keys that the user made and that do not end with the user, if any. Omitted in listings, and for callers without full access",
     }),
     hasPublishedPassword: z.boolean().meta({
       description: "True if the password is a well-known default. The user has no rights until it is replaced",
@@ -97,6 +101,9 @@ export const userEdit = z
     signOut: z.boolean().meta({
       description: "If true, ends the user's sessions, temporary keys and share links. Service accounts stay",
     }),
+    removeKeys: z
+      .boolean()
+      .meta({ description: "If true, removes the user's `lastingKeys`, with their service accounts" }),
     policies: givenPolicies,
     attach: givenPolicies,
     detach: givenPolicies.meta({ description: "The names of the policies to detach" }),

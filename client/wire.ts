@@ -427,6 +427,10 @@ export const clientKey = z
       .optional()
       .meta({ description: "The name of that user at the OpenID provider, if any" }),
     parentKey: z.string().optional().meta({ description: "For a service account that ends with a key: that key" }),
+    madeBy: z.string().optional().meta({
+      description:
+        "Who made the key, if that was recorded. A key that another key made has that key's maker. Shown only to callers with full access",
+    }),
     disabled: z.boolean().optional().meta({ description: "Set for a service account that is disabled" }),
     admin: z.boolean().optional().meta({
       description: "Whether the key manages users and keys, sets rules and publishes. Older releases omit it",

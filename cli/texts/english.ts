@@ -182,6 +182,7 @@ export const english = {
     file: "file",
     user: "user",
     parentKey: "parent key",
+    madeBy: "made by",
     group: "group",
     members: "members",
     policy: "policy",

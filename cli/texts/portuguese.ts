@@ -184,6 +184,7 @@ export const portuguese: Texts = {
     file: "arquivo",
     user: "usuário",
     parentKey: "chave de origem",
+    madeBy: "criada por",
     group: "grupo",
     members: "membros",
     policy: "política",

@@ -32,7 +32,13 @@ export const englishUsers = {
     `The sessions, temporary keys and share links of ${name} have ended. Their keys still work, and they can sign in again: --disable stops both.`,
   administrator: (groups: readonly string[] | undefined) =>
     groups === undefined ? "administrator" : `administrator (through ${groups.join(", ")})`,
-  demoted: "The users and --admin keys that they made stay: check deposito user ls and deposito key ls.",
+  othersStay:
+    "The users that they added stay, as do keys with no recorded maker: check deposito user ls and deposito key ls.",
+  keysStay: (name: string, keys: string) =>
+    `these keys that ${name} made stay valid: ${keys}. To end one: deposito key remove ID`,
+  keysWillStay: (keys: string) => `These keys that they made stay valid, unless you add --remove-keys: ${keys}`,
+  keysWillGo: (keys: string) => `These keys that they made will be removed too: ${keys}`,
+  keysRemoved: (keys: string) => `These keys that they made were removed: ${keys}`,
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
   confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
@@ -83,7 +89,14 @@ export const portugueseUsers: typeof englishUsers = {
     `As sessões, as chaves temporárias e os links de compartilhamento de ${name} foram encerrados. Suas chaves continuam valendo, e a pessoa pode entrar de novo: --disable impede as duas coisas.`,
   administrator: (groups) =>
     groups === undefined ? "administrador" : `administrador (por meio de ${groups.join(", ")})`,
-  demoted: "Os usuários e as chaves --admin que a pessoa criou ficam: confira deposito user ls e deposito key ls.",
+  othersStay:
+    "Os usuários que a pessoa adicionou ficam, assim como as chaves sem criador registrado: confira deposito user ls e deposito key ls.",
+  keysStay: (name, keys) =>
+    `estas chaves que ${name} criou continuam valendo: ${keys}. Para remover uma: deposito key remove ID`,
+  keysWillStay: (keys) =>
+    `Estas chaves que a pessoa criou continuam valendo, a menos que você acrescente --remove-keys: ${keys}`,
+  keysWillGo: (keys) => `Estas chaves que a pessoa criou também serão removidas: ${keys}`,
+  keysRemoved: (keys) => `Estas chaves que a pessoa criou foram removidas: ${keys}`,
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
   confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,

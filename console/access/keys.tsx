@@ -109,6 +109,7 @@ function KeyRow({
           </small>
         )}
         {parentKey !== undefined && <small>{strings.ofKey(parentKey)}</small>}
+        {key.madeBy !== undefined && key.madeBy !== user && <small>{strings.administrators.madeBy(key.madeBy)}</small>}
       </th>
       {rights === undefined ? (
         <>

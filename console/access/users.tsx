@@ -11,9 +11,10 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { AdministratorDialog } from "./administrator-dialog.tsx";
+import { AdministratorDialog, DisableDialog } from "./administrator-dialog.tsx";
 import { CheckAccessDialog } from "./check-access-dialog.tsx";
 import { lastUseText } from "./last-use.ts";
+import { keyChoiceIn, LastingKeys } from "./lasting-keys.tsx";
 import { UserRights } from "./rights-list.tsx";
 import {
   AddUserDialog,
@@ -24,7 +25,7 @@ import {
 } from "./user-dialogs.tsx";
 
 interface UserTask {
-  readonly type: "rights" | "check" | "password" | "sign-out" | "admin" | "remove";
+  readonly type: "rights" | "check" | "password" | "sign-out" | "admin" | "disable" | "remove";
   readonly user: User;
 }
 type Task = { readonly type: "add" } | UserTask;
@@ -45,6 +46,11 @@ export function Users({ client, changes, onChange }: UsersProps) {
   const { data: users, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.users({ signal }));
   const toggleDisabled = ({ name, disabled }: User) =>
     run(async () => {
+      const user = await client.user(name);
+      if (!disabled && user.lastingKeys !== undefined) {
+        setTask({ type: "disable", user });
+        return;
+      }
       await client.setUser(name, { disabled: !disabled });
       onChange();
     });
@@ -101,11 +107,16 @@ export function Users({ client, changes, onChange }: UsersProps) {
           action={access.remove}
           isDestructive
           onClose={dialog.onClose}
-          onConfirm={async () => {
-            await client.removeUser(task.user.name);
+          onConfirm={async (form) => {
+            await client.removeUser(task.user.name, keyChoiceIn(form));
             onChange();
           }}
-        />
+        >
+          <LastingKeys user={task.user} />
+        </Confirm>
+      )}
+      {task?.type === "disable" && (
+        <DisableDialog {...dialog} user={task.user} name={nameOf(task.user)} onSaved={onChange} />
       )}
       {credentials !== undefined && task === undefined && (
         <UserCredentialsDialog {...credentials} onClose={() => setCredentials(undefined)} />

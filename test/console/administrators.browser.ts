@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
 import { InProcessServer, root } from "../server/in-process-server.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
@@ -55,4 +56,35 @@ test("Console: root makes a second administrator, who manages users and clients 
   await change(ana, "Make ordinary user");
   await clients.waitFor({ state: "detached" });
   assert.deepEqual(await statuses(), [403, 403]);
+});
+
+test("Console: disabling, demoting and removing an administrator name her keys, and can remove them", async (t) => {
+  const browser = await openBrowser(t);
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const actions = Object.entries({ ana: "Disable", bea: "Make ordinary user", cleo: "Remove" });
+  const secret = "a long password";
+  for (const [name] of actions) {
+    await server.client().addUser({ name, password: secret, admin: true });
+    const client = new DepositoClient({ endpoints: [server.apiUrl], clientId: name, secret });
+    await client.addKey({ can: "write", admin: true, keyId: `${name}-script` });
+  }
+  const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
+  await owner.signInAsClient({ clientId: root.id, secret: root.secret });
+  const { page } = owner;
+  const dialog = page.getByRole("dialog");
+  for (const [name, action] of actions) {
+    await page.getByText(`Made by ${name}`).waitFor();
+    await page.getByRole("button", { name: `Actions for ${name}` }).click();
+    await page.getByRole("menuitem", { name: action }).click();
+    await dialog.getByText(`${name}-script`).waitFor();
+    await dialog.getByLabel("Remove these keys").check();
+    await owner.assertAccessible();
+    await dialog.getByRole("button", { name: action }).click();
+    await page.getByText(`Made by ${name}`).waitFor({ state: "detached" });
+  }
+  assert.deepEqual(
+    (await server.client().keys()).map(({ keyId }) => keyId),
+    [root.id],
+  );
 });

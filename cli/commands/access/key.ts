@@ -108,6 +108,7 @@ export function addKey(program: Command): void {
     const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
     const hasExceptions = keys.some(({ exceptions }) => exceptions !== undefined);
     const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);
+    const hasMakers = keys.some(({ madeBy }) => madeBy !== undefined);
     await output.list(keys, (listed) => ({
       key: listed.keyId,
       label: listed.label,
@@ -121,6 +122,7 @@ export function addKey(program: Command): void {
       }),
       ...(hasParentKeys && { parentKey: listed.parentKey }),
       ...(hasExceptions && { except: describeExceptions(output, listed.exceptions).join(", ") || null }),
+      ...(hasMakers && { madeBy: listed.madeBy }),
     }));
   });
   clusterCommand(

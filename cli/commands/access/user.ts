@@ -37,10 +37,12 @@ interface SetOptions extends AddOptions {
   readonly disable?: boolean;
   readonly enable?: boolean;
   readonly signOut?: boolean;
+  readonly removeKeys?: boolean;
 }
 
 interface RemoveOptions extends CommonOptions {
   readonly force?: boolean;
+  readonly removeKeys?: boolean;
 }
 
 const hints: Hints = ({ users }) => ({
@@ -50,6 +52,7 @@ const hints: Hints = ({ users }) => ({
 });
 
 const adminHelp = "make the user an administrator, who may do everything that you may";
+const removeKeysHelp = "remove the keys that the user made as an administrator, which would otherwise stay";
 
 export function addUser(program: Command): void {
   const user = program
@@ -96,6 +99,7 @@ export function addUser(program: Command): void {
       .option("--no-admin", "make an administrator an ordinary user again")
       .option("--disable", "refuse the user's requests")
       .option("--enable", "accept the user's requests again")
+      .option("--remove-keys", removeKeysHelp)
       .option("--sign-out", "end the user's sessions, temporary keys and share links"),
     {
       "--revoke": "always",
@@ -105,6 +109,7 @@ export function addUser(program: Command): void {
       "--disable": { conflicts: ["--enable"] },
       "--enable": "always",
       "--sign-out": "always",
+      "--remove-keys": "always",
     },
   ).run(set, hints);
   clusterCommand(
@@ -112,8 +117,9 @@ export function addUser(program: Command): void {
       .command("remove <user>")
       .summary("remove a user; the files stay")
       .description("Removes a user with their sessions and service accounts. The files stay.")
+      .option("--remove-keys", removeKeysHelp)
       .option("-f, --force", "skip the confirmation"),
-    { "--force": "always" },
+    { "--force": "always", "--remove-keys": "always" },
   ).run(remove, hints);
   clusterCommand(
     withPasswordOptions(user.command("password"))
@@ -150,11 +156,11 @@ async function list(session: Session): Promise<void> {
 async function set(session: Session, name: string, options: SetOptions): Promise<void> {
   const { output, signal } = session;
   const { users } = output.texts;
-  const { revoke = [], disable = false, enable = false, signOut, admin } = options;
+  const { revoke = [], disable = false, enable = false, signOut, admin, removeKeys } = options;
   const given = givenRights(options);
   const folders = [...new Set([...revoke, ...given.map(({ prefix }) => prefix)])];
   const hasPassword = (options.password ?? options.passwordFile ?? options.generatePassword) !== undefined;
-  if (folders.length === 0 && !hasPassword && !disable && !enable && !signOut && admin === undefined)
+  if (folders.length === 0 && !hasPassword && !disable && !enable && !signOut && !removeKeys && admin === undefined)
     throw new CommandError("usage", users.nothingToChange, users.nothingToChangeHint);
   const client = session.client();
   // Asked first, so that the rights are not read minutes before they are written.
@@ -171,15 +177,25 @@ async function set(session: Session, name: string, options: SetOptions): Promise
     disabled: disable || enable ? disable : undefined,
     signOut,
     admin,
+    removeKeys,
   };
+  const removed = removeKeys ? await client.user(name, { signal }) : undefined;
   const user = await client.setUser(name, edit, { signal });
   await printUser(output, user, chosen);
-  if (admin === false) output.note(users.demoted);
+  if (removeKeys || disable || admin === false) reportLastingKeys(output, removed ?? user, removeKeys);
+  if (admin === false || (disable && user.admin)) output.note(users.othersStay);
   if (signOut && !user.disabled) output.note(users.signedOut(user.person?.displayName ?? user.name));
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
   for (const folder of narrowedFolders(previous?.effectiveRights ?? [], user.effectiveRights))
     output.warning({ warning: "narrowed", folder }, users.narrowed(user.name, folder || "/"));
   await warnOfLeftBehind(session, readablePrefixes(given));
+}
+
+function reportLastingKeys(output: Output, { name, lastingKeys: keys }: User, areRemoved = false): void {
+  if (keys === undefined) return;
+  const { users } = output.texts;
+  if (areRemoved) output.note(users.keysRemoved(keys.join(", ")));
+  else output.warning({ warning: "lastingKeys", user: name, keys }, users.keysStay(name, keys.join(", ")));
 }
 
 /** Rights only add up, so a folder cannot be closed below one that is open. A revocation has then failed. */
@@ -201,19 +217,27 @@ function reportWiderRights(
   if (isRevoked) session.setExitReason("conflict");
 }
 
-async function remove(session: Session, typedName: string, { force = false }: RemoveOptions): Promise<void> {
+async function remove(
+  session: Session,
+  typedName: string,
+  { force = false, removeKeys }: RemoveOptions,
+): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const client = session.client();
-  const { name, person } = await client.user(typedName, { signal });
+  const user = await client.user(typedName, { signal });
+  const { name, person, lastingKeys } = user;
   if (!force) {
     const { users } = texts;
     if (!canPrompt(session)) throw new CommandError("usage", users.needsForce(name), texts.needsForceHint);
+    if (lastingKeys) output.note((removeKeys ? users.keysWillGo : users.keysWillStay)(lastingKeys.join(", ")));
     const question = person === undefined ? users.confirmRemoval(name) : users.confirmPersonRemoval(person.displayName);
     if (!(await confirm(session, question))) return;
   }
-  await client.removeUser(name, { signal });
+  await client.removeUser(name, { signal, removeKeys });
   output.result({ name, removed: true }, `${texts.outcomes.removed}  ${name}`);
+  reportLastingKeys(output, user, removeKeys);
+  if (user.admin) output.note(texts.users.othersStay);
 }
 
 async function changeOwnPassword(session: Session, options: PasswordOptions): Promise<void> {

@@ -202,6 +202,8 @@ export const featureLevels = {
   personEdits: 7,
   /** An imported administrator's row names the groups that gave the promotion, which ends with the last of them. */
   groupPromotions: 8,
+  /** A key records who made it. */
+  keyMakers: 8,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

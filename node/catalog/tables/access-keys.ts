@@ -28,7 +28,7 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
-import { integer, repeated, verbatim } from "../codec/layouts.ts";
+import { integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { type KeyName, parseKeyName } from "../model/key-names.ts";
 import { featureLevels } from "../model/level.ts";
@@ -45,6 +45,12 @@ import { sealedSecretOf } from "./row-codec.ts";
 
 /** The id of a key. A client's own id is the id of its first key. */
 export type KeyId = ClientId;
+
+/** The name outlasts the maker's row, and the id tells the maker from a later user of that name. */
+interface KeyMaker {
+  readonly keyId: KeyId;
+  readonly name: string;
+}
 
 export interface AccessKey extends TokenOrigin {
   readonly keyId: KeyId;
@@ -91,6 +97,8 @@ export interface AccessKey extends TokenOrigin {
   readonly groups?: readonly string[] | undefined;
   /** The service accounts that a user has made itself. Some may have been removed since. */
   readonly madeKeys?: readonly KeyId[] | undefined;
+  /** Who made the key. Users, imported keys and keys from before level 8 have none. */
+  readonly madeBy?: KeyMaker | undefined;
   /** Set for a plain key that would otherwise have full access. It keeps the rights of `write`. */
   readonly isNotAdmin?: true | undefined;
   /** Set for a service account: the id of its user, of a key with full access, or of the client. */
@@ -157,6 +165,14 @@ export const userKeyFields = {
   policyDocument: { number: 13, level: featureLevels.users, ...policyDocumentField },
   isAdministrator: { number: 24, ...flag, level: featureLevels.administrators },
   promotedThrough: { number: 30, level: featureLevels.groupPromotions, ...repeated(groupNameField) },
+  madeBy: {
+    number: 31,
+    level: featureLevels.keyMakers,
+    ...rowOf<KeyMaker>({
+      keyId: { write: uuidField, read: idOf },
+      name: verbatim((value) => textOf(value, maxNameBytes)),
+    }),
+  },
   isPolicyExact: { number: 18, ...flag, level: featureLevels.exactPolicies },
 } as const;
 

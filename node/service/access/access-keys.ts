@@ -10,6 +10,7 @@ import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { canBeParent } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { type Action, presetActions, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogReader, CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
@@ -24,7 +25,7 @@ import {
 } from "../../catalog/tables/access-keys.ts";
 import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts";
 import { externalKeyRange, keyBySecretRange } from "../../catalog/tables/keys.ts";
-import { isClientIdTaken, readClient } from "../../catalog/tables/read-rows.ts";
+import { isClientIdTaken, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
@@ -182,11 +183,13 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
 
 function describeKey(
   { replication: { catalog }, openid }: ListingOptions,
-  { client }: Grant,
-  key: AccessKey,
+  { client, hasFullAccess }: Grant,
+  row: AccessKey,
 ): ListedKey {
-  const ofLog = readRights(catalog, key);
-  const principal = ofLog && readPrincipal(catalog, client, key, ofLog, openid);
+  const ofLog = readRights(catalog, row);
+  const principal = ofLog && readPrincipal(catalog, client, row, ofLog, openid);
+  // The maker's name is half of an administrator's credentials.
+  const key = hasFullAccess || row.madeBy === undefined ? row : { ...row, madeBy: undefined };
   const exceptions = principal && exceptionsOf(principal);
   if (key.parent === undefined) return exceptions === undefined ? key : { ...key, exceptions };
   const rights = principal?.shownRights(ofLog ?? []) ?? [];
@@ -322,7 +325,7 @@ export async function addKey(
   } else await requireRoomForKey(replication.catalog, grant);
   const secret = chosenSecret ?? credentials?.secret ?? newSecret(random);
   const stored = await secretFields(options, { keyId, clientId }, { secret, isChosen: chosenSecret !== undefined });
-  const fields = { ...key, keyId, clientId, ...stored };
+  const fields = { ...key, keyId, clientId, ...stored, madeBy: makerOf(replication.catalog, grant) };
   const outcome = await proposeAs(grant, replication, {
     type: "add-key",
     ...fields,
@@ -343,6 +346,13 @@ export async function addKey(
   const created = readAccessKey(replication.catalog, keyId) ?? { ...fields, createdAt: clock.wallMs() };
   if (keyFields.every((name) => isDeepStrictEqual(created[name], key[name]))) return { key: created, secret };
   throw usedForAnotherKey();
+}
+
+/** A key passes its own maker on, so that replacing a key with a second one does not hide who holds it. */
+function makerOf(catalog: CatalogView, grant: Grant): AccessKey["madeBy"] {
+  const isNodeItself = grant.provenBy === undefined;
+  if (isNodeItself || !hasFeature(readLevel(catalog), "keyMakers")) return undefined;
+  return grant.key?.madeBy ?? { keyId: grant.keyId, name: grant.publicId };
 }
 
 function usedForAnotherKey(): DepositoError {

@@ -15,6 +15,7 @@ import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { type ListingOptions, readKeys } from "./access-keys.ts";
 import { requireManagesAdministrators } from "./administrators.ts";
+import { logLastingKeys } from "./lasting-keys.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
@@ -122,8 +123,10 @@ async function setGroup(
   if (await maySuspendAdministrator(options, command)) requireManagesAdministrators(catalog, grant);
   requireDone(await proposeOnce(replication, command, context, grant));
   for (const user of promoted)
-    if (!readAccessKey(catalog, user.keyId)?.isAdministrator)
+    if (!readAccessKey(catalog, user.keyId)?.isAdministrator) {
       grant.onChange?.({ change: "demote-user", keyId: publicIdOf(user) }, true);
+      await logLastingKeys(options, user);
+    }
 }
 
 /** The users who are administrators through the group, and to whom it no longer gives `consoleAdmin` after the change. */

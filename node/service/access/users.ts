@@ -34,6 +34,7 @@ import {
 import { requireManagesAdministrators } from "./administrators.ts";
 import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
+import { logLastingKeys, readLastingKeys, removeLastingKeys, requireMayRemoveLastingKeys } from "./lasting-keys.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
@@ -69,7 +70,11 @@ export interface UserPage {
   readonly next: string | undefined;
 }
 
-type UserEdit = UserChange & { readonly password?: string | undefined };
+interface UserEdit extends UserChange {
+  readonly password?: string | undefined;
+  /** Removes the user's lasting keys after the other changes. */
+  readonly removeKeys?: boolean | undefined;
+}
 
 export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled" | "isAdministrator"> {
   readonly name: string;
@@ -123,19 +128,15 @@ export function userOperations(options: Options) {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
       return describeUser(options, grant, requireUser(catalog, grant, name));
     },
+    /** The ids of the keys that the user made, and that do not end with the user. Empty without full access. */
+    lastingKeys: async (grant: Grant, name: string): Promise<readonly string[]> =>
+      grant.hasFullAccess ? (await readLastingKeys(options, requireUser(catalog, grant, name))).map(publicIdOf) : [],
     /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
     can: async (grant: Grant, question: AccessQuestion) => checkAccess(options, grant, question),
     /** @throws {DepositoError} `name-taken`, `limit-reached` */
     add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
-    async set(grant: Grant, name: string, change: UserEdit, context: SettingContext = {}): Promise<User> {
-      requireFullAccess(grant, "manage users");
-      const user = requireUser(catalog, grant, name);
-      const isOrdinary = !user.isAdministrator && !change.isAdministrator;
-      if (!isOrdinary) requireManagesAdministrators(catalog, grant);
-      // To leave a user ordinary is no demotion, so it needs no level and is not audited as one.
-      await editUser(options, grant, user, isOrdinary ? { ...change, isAdministrator: undefined } : change, context);
-      return describeUser(options, grant, requireUser(catalog, grant, name));
-    },
+    set: (grant: Grant, name: string, change: UserEdit, context: SettingContext = {}) =>
+      setUser(options, grant, name, change, context),
     /** Removes the user's service accounts too. */
     async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
       requireFullAccess(grant, "manage users");
@@ -143,6 +144,7 @@ export function userOperations(options: Options) {
       const user = requireUser(catalog, grant, name);
       if (user.isAdministrator) requireManagesAdministrators(catalog, grant);
       await removeWithAccounts(options, grant, user, context);
+      await logLastingKeys(options, user);
     },
     /**
      * Changes the calling user's own password, and ends the user's sessions. The current password is needed because a
@@ -242,6 +244,27 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
     requireDone(outcome);
   }
   return describeUser(options, grant, requireUser(catalog, grant, name));
+}
+
+async function setUser(
+  options: Options,
+  grant: Grant,
+  name: string,
+  change: UserEdit,
+  context: SettingContext,
+): Promise<User> {
+  requireFullAccess(grant, "manage users");
+  const { catalog } = options.replication;
+  const user = requireUser(catalog, grant, name);
+  const isOrdinary = !user.isAdministrator && !change.isAdministrator;
+  if (!isOrdinary) requireManagesAdministrators(catalog, grant);
+  if (change.removeKeys) requireMayRemoveLastingKeys(catalog, grant, user);
+  // To leave a user ordinary is no demotion, so it needs no level and is not audited as one.
+  await editUser(options, grant, user, isOrdinary ? { ...change, isAdministrator: undefined } : change, context);
+  const edited = requireUser(catalog, grant, name);
+  if (change.removeKeys) await removeLastingKeys(options, grant, user);
+  else if (change.isDisabled || (user.isAdministrator && !edited.isAdministrator)) await logLastingKeys(options, user);
+  return describeUser(options, grant, edited);
 }
 
 async function editUser(

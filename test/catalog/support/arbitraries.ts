@@ -653,6 +653,7 @@ const userKey = {
   policyDocument: anyText,
   isPolicyExact: anyTrue,
   isAdministrator: anyTrue,
+  madeBy: record({ keyId: anyClientId, name: anyText }),
   promotedThrough: fc.constant(["staff"]),
 };
 

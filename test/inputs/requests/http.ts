@@ -465,6 +465,9 @@ const clients = [
     },
     { name: "conditional" },
   ),
+  route("PATCH /v1/users/{name}", async (account) => withJson({ removeKeys: true }, await userParams(account)), {
+    name: "keys",
+  }),
   route("POST /v1/users/{name}/can", async (account) =>
     withJson({ action: "s3:GetObject", path: `${account.bucket}/file` }, await userParams(account)),
   ),

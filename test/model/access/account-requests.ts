@@ -7,7 +7,14 @@ import { admin, encrypted, policyDocument } from "./admin-operations.ts";
 import { sts } from "./s3-operations.ts";
 
 /** The owner takes all other steps. */
-export const stepsOfUsers: readonly string[] = ["changePassword", "signIn", "signOut", "endLinks", "assumeRole"];
+export const stepsOfUsers: readonly string[] = [
+  "changePassword",
+  "signIn",
+  "signOut",
+  "endLinks",
+  "assumeRole",
+  "addAccountOfOther",
+];
 
 /** Reads the response to `assumeRole`. */
 export function temporaryKeyIn(xml: string): Credentials {
@@ -32,6 +39,12 @@ export async function accountRequest(
       return edit({ password: secret });
     case "setAdmin":
       return edit({ admin: step.admin });
+    case "addAccountOfOther": {
+      const account = { targetUser: step.other, accessKey: `${step.other}-bot`, secretKey: secret };
+      return await encrypted("PUT", "add-service-account", account, accounts.credentials(step.user));
+    }
+    case "removeLastingKeys":
+      return edit({ removeKeys: true });
     case "disable":
     case "enable":
       return edit({ disabled: step.account === "disable" });

@@ -54,6 +54,9 @@ interface Operations {
   setPassword: { user: UserName };
   /** The model knows what this gives on files. An administrator itself must not try the operations of the owner. */
   setAdmin: { user: UserName; admin: boolean };
+  /** The user makes the service account of another user, which only an administrator may. */
+  addAccountOfOther: { user: UserName; other: UserName };
+  removeLastingKeys: { user: UserName };
   disable: { user: UserName };
   enable: { user: UserName };
   removeUser: { user: UserName };
@@ -97,6 +100,8 @@ interface Account {
   isDisabled: boolean;
   isMember?: boolean;
   isAdmin?: boolean;
+  /** The `idOf` the administrator who made this account for another user. */
+  madeBy?: string;
   locksUploads?: boolean;
   readonly addedIn: number;
   /** Changes whenever the sessions end. */
@@ -343,6 +348,10 @@ export class Accounts {
         return change({ secret, ...ended });
       case "setAdmin":
         return change({ isAdmin: step.admin });
+      case "addAccountOfOther":
+        return this.#addAccountOfOther(step, secret, stepNumber);
+      case "removeLastingKeys":
+        return this.#removeMadeBy(step.user);
       case "disable":
         return change({ isDisabled: true, ...ended });
       case "enable":
@@ -392,6 +401,20 @@ export class Accounts {
     const epochs = { addedIn, sessionEpoch: addedIn, linkEpoch: addedIn };
     this.#accounts.set(holder, { secret, rights, locksUploads, policies: [], isDisabled: false, ...epochs });
     this.#secrets.set(holder, secret);
+    return "ok";
+  }
+
+  #addAccountOfOther({ user, other }: Operations["addAccountOfOther"], secret: string, stepNumber: number): string {
+    if (!this.isActive(user) || !this.#accounts.get(user)?.isAdmin) return "no administrator";
+    if (!this.exists(other)) return "no such user";
+    const outcome = this.#create(`${other}-bot`, undefined, secret, stepNumber);
+    const made = this.#accounts.get(`${other}-bot`);
+    if (outcome === "ok" && made !== undefined) made.madeBy = this.idOf(user);
+    return outcome;
+  }
+
+  #removeMadeBy(user: UserName): string {
+    for (const [holder, { madeBy }] of this.#accounts) if (madeBy === this.idOf(user)) this.#accounts.delete(holder);
     return "ok";
   }
 

@@ -111,6 +111,24 @@ test("Access: an administrator's service account and temporary key manage nothin
   ]);
 });
 
+test("Access: a key that an administrator made for another outlasts her, until her keys are removed", () => {
+  const name = "apricots/drawing";
+  const changes: readonly Step[] = [
+    { account: "addAccountOfOther", user: "ann", other: "bob" },
+    { account: "setAdmin", user: "ann", admin: true },
+    { account: "addAccountOfOther", user: "ann", other: "bob" },
+    { account: "disable", user: "ann" },
+    { account: "removeLastingKeys", user: "bob" },
+    { account: "removeLastingKeys", user: "ann" },
+  ];
+  return assertPasses("the steps", [
+    { operation: "put", name },
+    { account: "addUser", user: "ann", rights: [] },
+    { account: "addUser", user: "bob", rights: [{ prefix: "", actions: ["get"] }] },
+    ...changes.flatMap((change): Step[] => [change, { operation: "s3Get", by: "bob-bot", name }]),
+  ]);
+});
+
 test("Access: an ignored public ACL needs no right, and a disabled group's member gets nothing from a bucket policy", async () => {
   const name = "apricots/drawing";
   const coverage = new Coverage();

@@ -94,7 +94,10 @@ const keyFields = {
 
 type Fields = Record<string, fc.Arbitrary<unknown>>;
 /** The model would not know if another step replaced a bucket's policy, or if an administrator changed the accounts. */
-type RandomKind = Exclude<AccountStep["account"], "setBucketPolicy" | "setAdmin">;
+type RandomKind = Exclude<
+  AccountStep["account"],
+  "setBucketPolicy" | "setAdmin" | "addAccountOfOther" | "removeLastingKeys"
+>;
 const accountKinds: Record<RandomKind, readonly [weight: number, fields: Fields]> = {
   addUser: [3, { user, rights }],
   setRights: [8, { user, rights }],

@@ -264,3 +264,48 @@ test("Administrators: a promotion by name outlasts the group, and so does one th
   await at7.groups.set(old.grant, "team", { removeMembers: ["ana"], policies: [] });
   assert.equal((await at7.users.get(old.grant, "ana")).isAdministrator, true);
 });
+
+async function addAdminKey(by: Grant, id: string): Promise<Grant> {
+  await service.addKey(by, { ...allFiles, isAdmin: true, id, secret: password });
+  return await signIn(id);
+}
+
+test("Administrators: the keys that outlast one are listed and removed, also those made through a removed key", async () => {
+  const maker = await addAdministrator("maker");
+  const [own, ofRoot] = [await addKey(maker), await addKey(root)];
+  const successor = await addAdminKey(await addAdminKey(maker, "go-between"), "successor");
+  await service.removeKey(maker, "go-between");
+  await users.addServiceAccount(maker, { parent: ofRoot.publicId, id: "for-another", secret: password });
+  const account = await signIn("for-another");
+  assert.deepEqual((await users.lastingKeys(root, "maker")).toSorted(), ["for-another", "successor"]);
+  assert.deepEqual(
+    (await service.keys(account)).map(({ madeBy }) => madeBy),
+    [undefined],
+  );
+  await assert.rejects(users.set(maker, "maker", { removeKeys: true }), /only somebody else/);
+  await assert.rejects(users.set(root, "maker", { removeKeys: true, password: "short" }), { code: "invalid-body" });
+  assert.equal(service.isValid(successor), true);
+  await users.set(root, "maker", { removeKeys: true });
+  assert.deepEqual(
+    [own, ofRoot, successor, account].map((key) => service.isValid(key)),
+    [true, true, false, false],
+  );
+});
+
+test("Administrators: a key names its removed maker, and does not pass to a new user of that name", async () => {
+  await addAdminKey(await addAdministrator("namesake"), "orphan");
+  await users.remove(root, "namesake");
+  await addAdministrator("namesake");
+  assert.equal((await service.keys(root)).find(({ name }) => name === "orphan")?.madeBy?.name, "namesake");
+  assert.deepEqual(await users.lastingKeys(root, "namesake"), []);
+});
+
+test("Administrators: level 7 makes keys without a maker, and refuses to remove keys by their maker", async () => {
+  const old = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of the cluster" });
+  const { service: at7 } = old.node(0);
+  await at7.users.add(old.grant, { name: "ana", password, isAdministrator: true });
+  const ana = await at7.authenticate({ clientId: "ana", secret: password });
+  assert.equal((await at7.addKey(ana, { ...allFiles, isAdmin: true })).key.madeBy, undefined);
+  await assert.rejects(at7.users.set(old.grant, "ana", { removeKeys: true }), /are upgraded/);
+  await at7.users.remove(old.grant, "ana");
+});

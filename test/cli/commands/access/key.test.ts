@@ -6,7 +6,7 @@ test("Command line: key ls names the user of a service account", async () => {
   const { api, client, run } = await startCliUser();
   await client.addUser({ name: "ann", password: "a long password" });
   await api.service.users.addServiceAccount(await api.service.authenticate(api.client), { parent: "ann" });
-  assert.match((await run(["key", "ls"])).stdout, / user\n.* ann\n$/);
+  assert.match((await run(["key", "ls"])).stdout, / user +made by\n.* ann +\S+\n$/);
 });
 
 test("Command line: key ls shows that a service account is disabled", async () => {

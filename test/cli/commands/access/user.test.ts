@@ -54,6 +54,18 @@ test("user add --admin, set --no-admin: an administrator manages users until dem
   await assert.rejects(ana().removeUser("bob"), { slug: "forbidden" });
 });
 
+for (const line of ["user remove ana --force", "user set ana --disable", "user set ana --no-admin"])
+  test(`${line}: names the keys that she made, and --remove-keys ends them`, async () => {
+    for (const removes of [false, true]) {
+      const { addAna, ana, run } = await startOwner();
+      await addAna("--admin");
+      await ana().addKey({ can: "write", admin: true, keyId: "script" });
+      const { code, stderr } = await run(removes ? `${line} --remove-keys` : line);
+      assert.match(stderr, removes ? /were removed: script/ : /stay valid: script/);
+      assert.deepEqual([code, /^script .* ana$/m.test((await run("key ls")).stdout)], [0, !removes]);
+    }
+  });
+
 test("user add: without a terminal, generates a password and shows it once", async () => {
   const { ana, run } = await startOwner();
   const { stdout, stderr } = await run("user add ana");

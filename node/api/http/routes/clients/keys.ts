@@ -113,6 +113,7 @@ function keyJson(key: ListedKey): ClientKey {
     ...(isRoot && { root: true }),
     ...(isDisabled && { disabled: true }),
     admin: key.parent === undefined && isFullAccess(key),
+    madeBy: key.madeBy?.name,
     exceptions: key.exceptions,
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),

@@ -28,6 +28,10 @@ const path = "/v1/users";
 const userParameter = restOfPath(user.shape.name, (name) => ({ name }));
 
 export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
+  const withLastingKeys = async (grant: Grant, described: User): Promise<UserJson> => {
+    const lastingKeys = await service.users.lastingKeys(grant, described.name);
+    return { ...userJson(described), ...(lastingKeys.length > 0 && { lastingKeys }) };
+  };
   return [
     clientRoute("listUsers", "get", path, [])
       .describe("List the client's users by name. A user sees only itself, and a restricted key sees nobody")
@@ -54,7 +58,9 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .describe("Get a user. A user may ask only for itself")
       .problems("invalid-name", "key-not-found")
       .parameter(userParameter)
-      .json(200, "The user", user, async ({ grant, name }) => userJson(await service.users.get(grant, name))),
+      .json(200, "The user", user, async ({ grant, name }) =>
+        withLastingKeys(grant, await service.users.get(grant, name)),
+      ),
     clientRoute("editUser", "patch", `${path}/{name}`, [])
       .describe(
         "Change a user's password, rights or policies, make it an administrator, disable it, or sign it out. A new password and disabling end its sessions too",
@@ -66,10 +72,15 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .json(200, "The updated user", user, async ({ exchange, grant, name, body }) => {
         const { disabled: isDisabled, admin: isAdministrator, signOut, ...rest } = body;
         const change = { ...rest, isDisabled, isAdministrator, endsSessions: signOut || undefined };
-        return userJson(await service.users.set(grant, name, change, contextOf(exchange, grant, name, change)));
+        return await withLastingKeys(
+          grant,
+          await service.users.set(grant, name, change, contextOf(exchange, grant, name, change)),
+        );
       }),
     clientRoute("removeUser", "delete", `${path}/{name}`, [])
-      .describe("Remove a user with its sessions and service accounts. The files stay")
+      .describe(
+        "Remove a user with its sessions and service accounts. The files stay, and so do its `lastingKeys`: to end those, first edit the user with `disabled` and `removeKeys`",
+      )
       .problems("invalid-name", "invalid-header", "key-not-found")
       .parameter(userParameter)
       .headers(idempotencyHeader)

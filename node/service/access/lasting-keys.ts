@@ -1,0 +1,56 @@
+/**
+ * Finds and removes a user's lasting keys: those that the user made as an administrator, and that do not end with the
+ * user. They are plain keys, and the service accounts of others.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { type ListingOptions, readKeys, removeWithAccounts } from "./access-keys.ts";
+import { requireAccountsLevel } from "./user-input.ts";
+
+const maxPasses = 5;
+
+/** Oldest first. */
+export async function readLastingKeys(options: ListingOptions, user: AccessKey): Promise<readonly AccessKey[]> {
+  const keys = await readKeys(options, user.clientId, { withExternal: true });
+  return keys.filter(({ madeBy, parent }) => madeBy?.keyId === user.keyId && parent !== user.keyId);
+}
+
+/** A caller that ended its own credentials halfway would leave the other keys. @throws {DepositoError} `forbidden` */
+export function requireMayRemoveLastingKeys(catalog: CatalogView, grant: Grant, user: AccessKey): void {
+  requireAccountsLevel(catalog, "record of who made a key", "keyMakers");
+  if (grant.keyId !== user.keyId && grant.key?.madeBy?.keyId !== user.keyId) return;
+  throw new DepositoError(
+    "forbidden",
+    `only somebody else can remove all keys that ${publicIdOf(user)} made: sign in as root or as another administrator`,
+  );
+}
+
+/** Looks again after each pass, because a key can make others until it is removed. */
+export async function removeLastingKeys(options: ListingOptions, grant: Grant, user: AccessKey): Promise<void> {
+  for (let pass = 0; pass < maxPasses; pass++) {
+    const keys = await readLastingKeys(options, user);
+    if (keys.length === 0) return;
+    for (const key of keys) await removeWithAccounts(options, grant, key, {});
+  }
+  throw new DepositoError(
+    "precondition-failed",
+    `${publicIdOf(user)} or their keys keep making new keys: disable the user, and try again`,
+  );
+}
+
+/** The responses of MinIO's admin API have no place for a warning, so the node's log names the keys too. */
+export async function logLastingKeys(
+  options: ListingOptions & Pick<ServiceOptions, "logger">,
+  user: AccessKey,
+): Promise<void> {
+  const keys = (await readLastingKeys(options, user)).map(publicIdOf);
+  if (keys.length === 0) return;
+  options.logger.warn(
+    { user: publicIdOf(user), keys },
+    "this user has lost access, but the keys that the user made stay: end each with `deposito key remove ID`",
+  );
+}
