@@ -42,7 +42,7 @@ export function timeWithSeconds(iso: string): string {
 
 /** Parses `4096`, `4K`, `4KiB` or `1.5 MiB` into bytes. Returns undefined for invalid input. */
 export function parseSize(text: string): number | undefined {
-  const [, number, letter = ""] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i.exec(text.trim()) ?? [];
+  const [, number, letter = ""] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])i?B?|B)?$/i.exec(text.trim()) ?? [];
   if (number === undefined) return undefined;
   return Math.round(Number(number) * 1024 ** " KMGT".indexOf(letter.toUpperCase() || " "));
 }

@@ -11,6 +11,7 @@ test("Memory limit: it is the lower of the setting and the container's limit", (
   assert.deepEqual(read("", 512 * mebibyte), found(512));
   assert.deepEqual(read("1GiB", 512 * mebibyte), chosen(512));
   assert.deepEqual(read("300MiB", 512 * mebibyte), chosen(300));
+  assert.deepEqual(read("512Mi", 0), chosen(512));
   for (const none of [0, 2 ** 63, 2 ** 64]) {
     assert.equal(read("", none), undefined);
     assert.deepEqual(read("300MiB", none), chosen(300));
