@@ -12,11 +12,14 @@ import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText,
 
 /** The protocol's expiry of an account that does not expire. */
 const never = 0;
+/** A Go program sends this for a time that it has not set. */
+const goZeroTime = Date.parse("0001-01-01T00:00:00Z");
 
 const expiryField = z.iso
   .datetime({ offset: true, error: "must be a time such as 2030-01-31T00:00:00Z" })
   .nullish()
-  .transform((time) => (time ? Date.parse(time) : undefined));
+  .transform((time) => (time ? Date.parse(time) : undefined))
+  .transform((ms) => (ms === goZeroTime ? never : ms));
 const disabledField = z
   .enum(["", "on", "off", "enabled", "disabled"])
   .nullish()

@@ -149,6 +149,18 @@ test("mc admin: a service account has its parent's rights, narrowed by its polic
   assert.equal(await read(key), 403);
 });
 
+test("mc admin: Go's zero time means no expiry, for a new service account and in an edit", async () => {
+  const zero = "0001-01-01T00:00:00Z";
+  const expires = async () => "expiration" in (await ok("GET info-service-account?accessKey=zero"));
+  await ok("PUT add-service-account", { accessKey: "zero", secretKey: "never expires", expiration: zero });
+  assert.equal(await expires(), false);
+  for (const newExpiration of [new Date(cluster.clock.wallMs() + 3_600_000).toISOString(), zero]) {
+    await ok("POST update-service-account?accessKey=zero", { newExpiration });
+    assert.equal(await expires(), newExpiration !== zero);
+  }
+  await ok("DELETE delete-service-account?accessKey=zero");
+});
+
 test("mc admin: info reports the nodes and the caller's files", async () => {
   cluster.takeDown(1);
   const { buckets, objects, usage, servers } = await ok("GET info?metrics=false").finally(() => cluster.bringUp(1));
