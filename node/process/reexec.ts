@@ -21,7 +21,10 @@ export function isNodeTooOld(running = version): boolean {
 /** Runs the command on the bundled Node, forwards signals to it, and exits with its exit code or signal. */
 export function reexecOnBundledNode(): void {
   const node = findBundledNode();
-  if (node === undefined) return fail(`Node ${minNodeVersion} or newer is required, but this is ${version}`);
+  if (node === undefined)
+    return fail(
+      `Node ${minNodeVersion} or newer is required (24.7 to serve mc admin user add), but this is ${version}`,
+    );
   const child = spawn(node, process.argv.slice(1), { stdio: "inherit" });
   const signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
   const forward = (signal: NodeJS.Signals) => void child.kill(signal);

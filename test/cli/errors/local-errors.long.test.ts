@@ -40,5 +40,8 @@ test("Command line: an outdated Node is reported if the package brought no Node 
   const older =
     "data:text/javascript,for(const[key,value]of[['version','v20.9.0'],['arch','none']])Object.defineProperty(process,key,{value})";
   const { code, stderr } = await runDeposito(["--version"], { NODE_OPTIONS: `--import=${older}` });
-  assert.deepEqual([code, stderr], [1, "deposito: Node 24.5 or newer is required, but this is v20.9.0\n"]);
+  assert.deepEqual(
+    [code, stderr],
+    [1, "deposito: Node 24.5 or newer is required (24.7 to serve mc admin user add), but this is v20.9.0\n"],
+  );
 });
