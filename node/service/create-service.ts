@@ -274,11 +274,11 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
     },
     deposit,
-    grantOf: async ({ clientId }, provenBy) => {
+    grantOf: async ({ clientId }, provenBy, sessionLimits) => {
       await replication.barrier();
       const grant = Grant.forwarded(replication.catalog, clientId, provenBy, options.clock.wallMs(), options.openid);
       if (grant === undefined) throw unauthenticated();
-      return grant;
+      return sessionLimits === undefined ? grant : grant.within(JSON.parse(sessionLimits));
     },
     existingFile: (info) => readFile(replication.catalog, ownerOf(info), info.name),
     fileOf: (blobId) => readVersionByBlob(replication.catalog, blobId),

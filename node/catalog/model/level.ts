@@ -204,6 +204,8 @@ export const featureLevels = {
   groupPromotions: 8,
   /** A key records who made it. */
   keyMakers: 8,
+  /** The node that stores a resumable upload applies the limits of the session that ends it. */
+  uploadSessionLimits: 8,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

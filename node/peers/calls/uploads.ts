@@ -30,8 +30,10 @@ export function remoteUploads(pool: ConnectionPool): UploadHolder {
     return state;
   };
   return {
-    create: async (facts, signal, provenBy) =>
-      await awaitState(await pool.startCall("own", "create-upload", { facts, provenBy }), progressMs, signal),
+    create: async (facts, signal, provenBy, sessionLimits) => {
+      const args = { facts, provenBy, ...(sessionLimits !== undefined && { sessionLimits }) };
+      return await awaitState(await pool.startCall("own", "create-upload", args), progressMs, signal);
+    },
     status: async (upload) => await awaitState(await pool.startCall("shared", "look-at-upload", upload), progressMs),
     append: async (upload, { bytes, signal, ...part }) => {
       const exchange = await pool.startCall("own", "append-to-upload", { ...upload, ...part });
@@ -53,8 +55,8 @@ export function remoteUploads(pool: ConnectionPool): UploadHolder {
 }
 
 export const serveCreateUpload: CallHandler = async ({ args, exchange, services }) => {
-  const { facts, provenBy } = parseArgs(createArgs, args);
-  return { args: await services.uploads.create(facts, exchange.signal, provenBy) };
+  const { facts, provenBy, sessionLimits } = parseArgs(createArgs, args);
+  return { args: await services.uploads.create(facts, exchange.signal, provenBy, sessionLimits) };
 };
 
 export const serveGetUpload: CallHandler = async ({ args, services }) => ({
@@ -62,14 +64,14 @@ export const serveGetUpload: CallHandler = async ({ args, services }) => ({
 });
 
 export const serveAppendToUpload: CallHandler = async ({ args, exchange, services }) => {
-  const { offset, checksum, provenBy, ...upload } = parseArgs(appendArgs, args);
+  const { clientId, uploadId, ...fields } = parseArgs(appendArgs, args);
   // A connection that breaks before the last byte does not abort the append, so the bytes received so far are kept.
   const aborter = new AbortController();
   exchange.signal.addEventListener("abort", () => {
     if (exchange.hasPeerFinished) aborter.abort();
   });
-  const part = { offset, checksum, provenBy, bytes: exchange.pieces(), signal: aborter.signal };
-  return { args: await services.uploads.append(upload, part) };
+  const part = { ...fields, bytes: exchange.pieces(), signal: aborter.signal };
+  return { args: await services.uploads.append({ clientId, uploadId }, part) };
 };
 
 export const serveRemoveUpload: CallHandler = async ({ args, services }) => {
@@ -89,11 +91,13 @@ const provenBy = z
   .regex(/^[0-9a-f]{16}$/)
   .transform((mark) => mark as SecretFingerprint)
   .optional();
+const sessionLimits = z.string().optional();
 /** `facts` is the wire name of the upload's `UploadInfo`. */
-const createArgs = z.object({ facts: uploadInfo, provenBy });
+const createArgs = z.object({ facts: uploadInfo, provenBy, sessionLimits });
 const uploadKey = z.object({ clientId: idSchema(parseClientId), uploadId: idSchema(parseUploadId) });
 const appendArgs = uploadKey.extend({
   provenBy,
+  sessionLimits,
   offset: z.int().min(0),
   checksum: z.object({ algorithm: z.enum(checksumAlgorithms), digest: z.string() }).or(z.undefined()),
 });

@@ -225,6 +225,13 @@ export class Grant {
     );
   }
 
+  /** Narrows a `forwarded` grant to the limits of the session that the other node has verified. */
+  within(limits: SessionLimits): Grant {
+    const grant = new Grant(narrowed(this.#identity, limits), this.provenBy);
+    grant.#session = { fingerprint: this.fingerprintFor(limits), limits };
+    return grant;
+  }
+
   /** The grant for anonymous access under a public name. Undefined if no folder has that name. */
   static ofAnonymous(catalog: CatalogView, name: PublicName, nowMs: number): Grant | undefined {
     const found = publicAccess(catalog, name);
@@ -470,7 +477,7 @@ export function isListable(prefix: string): boolean {
   return !isHidden(prefix) && !prefix.includes("\0");
 }
 
-function narrowed(row: SecretRow, limits: SessionLimits | undefined): SecretRow {
+function narrowed<Row extends Identity>(row: Row, limits: SessionLimits | undefined): Row {
   if (limits === undefined) return row;
   return { ...row, principal: narrowPrincipal(row.catalog, row.client.clientId, row.principal, limits) };
 }

@@ -320,9 +320,8 @@ export function requireFullAccess(grant: Grant, action: string): void {
 }
 
 /**
- * Refuses a person's session if a later sign-in may have given that person more rights. A new access key, and the
- * deposit that ends a resumable upload, act with the rights of the latest sign-in. An older session could otherwise
- * gain those rights through them.
+ * Refuses a person's session if a later sign-in may have given that person more rights. A new access key acts
+ * with the rights of the latest sign-in, so an older session could otherwise gain those rights through it.
  * @throws {DepositoError} `forbidden`
  */
 export function requireLatestPolicies(grant: Grant): void {

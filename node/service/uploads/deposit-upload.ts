@@ -25,7 +25,11 @@ import type { UploadLease } from "./upload-locks.ts";
 export interface DepositUploadOptions extends Pick<ServiceOptions, "clock" | "random" | "clusterKeys"> {
   readonly deposit: (request: DepositRequest) => Promise<DepositResult>;
   /** Returns the client's current grant, after passing the read barrier. */
-  readonly grantOf: (facts: Pick<UploadInfo, "clientId">, provenBy: SecretFingerprint | undefined) => Promise<Grant>;
+  readonly grantOf: (
+    facts: Pick<UploadInfo, "clientId">,
+    provenBy: SecretFingerprint | undefined,
+    sessionLimits?: string,
+  ) => Promise<Grant>;
   /** Looks up the upload's target file in this node's catalog. */
   readonly existingFile: (facts: Pick<UploadInfo, "clientId" | "owner" | "name">) => FileRecord | undefined;
   /** Looks up the file that uses a blob, whatever its current name. */
@@ -69,8 +73,10 @@ export async function depositUpload(
   {
     hasNoClient,
     provenBy,
+    sessionLimits,
     signal,
-  }: Pick<UploadLease, "hasNoClient"> & Pick<UploadPart, "provenBy"> & { readonly signal: AbortSignal },
+  }: Pick<UploadLease, "hasNoClient"> &
+    Pick<UploadPart, "provenBy" | "sessionLimits"> & { readonly signal: AbortSignal },
 ): Promise<UploadResult> {
   const { facts, blobIds, seal } = file.record;
   const { key } = facts;
@@ -85,7 +91,7 @@ export async function depositUpload(
     const existing = existingFile(facts);
     const exists = existing !== undefined && shownSha256(clusterKeys, existing.blob) === facts.sha256;
     const isKnown = exists && (await digestOf(readAll(file, last, signal))) === facts.sha256;
-    const grant = await grantOf(facts, provenBy);
+    const grant = await grantOf(facts, provenBy, sessionLimits);
     const previous = findOwnDeposit();
     const isNoncurrent = previous?.ended !== undefined; // it was replaced or removed since
     if (previous !== undefined && (isNoncurrent || (await hasReadableReplica(previous))))

@@ -45,8 +45,8 @@ export interface LocalUploadsOptions
   readonly checkQuota: (facts: UploadInfo, otherUploadBytes: number) => void;
 }
 
-/** A lease with the fingerprint of the secret that authenticated the request; see `Grant.provenBy`. */
-type AuthenticatedLease = UploadLease & { readonly provenBy: SecretFingerprint | undefined };
+/** A lease with what authenticated its request. */
+type AuthenticatedLease = UploadLease & Pick<UploadPart, "provenBy" | "sessionLimits">;
 
 /** Serves requests that this node received, and those that other nodes forward to it. */
 export class LocalUploads implements UploadHolder {
@@ -80,7 +80,12 @@ export class LocalUploads implements UploadHolder {
     gauge("deposito_upload_bytes", "Bytes of unfinished resumable uploads on this node", () => unfinished().bytes);
   }
 
-  async create(facts: UploadInfo, signal?: AbortSignal, provenBy?: SecretFingerprint): Promise<UploadState> {
+  async create(
+    facts: UploadInfo,
+    signal?: AbortSignal,
+    provenBy?: SecretFingerprint,
+    sessionLimits?: string,
+  ): Promise<UploadState> {
     await this.#loaded;
     const { self, random, replication, files, reserve } = this.#options;
     // This node may not be the coordinator, and must know of a rule that encrypts the file.
@@ -99,7 +104,7 @@ export class LocalUploads implements UploadHolder {
         await using file = await this.#open(uploadId);
         this.#track(uploadId, file.record);
         if (facts.sizeBytes > 0) return this.#stateOf(uploadId, file.record);
-        const state = await this.#deposit(uploadId, file, new Uint8Array(), { ...lease, provenBy });
+        const state = await this.#deposit(uploadId, file, new Uint8Array(), { ...lease, provenBy, sessionLimits });
         // An empty file has no last byte to resend, so the client must create a new upload.
         if (state.end !== undefined && isRetryable(state.end))
           await this.#delete({ clientId: facts.clientId, uploadId });
@@ -144,7 +149,8 @@ export class LocalUploads implements UploadHolder {
           this.#receiving.delete(uploadId);
           this.#track(uploadId, file.record);
         });
-        if (last !== undefined) return await this.#deposit(uploadId, file, last, { ...lease, provenBy: part.provenBy });
+        const { provenBy, sessionLimits } = part;
+        if (last !== undefined) return await this.#deposit(uploadId, file, last, { ...lease, provenBy, sessionLimits });
         return this.#stateOf(uploadId, file.record);
       },
       abortCheckOf(part.signal),

@@ -6,9 +6,10 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { parseFileName } from "../../catalog/model/names.ts";
 import { isAvailable } from "../../catalog/placement/members.ts";
-import { readClient } from "../../catalog/tables/read-rows.ts";
+import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { reserveNote } from "../../maintenance/disk/capacity.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
@@ -50,7 +51,7 @@ export class UploadRouter {
   async #create(grant: Grant, fields: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState> {
     const { self, precheck, replication } = this.#options;
     const { clientId, keyId, provenBy } = grant;
-    requireLatestPolicies(grant);
+    const sessionLimits = this.#sessionLimitsOf(grant);
     // The upload is stored under the key's id, so the client's other keys cannot see it.
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
     // The limits are not stored: the deposit that ends the upload gets those that the key has by then.
@@ -61,7 +62,7 @@ export class UploadRouter {
     let failure: DepositoError | undefined;
     for (const node of candidates.toSorted((one, other) => Number(other === first) - Number(one === first))) {
       try {
-        return await this.#holderOn(node).create(info, signal, provenBy);
+        return await this.#holderOn(node).create(info, signal, provenBy, sessionLimits);
       } catch (error) {
         const isFull = hasCode(error, "not-enough-space") && !hasQuota;
         if (!isFull && !hasCode(error, "peer-unreachable")) throw error;
@@ -76,19 +77,31 @@ export class UploadRouter {
     return this.#forward(grant, uploadId, (holder, key) => holder.status(key));
   }
 
-  async append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
+  async append(
+    grant: Grant,
+    uploadId: UploadId,
+    part: Omit<UploadPart, "provenBy" | "sessionLimits">,
+  ): Promise<UploadState> {
     const { provenBy } = grant;
-    requireLatestPolicies(grant);
+    const sessionLimits = this.#sessionLimitsOf(grant);
     // Only this node knows the connection that a policy's conditions are about, and can end it if rights change.
     const { name } = grant.hasDocuments || grant.canChange ? await this.status(grant, uploadId) : {};
     if (name !== undefined) requireDeposit(grant, parseFileName(name));
     // A key with fixed rights saves that lookup. In case a first bucket policy is set, it relies on all of its folders.
     else for (const folder of grant.folders) grant.may("add", folder, { isPrefix: true });
-    return await this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
+    return await this.#forward(grant, uploadId, (holder, key) =>
+      holder.append(key, { ...part, provenBy, sessionLimits }),
+    );
   }
 
   remove(grant: Grant, uploadId: UploadId): Promise<void> {
     return this.#forward(grant, uploadId, (holder, key) => holder.remove(key));
+  }
+
+  /** An older node ignores the limits, and would deposit with the rights of the person's latest sign-in. */
+  #sessionLimitsOf(grant: Grant): string | undefined {
+    if (!hasFeature(readLevel(this.#options.replication.catalog), "uploadSessionLimits")) requireLatestPolicies(grant);
+    return grant.sessionLimits && JSON.stringify(grant.sessionLimits);
   }
 
   async #forward<T>(

@@ -63,6 +63,8 @@ export interface UploadPart {
   readonly signal?: AbortSignal | undefined;
   /** The fingerprint of the secret that authenticated the request; see `Grant`. */
   readonly provenBy?: SecretFingerprint | undefined;
+  /** The request's `Grant.sessionLimits` as JSON, as in its token. The deposit stays within them. */
+  readonly sessionLimits?: string | undefined;
 }
 
 /** The resumable uploads that one node stores. */
@@ -72,7 +74,12 @@ export interface UploadHolder {
    * @throws {DepositoError} `not-enough-space`; `too-many-requests` if the client has too many uploads;
    * `invalid-header` if the metadata is too long.
    */
-  create(info: UploadInfo, signal?: AbortSignal, provenBy?: SecretFingerprint): Promise<UploadState>;
+  create(
+    info: UploadInfo,
+    signal?: AbortSignal,
+    provenBy?: SecretFingerprint,
+    sessionLimits?: string,
+  ): Promise<UploadState>;
   /** @throws {DepositoError} `upload-not-found` */
   status(key: UploadKey): Promise<UploadState>;
   /**

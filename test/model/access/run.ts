@@ -323,9 +323,7 @@ class Sequence {
         denials.some(
           ({ prefix, actions }) =>
             actions.includes("delete") && (prefix.startsWith(context.folder) || context.folder.startsWith(prefix)),
-        )) ||
-      // A resumable upload would have the rights of the newest token.
-      (operation.keeps === "resumable" && this.#accounts.isOutdated(token));
+        ));
     const verdict = ruled === "allowed" && mayBeRefused ? "open" : ruled;
     const readable = this.#whereabouts.readableWith(abilities).join();
     const { request, response } = await this.#send(operation, context);

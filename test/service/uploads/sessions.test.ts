@@ -4,30 +4,59 @@ import type { UploadId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
-const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+const cluster = await InProcessCluster.start({ nodes: 2, clusterSecret: "the secret of the cluster" });
 const { service } = cluster.node(0);
 const { grant: root } = await service.ensureRootKey(undefined);
 
-async function signIn(policyNames: readonly string[]) {
+async function signIn(policyNames: readonly string[], through = service) {
   const person = { issuer: "https://id.example", subject: "ana", claims: {}, policyNames };
-  const grant = await service.users.signInExternal({ ...person, untilMs: cluster.clock.wallMs() + 3_600_000 });
+  const grant = await through.users.signInExternal({ ...person, untilMs: cluster.clock.wallMs() + 3_600_000 });
   const session = { clientId: grant.publicId, fingerprint: grant.sessionFingerprint, limits: { policyNames } };
-  return () => service.authenticate(session);
+  return () => through.authenticate(session);
 }
 
-test("Uploads: a session's upload does not end with the rights of a later sign-in", async () => {
-  const guess = Buffer.from("the content");
-  await cluster.deposit(0, "a/secret", guess, { grant: root, replicas: 1 });
-  const unset = { sha256: undefined, contentType: undefined, replicas: undefined };
-  const info = { ...unset, name: parseFileName("a/secret"), preconditions: noPreconditions, metadata: "" };
-  const weak = await signIn(["writeonly"]);
-  const { uploadId } = await service.uploads.create(await weak(), { ...info, sizeBytes: guess.length });
-  await signIn(["readwrite"]);
+const unset = { sha256: undefined, contentType: undefined, replicas: undefined };
+const infoOf = (name: string, sizeBytes: number) => ({
+  ...unset,
+  name: parseFileName(name),
+  preconditions: noPreconditions,
+  metadata: "",
+  sizeBytes,
+});
+const partOf = (text: string) => ({ offset: 0, checksum: undefined, bytes: ReadableStream.from([Buffer.from(text)]) });
 
-  // A caller who may read would be told that the file is unchanged.
-  const part = { offset: 0, checksum: undefined, bytes: ReadableStream.from([guess]) };
-  await assert.rejects(service.uploads.append(await weak(), uploadId as UploadId, part), /sign in again/);
-  await assert.rejects(service.uploads.create(await weak(), { ...info, sizeBytes: 0 }), /sign in again/);
+test("Uploads: after a later sign-in with more rights, a session uploads with its own, through any node", async () => {
+  const weak = await signIn(["writeonly"]);
+  const strong = await signIn(["readwrite"]);
+  for (const [index, text] of [
+    [0, ""],
+    [0, "here"],
+    [1, "forwarded"],
+  ] as const) {
+    const upload = async (session: typeof weak) => {
+      const created = await service.uploads.create(await session(), infoOf(`a/secret-${text}`, text.length));
+      const { uploads } = cluster.node(index).service;
+      const { end } =
+        text === "" ? created : await uploads.append(await session(), created.uploadId as UploadId, partOf(text));
+      return end?.type === "deposited" ? end.outcome : end;
+    };
+    // Only a caller who may read is told that the file already had these bytes.
+    assert.deepEqual(
+      [await upload(strong), await upload(strong), await upload(weak)],
+      ["created", "unchanged", "replaced"],
+    );
+  }
+});
+
+test("Uploads: at level 7, whose nodes would ignore its limits, such a session must sign in again", async () => {
+  const atLevel7 = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of level 7" });
+  const old = atLevel7.node(0).service;
+  await old.ensureRootKey(undefined);
+  const weak = await signIn(["writeonly"], old);
+  const { uploadId } = await old.uploads.create(await weak(), infoOf("a/old", 1));
+  await signIn(["readwrite"], old);
+  await assert.rejects(old.uploads.append(await weak(), uploadId as UploadId, partOf("a")), /sign in again/);
+  await assert.rejects(old.uploads.create(await weak(), infoOf("a/old", 0)), /sign in again/);
 });
 
 test("Sessions: one makes no key once a later sign-in lacks its policy with a Deny", async () => {
@@ -39,16 +68,13 @@ test("Sessions: one makes no key once a later sign-in lacks its policy with a De
   await assert.rejects(service.addKey(await weak(), key), /sign in again/);
 });
 
-test("Uploads: a running append ends when a later sign-in gives more than its session has", async () => {
-  const unset = { sha256: undefined, contentType: undefined, replicas: undefined };
-  const info = { ...unset, name: parseFileName("a/running"), preconditions: noPreconditions, metadata: "" };
+test("Uploads: a running append outlasts a gained right, and ends with a lost one", async () => {
   const weak = await signIn(["writeonly"]);
-  const { uploadId } = await service.uploads.create(await weak(), { ...info, sizeBytes: 2 });
+  const { uploadId } = await service.uploads.create(await weak(), infoOf("a/running", 2));
   const grant = await weak();
-  const part = { offset: 0, checksum: undefined, bytes: ReadableStream.from([Buffer.from("a")]) };
-  await service.uploads.append(grant, uploadId as UploadId, part);
-  await signIn(["writeonly"]);
-  assert.equal(service.isValid(grant), true);
+  await service.uploads.append(grant, uploadId as UploadId, partOf("a"));
   await signIn(["readwrite"]);
+  assert.equal(service.isValid(grant), true);
+  await signIn(["readonly"]);
   assert.equal(service.isValid(grant), false);
 });
