@@ -253,8 +253,7 @@ export const rulesMoved = z
           "Why `from` still has rules. After `source-has-files`, move the files and repeat the request. `source-has-versions`: its S3 versions need their period. `old-level`: the cluster is below level 5. `s3-settings`: versioning, a lock, default encryption or a lifecycle configuration stays with its bucket",
       }),
     leavesDenial: z.boolean().optional().meta({
-      description:
-        "The policy of a user or a key denies access to files in the bucket `from`, and lacks the same `Deny` for `to`",
+      description: "A policy denies access to files in `from`, and lacks the same `Deny` for `to`",
     }),
   })
   .meta({ id: "RulesMoved" });

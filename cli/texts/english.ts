@@ -256,7 +256,7 @@ export const english = {
     `${folder} stays published, because a publication does not move: end it with deposito unpublish ${folder}`,
   rulesMoved: (from: string, to: string) => `the rules of ${from} moved to ${to}`,
   denialStays: (from: string, to: string) =>
-    `the policy of a user or a key denies access to files in ${from}, which may be open to them in ${to}: add the same Deny for the new name`,
+    `a policy denies somebody access to files in ${from}, which may be open to them in ${to}: add the same Deny for the new name`,
   rulesStay: {
     "restricted-key": (from: string) =>
       `the rules of ${from} stay behind, because this key may not change rules: ask for them to be set with deposito rule set`,

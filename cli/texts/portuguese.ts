@@ -257,7 +257,7 @@ export const portuguese: Texts = {
     `${folder} continua publicada, porque uma publicação não acompanha a pasta: encerre-a com deposito unpublish ${folder}`,
   rulesMoved: (from, to) => `as regras de ${from} passaram para ${to}`,
   denialStays: (from, to) =>
-    `a política de um usuário ou de uma chave nega acesso a arquivos em ${from}, que podem ficar acessíveis em ${to}: adicione o mesmo Deny para o novo nome`,
+    `uma política nega a alguém o acesso a arquivos em ${from}, que podem ficar acessíveis em ${to}: adicione o mesmo Deny para o novo nome`,
   rulesStay: {
     "restricted-key": (from) =>
       `as regras de ${from} ficam para trás, porque esta chave não pode alterar regras: peça que sejam definidas com deposito rule set`,

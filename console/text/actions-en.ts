@@ -60,7 +60,7 @@ export const actionsEn = {
       "A publication does not move with its folder. It stays with the old name, and applies to any files stored there later. The Rules page lists it.",
   },
   denialStays:
-    "The policy of a user or a key denies access to these files by their old name. First add the same Deny for the new name.",
+    "A policy denies somebody access to these files by their old name. First add the same Deny for the new name.",
   rulesStay: {
     "restricted-key": "The folder's rules stay with the old name, because this key may not change rules.",
     "destination-has-files": "The folder's rules stay with the old name, because the destination already has files.",

@@ -63,7 +63,7 @@ export const actionsPt: ActionsText = {
       "Uma publicação não acompanha a pasta. Ela fica com o nome antigo e vale para os arquivos guardados ali depois. A página Regras a lista.",
   },
   denialStays:
-    "A política de um usuário ou de uma chave nega acesso a estes arquivos pelo nome antigo. Adicione primeiro o mesmo Deny para o novo nome.",
+    "Uma política nega a alguém o acesso a estes arquivos pelo nome antigo. Adicione primeiro o mesmo Deny para o novo nome.",
   rulesStay: {
     "restricted-key": "As regras da pasta ficam com o nome antigo, porque esta chave não pode alterar regras.",
     "destination-has-files": "As regras da pasta ficam com o nome antigo, porque o destino já tem arquivos.",

@@ -74,7 +74,7 @@ function MoveDialog({ entries, initial, onClose }: MoveProps) {
         title={files === 0 ? actions.onlyFolders.moveTitle(entries.length) : selection.moveTitle(files, bytes(size))}
         detail={actions.picker.detail}
         action={actions.picker.moveHere}
-        isReady={canMoveTo(entries, destination)}
+        isReady={canMoveTo(entries, destination) && !move.isPending}
         onClose={onClose}
         onConfirm={async () => void moveEntries(entries, destination, trash)}
       >

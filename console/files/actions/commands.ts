@@ -150,11 +150,10 @@ const commands: readonly Command[] = [
 export async function dropEntries(entries: readonly Entry[], destination: string): Promise<void> {
   await readSettings();
   const names = newNames(entries, destination);
-  if (
-    warningsOf(names).length + promotedFolders(names).length === 0 &&
-    (await planRulesMove(names)).reasons.length === 0
-  )
-    return await moveEntries(entries, destination);
+  if (warningsOf(names).length + promotedFolders(names).length === 0) {
+    const { reasons, leavesDenial } = await planRulesMove(names);
+    if (reasons.length === 0 && !leavesDenial) return await moveEntries(entries, destination);
+  }
   pendingCommand.value = { id: "move", entries, destination };
 }
 

@@ -13,12 +13,15 @@ interface PlannedMove {
   /** Undefined until the node has answered for these names. */
   readonly plan: RulesMovePlan | undefined;
   readonly error: unknown;
+  /** Whether a warning may still appear. */
+  readonly isPending: boolean;
 }
 
 export function usePlannedMove(names: ReadonlyMap<string, string>): PlannedMove {
   const key = JSON.stringify(foldersOf(names));
   const { key: answered, data, error } = useQuery(key, (signal) => planRulesMove(names, signal));
-  return { names, plan: answered === key && error === undefined ? data : undefined, error };
+  const plan = answered === key && error === undefined ? data : undefined;
+  return { names, plan, error, isPending: plan === undefined && error === undefined };
 }
 
 export function MoveWarnings({ names, plan, error: planError }: PlannedMove) {

@@ -9,6 +9,7 @@ import { Choice, Field } from "../../components/form-fields.tsx";
 import { may } from "../../state/access/own-key.ts";
 import { runBatch } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
+import { planRulesMove } from "../../state/files/move.ts";
 import { baseNameOf, isBaseName, isTopFolder, parentOf } from "../../state/files/names.ts";
 import { keepsSome } from "../../state/files/restorable-days.ts";
 import { folderExists } from "../../state/files/top-folders.ts";
@@ -52,6 +53,8 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
     const api = client.peek();
     if (api === undefined || names.size === 0) return onClose();
     if (entry.type === "folder" && !isMerging && (await folderExists(api, newName))) return setTakenName(name);
+    // Enter can be faster than the warning. The dialog then stays open to show it.
+    if (move.isPending && (await planRulesMove(names)).leavesDenial) return;
     if (leavesTrash && may("configure", newName)) await turnOnTrash(api, [newName], trash);
     void runBatch([entry], { type: "move", names }, totalsOf([entry]).files);
     onClose();

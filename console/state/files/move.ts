@@ -55,7 +55,7 @@ export interface RulesMovePlan {
   readonly arriving: readonly Rename[];
   /** Why rules would stay behind. */
   readonly reasons: readonly RulesStayReason[];
-  /** Whether files would leave a `Deny` in the policy of a user or a key. */
+  /** Whether files would leave a `Deny` of a policy. */
   readonly leavesDenial: boolean;
 }
 

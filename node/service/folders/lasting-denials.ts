@@ -65,20 +65,30 @@ export async function refuseUnguardedRename(catalog: CatalogReader, grant: Grant
 }
 
 /**
- * Whether the rename of a bucket takes files from under a `Deny` in the policy of a user or a key. That is only reported:
- * the policy's holders may have no right at the new name, and those from a provider are not all known.
+ * Whether a rename takes files from under a `Deny` of any policy. That is only reported: the policy's holders may have
+ * no right at the new name, and those from a provider are not all known.
  */
-export async function leavesUserDenial(options: ListingOptions, grant: Grant, rename: Rename): Promise<boolean> {
+export async function leavesDenial(options: ListingOptions, grant: Grant, rename: Rename): Promise<boolean> {
   const { catalog } = options.replication;
-  const { from } = rename;
-  if (from !== bucketOf(from) || !movesAny(grant, from)) return false;
+  const { from, to } = rename;
+  if (!movesAny(grant, from)) return false;
+  const losesAny = async (before: readonly PolicyStatement[], after = before) => {
+    for (const denial of lostDenials(before.map(forAnyCaller), after.map(forAnyCaller), rename))
+      if (await guardsFiles(catalog, grant, denial, from)) return true;
+    return false;
+  };
+  if (await losesAny(denialsOver(catalog, grant, from), denialsOver(catalog, grant, to))) return true;
   for await (const document of userDocuments(options, grant)) {
     await options.ticks.acquire();
-    const denials = parsePolicy(JSON.parse(document), "user").filter(isGuard);
-    for (const denial of lostDenials(denials, denials, rename))
-      if (await guardsFiles(catalog, grant, denial, from)) return true;
+    if (await losesAny(parsePolicy(JSON.parse(document), "user").filter(isGuard))) return true;
   }
   return false;
+}
+
+/** A variable in a denied resource may stand for any name. */
+function forAnyCaller(denial: PolicyStatement): PolicyStatement {
+  if (denial.isNotResource) return denial;
+  return { ...denial, resources: denial.resources.map((resource) => resource.replaceAll(anyVariable, "*")) };
 }
 
 /** Leaves out the documents from before level 6, which are never evaluated. */
@@ -109,9 +119,9 @@ function guardsFiles(
   catalog: CatalogReader,
   { clientId }: Grant,
   denial: PolicyStatement,
-  bucket: string,
+  folder: string,
 ): Promise<boolean> {
-  const ranges = guardedPrefixes(denial, bucket).map((prefix) => fileRange(clientId, prefix, undefined));
+  const ranges = guardedPrefixes(denial, folder).map((prefix) => fileRange(clientId, prefix, undefined));
   return hasRows(catalog, ranges);
 }
 
@@ -137,22 +147,34 @@ function isWithoutTls({ operator, key, values }: Condition): boolean {
 }
 
 /** Outside these prefixes the statement guards nothing. A variable without a value makes a `Deny` apply everywhere. */
-function guardedPrefixes(denial: PolicyStatement, bucket: string): readonly string[] {
+function guardedPrefixes(denial: PolicyStatement, folder: string): readonly string[] {
   const { resources, conditions, isNotResource } = denial;
   const hasVariable = [...resources, ...conditions.flatMap(({ values }) => values)].join().search(anyVariable) >= 0;
-  if (isNotResource || hasVariable || namesBucket(denial, bucket)) return [bucket];
-  return keyPatterns(denial, bucket).map((pattern) => bucket + literalStart(pattern));
+  if (isNotResource || hasVariable) return [folder];
+  const isElsewhere = ({ key, operator, values }: Condition) =>
+    key === "s3:prefix" && /^String(?:Like|Equals)$/.test(operator) && values.length === 0;
+  if (conditionsIn(denial, folder).some(isElsewhere)) return [];
+  if (namesBucket(denial, bucketOf(folder))) return [folder];
+  return keyPatterns(denial, folder).map((pattern) => folder + literalStart(pattern));
+}
+
+/** A listing's prefix counts from the bucket. In the returned conditions, it counts from the folder. */
+function conditionsIn({ conditions }: PolicyStatement, folder: string): readonly Condition[] {
+  const base = folder.slice(bucketOf(folder).length);
+  return conditions.map((condition) => {
+    if (condition.key !== "s3:prefix" || base === "") return condition;
+    return { ...condition, values: condition.values.flatMap((value) => PatternSet.remainders(value, base)) };
+  });
 }
 
 /** Equal for two statements that deny the same, each for the names in its own folder. */
 function meaningIn(denial: PolicyStatement, folder: string): string {
-  const { principals, actions, isNotResource, conditions } = denial;
+  const { principals, actions, isNotResource } = denial;
+  const conditions = conditionsIn(denial, folder);
   const bucket = bucketOf(folder);
   const lists = [principals, actions, keyPatterns(denial, folder), conditions.map((each) => JSON.stringify(each))];
-  // A listing's prefix counts from the bucket, so the same condition means other names in a subfolder.
-  const base = conditions.some(({ key }) => key === "s3:prefix") ? folder.slice(bucket.length) : "";
   const sorted = lists.map((list) => [...new Set<string>(list)].sort());
-  return JSON.stringify([sorted, isNotResource, base, hidesNames(denial) && namesBucket(denial, bucket)]);
+  return JSON.stringify([sorted, isNotResource, hidesNames(denial) && namesBucket(denial, bucket)]);
 }
 
 function hidesNames({ actions }: PolicyStatement): boolean {

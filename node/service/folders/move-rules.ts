@@ -31,7 +31,7 @@ import {
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
 import { encryptionAction } from "./encryption.ts";
-import { leavesPolicy, leavesUserDenial, refuseUnguardedRename } from "./lasting-denials.ts";
+import { leavesDenial, leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
 
@@ -82,7 +82,7 @@ export async function moveRules(
   const { catalog } = options.replication;
   const hasPolicy = leavesPolicy(catalog, grant, request.from);
   if (hasPolicy) await refuseUnguardedRename(catalog, grant, request);
-  const warning = (await leavesUserDenial(options, grant, request)) && ({ leavesDenial: true } as const);
+  const warning = (await leavesDenial(options, grant, request)) && ({ leavesDenial: true } as const);
   const result = await moveRows(options, grant, access, request);
   if (!hasPolicy || "reason" in result) return { ...result, ...warning };
   return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings", ...warning };
