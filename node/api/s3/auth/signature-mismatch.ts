@@ -2,7 +2,6 @@
 
 import { S3Error } from "../../../s3-format/errors.ts";
 import { forwardHostAdvice, type ProxiedRequest, seemsToHaveLostHost } from "../../proxy-signs.ts";
-import { isKnownParameter } from "../request/subresource.ts";
 
 /**
  * The signature was made with the right secret, but for a slightly different request. It is refused, but it is no guess:
@@ -56,13 +55,15 @@ export function findAlteration({ request, query, signature, textsOf, isValid }: 
     : undefined;
 }
 
+const usualInLinks = /^(?:x-|response-|(?:versionId|uploadId|partNumber)=)/i;
+
 /** What a link's query may have been before parameters were added. Few, because each wrong signature tries them all. */
 function originalQueries(query: string): readonly string[] {
   const pairs = beforeQuestionMark(query).split("&");
   const candidates = [
     pairs.slice(0, pairs.findIndex((pair) => /^(?:X-Amz-)?Signature=/.test(pair)) + 1),
     // Some SDKs put signed parameters after the signature.
-    pairs.filter((pair) => isKnownParameter(pair.replace(/=.*/, ""))),
+    pairs.filter((pair) => usualInLinks.test(pair)),
     pairs.slice(0, -1),
   ];
   return [...new Set(candidates.map((kept) => kept.join("&")))].filter((original) => original !== query);

@@ -29,11 +29,6 @@ export function isCommonParameter(name: string): boolean {
   return commonParameters.test(name);
 }
 
-/** Whether the parameter means something to any operation. */
-export function isKnownParameter(name: string): boolean {
-  return isCommonParameter(name) || ordinaryParameters.has(name.toLowerCase()) || selectsOperation(name);
-}
-
 /** Whether a query parameter is a subresource that has a route. */
 export function isSubresource(name: string): boolean {
   return routed.has(name);
