@@ -14,9 +14,14 @@ import type { RemoteId } from "../catalog/model/remote-types.ts";
 export const slotsPerRemote = 128;
 /** A sealed block, its plaintext, and what the socket has buffered. */
 const bytesPerRead = 192 * 1024;
-/** Several archive downloads that read ahead need more slots than there are, but each only briefly. */
+/**
+ * Reads wait their turn while the remote delivers bytes. This many of them bear `maxSilenceMs` without any. The others
+ * bear only `briefSilenceMs`, so that a hanging remote cannot hold all of a client's requests in flight.
+ */
 export const waitersPerRemote = 512;
-const maxWaitMs = 10_000;
+const maxSilenceMs = 10_000;
+const briefSilenceMs = 2000;
+const maxWaitMs = 600_000;
 /**
  * A remote that took this long to fail is not asked for as long again. Otherwise each file of an archive would wait for
  * its own timeout.
@@ -29,6 +34,7 @@ interface RemoteSlots {
   /** Oldest first. Each takes a slot if it can. */
   readonly waiters: Set<() => boolean>;
   hangsUntilMs: number;
+  deliveredChunks: number;
 }
 
 export class RemoteReadSlots {
@@ -44,7 +50,7 @@ export class RemoteReadSlots {
 
   /**
    * Passes on `chunks`, which must not have started, once a slot is free.
-   * @throws {DepositoError} `node-busy` if too many reads wait already, or no slot becomes free in time;
+   * @throws {DepositoError} `node-busy` if no slot becomes free in time;
    * `remote-unreachable` if another read has just timed out; the signal's reason
    */
   async *read<Chunk>(
@@ -60,6 +66,7 @@ export class RemoteReadSlots {
       if (askedMs < slots.hangsUntilMs)
         throw new DepositoError("remote-unreachable", "another read has just timed out");
       for await (const chunk of chunks) {
+        slots.deliveredChunks++;
         yield chunk;
         askedMs = this.#clock.monotonicMs();
       }
@@ -95,7 +102,7 @@ export class RemoteReadSlots {
   }
 
   async #wait(slots: RemoteSlots, client: ClientId, tryAcquire: () => boolean, signal: AbortSignal): Promise<boolean> {
-    if (!slots.waiting.tryAcquire(client)) return false;
+    const isPatient = slots.waiting.tryAcquire(client);
     const granted = new AbortController();
     const waiter = () => {
       if (!tryAcquire()) return false;
@@ -104,9 +111,15 @@ export class RemoteReadSlots {
       return true;
     };
     slots.waiters.add(waiter);
-    await sleep(this.#clock, maxWaitMs, AbortSignal.any([signal, granted.signal]));
+    const ended = AbortSignal.any([signal, granted.signal]);
+    const endMs = this.#clock.monotonicMs() + maxWaitMs;
+    let seenChunks: number;
+    do {
+      seenChunks = slots.deliveredChunks;
+      await sleep(this.#clock, isPatient ? maxSilenceMs : briefSilenceMs, ended);
+    } while (!ended.aborted && slots.deliveredChunks > seenChunks && this.#clock.monotonicMs() < endMs);
     slots.waiters.delete(waiter);
-    slots.waiting.release(client);
+    if (isPatient) slots.waiting.release(client);
     return granted.signal.aborted;
   }
 
@@ -116,6 +129,7 @@ export class RemoteReadSlots {
       waiting: new FairSharePool(waitersPerRemote),
       waiters: new Set(),
       hangsUntilMs: Number.NEGATIVE_INFINITY,
+      deliveredChunks: 0,
     };
     this.#remotes.set(remote, slots);
     return slots;

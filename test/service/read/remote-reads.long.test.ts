@@ -119,7 +119,12 @@ test("Remote reads: a hanging remote holds a bounded number of reads, and delays
   const resume = vault.hang();
   const admitted = (slotsPerRemote + waitersPerRemote) / 2;
   const reads = Array.from({ length: admitted }, () => cluster.retrieve(0, name));
-  await assert.rejects(cluster.retrieve(0, name), { code: "not-enough-nodes", message: /vault: too many reads/ });
+  const refused = assert.rejects(cluster.retrieve(0, name), {
+    code: "not-enough-nodes",
+    message: /vault: too many reads/,
+  });
+  await cluster.pass(3000);
+  await refused;
   const fresh = someBytes(200_000);
   await cluster.deposit(0, "photos/fresh", fresh);
   assert.ok((await cluster.retrieve(0, "photos/fresh")).equals(fresh));
