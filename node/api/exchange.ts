@@ -82,7 +82,9 @@ export interface ResponseLocals {
   /** When the request's session or temporary key expires. */
   expiresAtMs?: number;
   /** The request slots that it holds. */
-  slots?: (readonly [pool: FairSharePool, owner: string])[];
+  slots?: (readonly [pool: FairSharePool, owner: string, size: number])[];
+  /** Why a limit on load refused the request. */
+  limitRefusal?: string;
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
   /** Set once the CORS headers of an S3 response are final. */

@@ -85,9 +85,14 @@ export interface ServerCertificate {
 
 /** Limits that the HTTP API and S3 share, because they share the node's memory and event loop. */
 export interface AdmissionControl {
-  /** Slots for requests in flight. Each request takes one slot for its address and one for its client. */
-  readonly addresses: FairSharePool;
-  readonly clients: FairSharePool;
+  /**
+   * Slots by address, for requests that are not known to be a client's. A client's request gives its slot back before
+   * it waits for the next two, so that it does not hold up the other clients at its address.
+   */
+  readonly arrivals: RequestQueue;
+  /** Slots for clients' requests in flight. Each request takes one slot for its address and one for its client. */
+  readonly addresses: RequestQueue;
+  readonly clients: RequestQueue;
   /**
    * Throttle the start of requests and the chunks of long transfers, so that short requests do not wait behind long
    * ones.
@@ -106,19 +111,24 @@ const authenticatedPerTick = 64;
 
 /** `memoryBudget` limits the memory of large requests; other parts of the node may share it. */
 export function createAdmissionControl(
-  { limits, clock }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight"> },
+  {
+    limits,
+    clock,
+  }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight" | "waitingBytes"> },
   memoryBudget = new FairSharePool(memoryBudgets().clientBufferBytes),
 ): AdmissionControl {
+  const waitLimits = { memory: new FairSharePool(limits.waitingBytes), clock };
+  const slots = { concurrency: limits.requestsInFlight, waitLimits };
   return {
-    addresses: new FairSharePool(limits.requestsInFlight),
-    clients: new FairSharePool(limits.requestsInFlight),
+    arrivals: new RequestQueue(slots),
+    addresses: new RequestQueue(slots),
+    clients: new RequestQueue(slots),
     untrustedProxies: new UntrustedProxies(clock),
     requestStarts: new EventLoopThrottle(clock),
     transfers: new EventLoopThrottle(clock),
     authenticated: new EventLoopThrottle(clock, authenticatedPerTick),
     largeRequests: new RequestQueue({
       concurrency: memoryBudget,
-      maxQueued: limits.requestsInFlight,
       maxSize: memoryBudgets().maxReservationBytes,
     }),
   };
@@ -164,6 +174,10 @@ export const defaultApiLimits = {
   /** One address, or one client, may use half of these slots. */
   get requestsInFlight() {
     return memoryBudgets().requestsInFlight;
+  },
+  /** The memory of the requests that wait for a slot. One client at one address may use half of it. */
+  get waitingBytes() {
+    return memoryBudgets().waitingBytes;
   },
   /** Event streams opened by clients, on each port. One client may use half of them. */
   eventStreams: 256,

@@ -24,13 +24,18 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
   const share = Math.min(1, Math.max(minShare, (sizeBytes - fixedBytes) / (ampleBytes - fixedBytes)));
   const count = (full: number, least = 1) => Math.max(least, Math.round(full * share));
   const mebibytes = (full: number, least = 1) => count(full, least) * mebibyte;
-  // Work beyond an admission limit is refused and does not wait. A load of many small requests fits in a small
+  // Work beyond an admission limit may be refused. A load of many small requests fits in a small
   // container, so these limits fall only if the operator asks for that.
   const admitted = (full: number, least = 1) => (isChosen ? count(full, least) : full);
   return {
     /** Open connections on one port. Each may hold one read of 64 KiB before its request is admitted or refused. */
     connections: admitted(8192),
     requestsInFlight: admitted(2000, 900),
+    /**
+     * For requests that wait for a slot. One client gets half, which at full size holds 2,000 large uploads. It shrinks
+     * faster than the rest, because `requestsInFlight` shrinks more slowly.
+     */
+    waitingBytes: mebibytes(448 * share),
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
     /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */

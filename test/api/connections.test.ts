@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
+import { recordingLogger } from "../support/recording-logger.ts";
 import { startApi } from "./support/running-api.ts";
 
 const sockets: Socket[] = [];
@@ -11,7 +12,8 @@ after(() => {
 });
 
 test("Connections: one address can open at most half of the connections", async () => {
-  const api = await startApi({ limits: { connections: 8 } });
+  const { logger, lines } = recordingLogger("warn");
+  const api = await startApi({ logger, limits: { connections: 8 } });
   /** Returns the status of a health check on a new connection, and leaves the connection open. */
   const checkHealth = async (): Promise<string> => {
     const socket = connect({ port: api.port, host: "127.0.0.1" });
@@ -24,6 +26,7 @@ test("Connections: one address can open at most half of the connections", async 
   const statuses: string[] = [];
   for (let count = 0; count < 6; count++) statuses.push(await checkHealth());
   assert.deepEqual(statuses, ["200", "200", "200", "200", "closed", "closed"]);
+  assert.match(lines.join(""), /127\.0\.0\.1.*share of the port's 8 connections/);
 });
 
 test("Connections: a client that sends all of a large refused file before it reads still receives the error", async () => {

@@ -7,8 +7,14 @@ import type { Logger } from "../../node/base/telemetry/logger.ts";
 export function recordingLogger(level: "info" | "warn" | "error"): {
   readonly logger: Logger;
   readonly messages: string[];
+  /** The whole lines, with their fields. */
+  readonly lines: string[];
 } {
   const messages: string[] = [];
-  const write = (line: string) => messages.push(String((JSON.parse(line) as { readonly msg: unknown }).msg));
-  return { logger: pino({ level }, { write }), messages };
+  const lines: string[] = [];
+  const write = (line: string): void => {
+    lines.push(line);
+    messages.push(String((JSON.parse(line) as { readonly msg: unknown }).msg));
+  };
+  return { logger: pino({ level }, { write }), messages, lines };
 }

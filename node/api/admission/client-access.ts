@@ -13,7 +13,8 @@ import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import { type ApiResponse, type CredentialGuard, type Exchange, requesterOf } from "../exchange.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
-import { acquireSlot } from "./request-pipeline.ts";
+import { clientAddressOf } from "./attempt-limit.ts";
+import { releaseSlots } from "./request-queue.ts";
 
 /** How often the credentials of long requests are checked. */
 const recheckIntervalMs = 1000;
@@ -24,7 +25,7 @@ const publishedPasswordMessage =
 
 export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
   readonly service: Pick<Service, "isValid" | "recordUse">;
-  readonly admission: Pick<AdmissionControl, "clients" | "authenticated" | "untrustedProxies">;
+  readonly admission: Pick<AdmissionControl, "addresses" | "clients" | "authenticated" | "untrustedProxies">;
 }
 
 export class ClientAccess {
@@ -40,17 +41,16 @@ export class ClientAccess {
   }
 
   /**
-   * Admits an authenticated request. `reauthenticate` checks its credentials again after a new read barrier.
+   * Admits an authenticated request, when it is its turn. `reauthenticate` checks its credentials again after a new read
+   * barrier.
    * @throws {DepositoError} `too-many-requests`, `forbidden`; `upload-aborted`: the client has disconnected, and may have retried on
    * another node
    */
-  admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
+  async admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): Promise<void> {
     const { anonymous, key } = grant;
     if (anonymous === undefined) response.locals.requester = requesterOf(grant);
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
     if (key?.hasPublishedPassword) throw new DepositoError("forbidden", publishedPasswordMessage);
-    if (!acquireSlot(this.#options.admission.clients, grant.share, response))
-      throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
     if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
@@ -58,9 +58,29 @@ export class ClientAccess {
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
+    const turn = this.#takeSlots(grant, response);
+    if (turn !== undefined) {
+      await turn;
+      // The credentials may have been withdrawn during the wait.
+      if (!this.#options.service.isValid(grant)) await response.locals.access.confirm();
+      if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected while it waited");
+    }
     // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
     if (grant.canChange || grant.temporaryKey !== undefined || (grant.hasDocuments && anonymous === undefined))
       response.once("close", response.locals.access.watch());
+  }
+
+  /**
+   * Exchanges the arrival slot for those of a request in flight. Returns undefined if there is no wait. The address's
+   * slot comes first, so that one address cannot hold all clients' slots by using many accounts.
+   */
+  #takeSlots({ share }: Grant, response: ApiResponse): Promise<void> | undefined {
+    const { addresses, clients } = this.#options.admission;
+    const address = clientAddressOf(response.req);
+    releaseSlots(response);
+    if (!addresses.tryAcquire(address, response))
+      return addresses.acquire(address, response, 1, share).then(() => clients.acquire(share, response));
+    return clients.tryAcquire(share, response) ? undefined : clients.acquire(share, response);
   }
 
   /** Admits root or an administrator as operator. That takes none of the client's slots, which its files may fill. */

@@ -6,10 +6,11 @@
 import type { ServerResponse } from "node:http";
 import type { Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
-import type { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import type { AuditLog } from "../observability/audit-log.ts";
+import { printable } from "../observability/failed-sign-ins.ts";
 import type { HttpMetrics } from "../observability/http-metrics.ts";
+import type { LimitRefusals } from "../observability/limit-refusals.ts";
 import { RequestAudit } from "../observability/request-audit.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { requestTarget } from "../request-target.ts";
@@ -30,10 +31,10 @@ export interface Protocol {
    */
   isHealthCheck(exchange: Exchange): boolean;
   /**
-   * Called when the request's address has used up its slots. Resolves to admit the request anyway; rejects to refuse
-   * it.
+   * Called before a request waits for an arrival slot. Returns undefined to let it wait. Otherwise the promise resolves
+   * to admit the request without a slot, or rejects to refuse it.
    */
-  admitOverLimit(exchange: Exchange): Promise<void>;
+  skipQueue?(exchange: Exchange): Promise<unknown> | undefined;
   /** Authenticates the request, admits a client through `ClientAccess`, runs the operation and responds. */
   serve(exchange: Exchange): void;
   /** Sends an error response. */
@@ -51,15 +52,17 @@ export interface RequestPipelineOptions extends Pick<ApiOptions, "clock" | "logg
 /**
  * The path of every request, in either protocol:
  *
- *   header checks ──► address slot ──► throttle ──► Protocol.serve ──► client slot ──► response
- *        │                 │ none left                    │                 │
+ *   header checks ──► arrival slot ──► throttle ──► Protocol.serve ──► client slot ──► response
+ *        │                 │ cannot wait                  │                 │
  *        └─────────────────┴─────► Protocol.refuse ◄──────┴─────────────────┘
  */
 export class RequestPipeline {
   readonly #options: RequestPipelineOptions;
+  readonly #refusals: LimitRefusals;
   readonly #onWriteError: (error: Error) => void;
 
-  constructor(options: RequestPipelineOptions) {
+  constructor(options: RequestPipelineOptions, refusals: LimitRefusals) {
+    this.#refusals = refusals;
     this.#options = options;
     this.#onWriteError = (error) => options.logger.debug({ err: error }, "a response could not be written");
   }
@@ -72,8 +75,10 @@ export class RequestPipeline {
     if (protocol.isHealthCheck(exchange)) return afterEarlierRequests(response, () => protocol.serve(exchange));
     const dispatch = () =>
       afterEarlierRequests(response, () => admission.requestStarts.run(() => protocol.serve(exchange)));
-    if (acquireSlot(admission.addresses, clientAddressOf(request), response)) return dispatch();
-    protocol.admitOverLimit(exchange).then(dispatch, (error: unknown) => protocol.refuse(error, exchange));
+    const address = clientAddressOf(request);
+    if (admission.arrivals.tryAcquire(address, response)) return dispatch();
+    const turn = protocol.skipQueue?.(exchange) ?? admission.arrivals.acquire(address, response);
+    turn.then(dispatch, (error: unknown) => protocol.refuse(error, exchange));
   }
 
   refuseExpectation(request: Request, response: ApiResponse): void {
@@ -86,10 +91,15 @@ export class RequestPipeline {
   #createExchange(request: Request, response: ApiResponse): Exchange {
     const { clock, httpMetrics, audit, protocol, admission } = this.#options;
     const exchange = { request, response, target: requestTarget(request.url), clock, throttle: admission.transfers };
+    // A closed socket no longer knows its address.
+    const address = clientAddressOf(request);
     const startMs = clock.monotonicMs();
     // A write to a closed connection emits an error here. The writer detects the failure from the response's state.
     response.on("error", this.#onWriteError);
     response.on("close", () => {
+      const { limitRefusal, requestId, requester } = response.locals;
+      if (limitRefusal !== undefined)
+        this.#refusals.log(limitRefusal, { requestId, address: printable(address), ...requester });
       const status = response.headersSent ? response.statusCode : 0;
       httpMetrics?.recordResponse(
         response.locals.route,
@@ -116,18 +126,6 @@ function afterEarlierRequests(response: ServerResponse, start: () => void): void
   // The event fires before `node:http` has finished handing over the socket.
   if (response.socket === null) response.once("socket", () => queueMicrotask(start));
   else start();
-}
-
-/** Holds a slot until the response closes, or until `releaseSlots`. Returns false if the owner has used up its share. */
-export function acquireSlot(slots: FairSharePool, owner: string, response: ApiResponse): boolean {
-  if (!slots.tryAcquire(owner)) return false;
-  response.locals.slots ??= [];
-  if (response.locals.slots.push([slots, owner]) === 1) response.once("close", () => releaseSlots(response));
-  return true;
-}
-
-export function releaseSlots(response: ApiResponse): void {
-  for (const [slots, owner] of response.locals.slots?.splice(0) ?? []) slots.release(owner);
 }
 
 /** The header checks that apply to both protocols. */

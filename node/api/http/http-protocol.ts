@@ -30,11 +30,8 @@ export function httpProtocol(options: HttpProtocolOptions): Protocol {
     setCorsHeaders: (request, response) => cors.setHeaders(request, response),
     checkHeaders: (request) => checkNotMultipartForm(request) ?? cors.checkOrigin(request),
     isHealthCheck: ({ target }) => healthPath.test(target.path),
-    admitOverLimit: async ({ request, response }) => {
-      if (!isBearer(request))
-        throw new DepositoError("too-many-requests", "this address has too many requests in flight on this node");
-      await authenticator.authenticate(request, response, "operator");
-    },
+    skipQueue: ({ request, response }) =>
+      isBearer(request) ? authenticator.authenticate(request, response, "operator") : undefined,
     // The final callback runs for requests that match no route, and for paths that Express cannot parse.
     serve: ({ request, response }) =>
       app(request, response, (error?: unknown) => problems.respond(error ?? noRoute(), request, response)),

@@ -73,7 +73,7 @@ async function handle(
   const hasUnusedBody = isChange(route) && route.doc.request?.body === undefined && hasBody(request);
   if ("handleOptimistically" in route) {
     const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
-    access.admit(grant, response, reauthenticate);
+    await access.admit(grant, response, reauthenticate);
     grant.access.declare(route.actions);
     if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
     return route.handleOptimistically(exchange, {
@@ -89,7 +89,7 @@ async function handle(
   // Applying the change now would be too late.
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
-  if (grant !== undefined) access.admit(grant, response, reauthenticate);
+  if (grant !== undefined) await access.admit(grant, response, reauthenticate);
   grant?.access.declare(route.actions);
   const root = caller.type === "operator" ? caller.grant : undefined;
   if (root !== undefined) access.admitRoot(root, response, reauthenticate);

@@ -38,6 +38,6 @@ export class FailedSignIns {
 }
 
 /** JSON leaves some control characters as they are, and a terminal would obey them. */
-function printable(text: string | undefined): string | undefined {
+export function printable(text: string | undefined): string | undefined {
   return text?.slice(0, maxTextLength).replaceAll(/[^ -~]/g, "?");
 }

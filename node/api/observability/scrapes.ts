@@ -1,11 +1,14 @@
 /** What the scrapes of both ports share: a queue, and the rounding of byte counts for callers other than operators. */
 
 import { approximateBytes } from "../../base/approximate-bytes.ts";
-import { RequestQueue } from "../admission/request-queue.ts";
+import type { Clock } from "../../base/clock.ts";
+import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { RequestQueue, waitingRequestBytes } from "../admission/request-queue.ts";
 
 /** Enough concurrency for all scrapers. Further requests wait in the queue without holding a response in memory. */
-export function scrapeQueue(): RequestQueue {
-  return new RequestQueue({ concurrency: 64, maxQueued: 1024 });
+export function scrapeQueue(clock: Clock): RequestQueue {
+  const memory = new FairSharePool(1024 * waitingRequestBytes);
+  return new RequestQueue({ concurrency: 64, waitLimits: { memory, clock } });
 }
 
 /**

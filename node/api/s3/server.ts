@@ -19,6 +19,7 @@ import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import { isPageRequest } from "../headers/browser-display.ts";
 import { FailedSignIns } from "../observability/failed-sign-ins.ts";
+import { noteLimitRefusal } from "../observability/limit-refusals.ts";
 import { type AdmissionControl, type ApiOptions, createAdmissionControl } from "../options.ts";
 import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { namesPort } from "../proxy-signs.ts";
@@ -105,10 +106,6 @@ class S3Protocol implements Protocol {
     return isHealthProbe(exchange) && !exchange.target.path.includes("/cluster");
   }
 
-  admitOverLimit(): Promise<never> {
-    return Promise.reject(new S3Error("SlowDown", "Please reduce your request rate."));
-  }
-
   serve(exchange: Exchange): void {
     this.#serve(exchange)
       .catch((error: unknown) => this.#countAuthFailure(error, exchange))
@@ -120,6 +117,7 @@ class S3Protocol implements Protocol {
   }
 
   refuse(error: unknown, exchange: Exchange): void {
+    noteLimitRefusal(error, exchange.response);
     if (exchange.response.locals.route === adminRoute && sendAdminError(exchange, error)) return;
     if (exchange.response.locals.route.startsWith(stsRoute) && sendStsError(exchange, error)) return;
     sendError(this.#options, exchange, this.#scrapeApi.explain(error, exchange));
@@ -167,7 +165,7 @@ class S3Protocol implements Protocol {
         const query = parseQuery(target.query);
         const { grant } = await this.#authenticate({ request, target, query, ...address, stsBodySha256 });
         await this.#access.throttleAfterBarrier();
-        this.#admit(grant, response);
+        await this.#admit(grant, response);
         return grant;
       });
     }
@@ -194,7 +192,7 @@ class S3Protocol implements Protocol {
     response.locals.route = operation.route;
     const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
     await this.#access.throttleAfterBarrier();
-    this.#admit(grant, response);
+    await this.#admit(grant, response);
     await enforceCors(this.#options, exchange, { grant, bucket });
     Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
@@ -232,14 +230,14 @@ class S3Protocol implements Protocol {
       return false;
     }
     await this.#access.throttleAfterBarrier();
-    this.#admit(signed.grant, response);
+    await this.#admit(signed.grant, response);
     await enforceCors(this.#options, exchange);
     await this.#adminApi.serve({ ...exchange, ...signed, query });
     return true;
   }
 
-  #admit(grant: Grant, response: ApiResponse): void {
-    this.#access.admit(grant, response, async () => {
+  #admit(grant: Grant, response: ApiResponse): Promise<void> {
+    return this.#access.admit(grant, response, async () => {
       const { temporaryKey, publicId: clientId, sessionLimits: limits } = grant;
       if (temporaryKey !== undefined) {
         await this.#options.service.authenticate({ clientId, fingerprint: grant.fingerprintFor(limits), limits });

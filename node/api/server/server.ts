@@ -11,6 +11,7 @@ import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { RequestPipelineOptions } from "../admission/request-pipeline.ts";
 import { RequestPipeline } from "../admission/request-pipeline.ts";
 import type { ApiResponse, ResponseLocals } from "../exchange.ts";
+import { LimitRefusals } from "../observability/limit-refusals.ts";
 import { requestIdFor } from "../observability/request-id.ts";
 import type { ApiConfig, ApiLimits, ApiOptions } from "../options.ts";
 import * as http from "./node-http.ts";
@@ -49,9 +50,10 @@ export function createApiServer(options: ServerOptions): Server {
   const server =
     certificate === undefined ? http.createServer(settings) : certificate.attach(createSecureServer(settings));
   if (certificate !== undefined) trackRawSockets(server, options.protocol.formatRawError);
-  limitConnections(server, new FairSharePool(connections));
+  const refusals = new LimitRefusals(options);
+  limitConnections(server, connections, refusals);
   handleParserErrors(server, options.protocol.formatRawError);
-  const pipeline = new RequestPipeline(options);
+  const pipeline = new RequestPipeline(options, refusals);
   const admit = (request: IncomingMessage, response: ServerResponse): void => {
     if (options.divert?.(request, response) === true) return;
     closeIfAbandoned(response);
@@ -77,11 +79,14 @@ function closeIfAbandoned(response: ServerResponse): void {
 }
 
 /** Closes connections over the limit immediately, without a response. */
-function limitConnections(server: Server, slots: FairSharePool): void {
+function limitConnections(server: Server, limit: number, refusals: LimitRefusals): void {
+  const slots = new FairSharePool(limit);
+  const reason = `this address has used up its share of the port's ${limit} connections`;
   server.prependListener("connection", (socket: Socket) => {
     const { remoteAddress = "" } = socket;
-    if (!slots.tryAcquire(remoteAddress)) return void socket.destroy();
-    socket.once("close", () => slots.release(remoteAddress));
+    if (slots.tryAcquire(remoteAddress)) return void socket.once("close", () => slots.release(remoteAddress));
+    refusals.log(reason, { address: remoteAddress });
+    socket.destroy();
   });
 }
 

@@ -6,7 +6,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { abortAtExpiry } from "../admission/client-access.ts";
-import { releaseSlots } from "../admission/request-pipeline.ts";
+import { releaseSlots } from "../admission/request-queue.ts";
 import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
 

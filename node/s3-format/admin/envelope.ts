@@ -11,7 +11,6 @@ import crypto from "node:crypto";
 import { promisify } from "node:util";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import { type OnAbort, Semaphore } from "../../base/flow/semaphore.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { S3Error } from "../errors.ts";
@@ -23,8 +22,6 @@ const tagBytes = 16;
 /** Indexed by the header's cipher byte. Both have the same interface. */
 const ciphers = ["aes-256-gcm", "chacha20-poly1305"] as readonly crypto.CipherGCMTypes[];
 const cost = { passes: 1, memory: 64 * 1024, parallelism: 4, tagLength: 32 };
-/** One client may take half of these places. */
-const maxQueued = 64;
 
 /** Whose request needs a key. */
 export interface Caller {
@@ -37,7 +34,6 @@ export interface Caller {
 export class Envelopes {
   /** One derivation at a time, because it takes one of the threads that also serve the disk. */
   readonly #deriving: Semaphore;
-  readonly #queue = new FairSharePool(maxQueued);
   readonly #random: RandomSource;
 
   constructor({ clock, random }: { readonly clock: Clock; readonly random: RandomSource }) {
@@ -45,7 +41,7 @@ export class Envelopes {
     this.#random = random;
   }
 
-  /** @throws {DepositoError} `too-many-requests`, `upload-aborted` */
+  /** @throws {DepositoError} `upload-aborted` */
   async seal(plain: Buffer, caller: Caller): Promise<Buffer> {
     const header = this.#random.secret(headerBytes);
     header[saltBytes] = 0;
@@ -71,15 +67,9 @@ export class Envelopes {
     // A named import would keep the older releases of Node 24 from starting.
     if (crypto.argon2 === undefined)
       throw new S3Error("NotImplemented", "this call needs Argon2: run the server on Node 24.7 or newer");
-    if (!this.#queue.tryAcquire(clientId))
-      throw new DepositoError("too-many-requests", "too many admin calls are already queued: try again shortly");
-    try {
-      const release = await this.#deriving.acquire(clientId, 1, { onAbort });
-      const parameters = { ...cost, message: secret, nonce: header.subarray(0, saltBytes) };
-      return await promisify(crypto.argon2)("argon2id", parameters).finally(release);
-    } finally {
-      this.#queue.release(clientId);
-    }
+    const release = await this.#deriving.acquire(clientId, 1, { onAbort });
+    const parameters = { ...cost, message: secret, nonce: header.subarray(0, saltBytes) };
+    return await promisify(crypto.argon2)("argon2id", parameters).finally(release);
   }
 }
 

@@ -1,23 +1,26 @@
 import assert from "node:assert/strict";
-import { IncomingMessage, ServerResponse } from "node:http";
-import { Socket } from "node:net";
 import { describe, test } from "node:test";
-import { RequestQueue } from "../../../node/api/admission/request-queue.ts";
+import { maxWaitMs, RequestQueue, waitingRequestBytes } from "../../../node/api/admission/request-queue.ts";
 import { createAdmissionControl, defaultApiLimits } from "../../../node/api/options.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
 import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
 import { newClientId } from "../../../node/base/ids.ts";
 import { setMemoryLimit } from "../../../node/base/memory-budgets.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { bareResponse } from "../support/bare-response.ts";
 
 const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 
 /** Creates a queue, and records the outcome of each request that is submitted to it. */
 function queueOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
-  const queue = new RequestQueue(options);
+  const clock = new ManualClock();
+  const memory = new FairSharePool(options.maxQueued * waitingRequestBytes);
+  const queue = new RequestQueue({ concurrency: options.concurrency, waitLimits: { memory, clock } });
   const outcomes: string[] = [];
-  const submit = (name: string, client = ann): (() => Promise<void>) => {
-    const response = new ServerResponse(new IncomingMessage(new Socket()));
+  const submit = (name: string, client = ann, headers = {}): (() => Promise<void>) => {
+    const response = bareResponse();
+    response.req.headers = headers;
     queue.acquire(client, response).then(
       () => outcomes.push(name),
       (error: unknown) => outcomes.push(`${name}: ${hasCode(error, "too-many-requests") ? "refused" : "gone"}`),
@@ -28,7 +31,7 @@ function queueOf(options: { readonly concurrency: number; readonly maxQueued: nu
       return settled();
     };
   };
-  return { submit, outcomes };
+  return { submit, outcomes, clock };
 }
 
 function settled(): Promise<void> {
@@ -85,6 +88,32 @@ describe("RequestQueue", () => {
     assert.deepEqual(outcomes, ["a1", "a2", "b1", "a3"]);
   });
 
+  test("waiting clients take turns", async () => {
+    const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 16 });
+    const [first, second] = [submit("a1"), submit("a2"), submit("a3"), submit("b1", ben)];
+    await first();
+    await second();
+    assert.deepEqual(outcomes, ["a1", "a2", "b1"]);
+  });
+
+  test("a request that has waited too long is refused, and its memory is free again", async () => {
+    const { submit, outcomes, clock } = queueOf({ concurrency: 1, maxQueued: 1 });
+    const [first] = [submit("a1"), submit("a2")];
+    clock.advance(maxWaitMs);
+    submit("a3");
+    await first();
+    assert.deepEqual(outcomes, ["a1", "a2: refused", "a3"]);
+  });
+
+  test("a waiting body counts with as much of it as the node reads in advance", async () => {
+    for (const headers of [{ "content-length": "1000000000" }, { "transfer-encoding": "chunked" }]) {
+      const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 8 });
+      for (const name of ["a1", "a2", "a3"]) submit(name, ann, headers);
+      await settled();
+      assert.deepEqual(outcomes, ["a1", "a3: refused"]);
+    }
+  });
+
   test("one client cannot fill the queue: it is refused while other clients may still queue", async () => {
     const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 4 });
     for (const name of ["a1", "a2", "a3", "a4"]) submit(name);
@@ -101,7 +130,7 @@ test("RequestQueue: under a memory limit, requests that are larger than the whol
   setMemoryLimit({ sizeBytes: 256 << 20, isChosen: true });
   t.after(() => setMemoryLimit(undefined));
   const { largeRequests } = createAdmissionControl({ clock: systemClock, limits: defaultApiLimits });
-  const responses = [0, 1].map(() => new ServerResponse(new IncomingMessage(new Socket())));
+  const responses = [0, 1].map(() => bareResponse());
   let started = 0;
 
   for (const response of responses) void largeRequests.acquire(ann, response, 21 << 20).then(() => started++);

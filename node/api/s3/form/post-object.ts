@@ -46,7 +46,7 @@ export function isFormUpload({ method, headers }: Exchange["request"], key: stri
 
 interface Admission {
   /** Admits the signer of the form's policy. */
-  readonly signed: (grant: Grant) => void;
+  readonly signed: (grant: Grant) => Promise<void>;
   /** Admits the sender of a form without a policy. */
   readonly anonymous: () => Promise<Grant>;
 }
@@ -66,7 +66,7 @@ export async function postObject(
   const grant = await (encoded === undefined
     ? admit.anonymous()
     : authenticateForm(options, request, form.fields, encoded));
-  if (encoded !== undefined) admit.signed(grant);
+  if (encoded !== undefined) await admit.signed(grant);
   const bucket = grant.anonymous?.folder.slice(0, -1) ?? addressed;
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
   await enforceCors(options, exchange, { grant, bucket, isForm: true });

@@ -160,7 +160,7 @@ export class PublicHandler {
     };
     const grant = await find();
     await this.#access.throttleAfterBarrier();
-    this.#access.admit(grant, response, find);
+    await this.#access.admit(grant, response, find);
     return grant;
   }
 

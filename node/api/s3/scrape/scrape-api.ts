@@ -5,6 +5,7 @@ import { S3Error } from "../../../s3-format/errors.ts";
 import { metricsAction } from "../../../service/policy/actions.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { clientAddressOf } from "../../admission/attempt-limit.ts";
+import type { RequestQueue } from "../../admission/request-queue.ts";
 import { usageOfBuckets } from "../../bucket-listing.ts";
 import type { Exchange } from "../../exchange.ts";
 import { publicMetrics, roundToStep, scrapeQueue } from "../../observability/scrapes.ts";
@@ -24,12 +25,13 @@ interface Reader {
 
 export class ScrapeApi {
   readonly #options: S3Options;
-  readonly #admit: (grant: Grant, response: Exchange["response"]) => void;
-  readonly #queue = scrapeQueue();
+  readonly #admit: (grant: Grant, response: Exchange["response"]) => Promise<void>;
+  readonly #queue: RequestQueue;
 
-  constructor(options: S3Options, admit: (grant: Grant, response: Exchange["response"]) => void) {
+  constructor(options: S3Options, admit: (grant: Grant, response: Exchange["response"]) => Promise<void>) {
     this.#options = options;
     this.#admit = admit;
+    this.#queue = scrapeQueue(options.clock);
   }
 
   /**
@@ -91,7 +93,7 @@ export class ScrapeApi {
     const { grant } = await verifySigner(signers, request, token.accessKey, token.verify);
     if (!token.isCurrent(clock.wallMs()))
       throw new S3Error("AccessDenied", `the token has expired, or is not valid yet: ${tokenAdvice}`);
-    this.#admit(grant, response);
+    await this.#admit(grant, response);
     const isOperator = grant.clientId === service.rootClientId();
     if (!isOperator && config.metrics === "admin")
       throw new S3Error("AccessDenied", "only operators may read the metrics: make the token with the root key");

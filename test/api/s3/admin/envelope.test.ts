@@ -27,7 +27,7 @@ test("Admin envelope: a body opens only whole, unchanged and with its secret", a
   await assert.rejects(envelopes.open(sealed, { ...caller, secret: "another" }), { code: "invalid-body" });
 });
 
-test("Admin envelope: keys are derived one at a time, and one client cannot fill the queue", async (t) => {
+test("Admin envelope: keys are derived one at a time, and further calls wait", async (t) => {
   let [running, mostRunning] = [0, 0];
   t.mock.method(crypto, "argon2", (_: string, __: object, done: (error: null, key: Buffer) => void) => {
     mostRunning = Math.max(mostRunning, ++running);
@@ -41,8 +41,7 @@ test("Admin envelope: keys are derived one at a time, and one client cannot fill
       () => "sealed",
       ({ code }: { code: string }) => code,
     );
-  const outcomes = await Promise.all([...Array.from({ length: 33 }, () => seal("busy")), seal("other")]);
-  assert.deepEqual(outcomes, [...Array<string>(32).fill("sealed"), "too-many-requests", "sealed"]);
+  const outcomes = await Promise.all([...Array.from({ length: 100 }, () => seal("busy")), seal("other")]);
+  assert.deepEqual(outcomes, Array<string>(101).fill("sealed"));
   assert.equal(mostRunning, 1);
-  assert.equal(await seal("busy"), "sealed");
 });

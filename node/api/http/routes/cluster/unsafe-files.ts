@@ -20,7 +20,7 @@ import type { Route, RouteOptions } from "../../route.ts";
 import { nodeParameter, nodePath } from "./nodes.ts";
 
 /** Concurrency is low because scanning the records competes with repair. */
-const queueLimits = { concurrency: 2, maxQueued: 1024 };
+const queueLimits = { concurrency: 2 };
 
 /** An operator gets every file, but a `Deny` can hide its name from an administrator. */
 function showsName(grant: Grant | undefined, { record: { clientId, name } }: UnsafeFile): boolean {

@@ -16,7 +16,7 @@ import type { Route } from "../../route.ts";
 import { machineNamer } from "./machine-names.ts";
 
 /** Concurrency is low because one request may scan all records of a client. */
-const queueLimits = { concurrency: 2, maxQueued: 1024 };
+const queueLimits = { concurrency: 2 };
 
 export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);

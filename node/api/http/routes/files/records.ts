@@ -46,7 +46,7 @@ import { applyWaitPreference, preferDescription } from "../../wait-preference.ts
 /**
  * Concurrency is low because verification shares its disk bandwidth with the replica checks that deletions wait for.
  */
-const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
+const verifyQueueLimits = { concurrency: 4 };
 
 export function recordRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(verifyQueueLimits);

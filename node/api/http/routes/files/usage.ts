@@ -11,7 +11,7 @@ import { partialMark } from "../../json/partial-mark.ts";
 import type { Route } from "../../route.ts";
 
 /** Each request scans many records at low priority, so more concurrent requests would only delay each other. */
-const queueLimits = { concurrency: 4, maxQueued: 1024 };
+const queueLimits = { concurrency: 4 };
 
 export function usageRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);

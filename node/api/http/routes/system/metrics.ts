@@ -17,10 +17,15 @@ import type { Route } from "../../route.ts";
 
 /** `GET /metrics`. A node that is still starting has no service. */
 export function metricsRoute(
-  { metrics, config, service }: Pick<ApiOptions, "metrics" | "config"> & Partial<Pick<ApiOptions, "service">>,
+  {
+    metrics,
+    config,
+    clock,
+    service,
+  }: Pick<ApiOptions, "metrics" | "config" | "clock"> & Partial<Pick<ApiOptions, "service">>,
   authenticator: Pick<Authenticator, "authenticate">,
 ): Route {
-  const queue = scrapeQueue();
+  const queue = scrapeQueue(clock);
   const route = config.metrics === "admin" ? operatorRoute : openRoute;
   return route("readMetrics", "get", "/metrics")
     .describe("Get the node's metrics. Byte counts are exact only for operators")
