@@ -423,7 +423,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     minFreeBytes,
     usedBytes,
     isCounted: () => blobs.isCounted && !blobs.hasUnknownBlobs,
-    reclaimable: { folder: "segments", bytes: () => blobs.reclaimableBytes() },
+    reclaimable: () => ({ segments: blobs.reclaimableBytes(), data: context.jobs.temporaryCopies.metadataBytes() }),
     onMeasured,
   });
   resources.defer(() => space.close());

@@ -308,7 +308,7 @@ export async function startNodes({ hasRemote = false, identity }: NodesOptions =
         const assignRemotes = remoteAssignment(leader);
         while (await assignRemotes());
         for (const Job of [LifecycleScanner, UploadExpiry, VersionExpiry]) {
-          const job = new Job(leader);
+          const job = new Job({ ...leader, jobs: cluster.node(0).jobs });
           while (await job.step());
         }
         await moveBytes?.();

@@ -12,6 +12,7 @@ import { DepositoError, isFatalError } from "../errors.ts";
 import type { Logger } from "../telemetry/logger.ts";
 import { type Backoff, backoffMs, steadyBackoff } from "./backoff.ts";
 import type { JobName } from "./job-names.ts";
+import { TemporaryCopies } from "./temporary-copies.ts";
 
 /** `standby` is a job that only the leader does, on another node. */
 export const jobStates = ["idle", "running", "retrying", "standby"] as const;
@@ -74,11 +75,13 @@ export interface JobsOptions {
 
 /** All jobs of one node. */
 export class Jobs {
+  readonly temporaryCopies: TemporaryCopies;
   readonly #options: JobsOptions;
   readonly #open = new Set<Job>();
 
   constructor(options: JobsOptions) {
     this.#options = options;
+    this.temporaryCopies = new TemporaryCopies(options.clock);
   }
 
   /** The job is listed until it is closed. Its first step waits for `wake`. */

@@ -21,8 +21,8 @@ export interface FreeSpaceMonitorOptions {
   readonly usedBytes: () => number;
   /** False after a start, while `usedBytes` is incomplete. */
   readonly isCounted?: () => boolean;
-  /** The space that compaction can free in one of the `folders`. */
-  readonly reclaimable?: { readonly folder: string; readonly bytes: () => number };
+  /** The space that background work will free, keyed like `folders`. */
+  readonly reclaimable?: () => Readonly<Record<string, number>>;
   /** Called after each measurement except the first. */
   readonly onMeasured: (freeBytes: number) => void;
 }
@@ -92,7 +92,7 @@ export class FreeSpaceMonitor {
     return this.#volumes.find(({ wasCounted }) => wasCounted)?.replicaBytes;
   }
 
-  /** How much `bytes` would rise through compaction, and through the deletions since it was measured. */
+  /** How much `bytes` would rise through background work, and through the deletions since it was measured. */
   reclaimableBytes(): number {
     const usedBytes = this.#options.usedBytes();
     const expectedBytes = ({ freeBytes, reclaimableBytes, replicaBytes }: Volume) =>
@@ -164,14 +164,18 @@ async function measureVolumes({
 }: FreeSpaceMonitorOptions): Promise<readonly Volume[]> {
   const replicaBytes = usedBytes();
   const wasCounted = isCounted?.() ?? true;
-  const bytesBefore = reclaimable?.bytes() ?? 0;
+  const before = reclaimable?.() ?? {};
   const volumes = await Promise.all(
     Object.entries(folders).map(async ([folder, path]) => {
       return { folder, path, replicaBytes, wasCounted, ...(await disk.space(path)) };
     }),
   );
-  // A segment that is deleted during the measurement must count as free or as reclaimable.
-  const bytes = Math.max(bytesBefore, reclaimable?.bytes() ?? 0);
-  const device = volumes.find(({ folder }) => folder === reclaimable?.folder)?.device;
-  return volumes.map((volume) => ({ ...volume, reclaimableBytes: volume.device === device ? bytes : 0 }));
+  // A file that is deleted during the measurement must count as free or as reclaimable.
+  const after = reclaimable?.() ?? {};
+  return volumes.map((volume) => ({
+    ...volume,
+    reclaimableBytes: volumes
+      .filter(({ device }) => device === volume.device)
+      .reduce((sum, { folder }) => sum + Math.max(before[folder] ?? 0, after[folder] ?? 0), 0),
+  }));
 }

@@ -86,6 +86,7 @@ export class SpareCatalogJob {
       clients,
       clock,
       repairs,
+      jobs,
     } = this.#options;
     if (this.#isCheckDue) await this.#check(signal);
     if (!this.#isDue()) return undefined;
@@ -93,7 +94,9 @@ export class SpareCatalogJob {
     this.#waitsForSpace = !(await this.#makeRoom(signal));
     if (this.#waitsForSpace) return spacePollMs;
     const throttle = index === undefined ? clients.urgentThrottle : clients.backgroundThrottle;
-    await spare.renew(replication.catalog, new Date(clock.wallMs()), { throttle, signal });
+    await jobs.temporaryCopies.whileCopyingMetadata(spare.sizeBytes ?? 0, () =>
+      spare.renew(replication.catalog, new Date(clock.wallMs()), { throttle, signal }),
+    );
     if (isDamaged) repairs.record(spare.path);
     // A start verifies the whole log, and the next sync may be far off.
     await unlessAborted(signal, replication.trimLog());

@@ -6,6 +6,7 @@
  *   a disk is nearly full      ──► evict from the clients whose undo history is at least the mean size
  *                                  (among the clients that have any; versions that lie only on a remote do not count)
  */
+import type { Jobs } from "../../base/flow/job.ts";
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import { allPartsPrefix } from "../../catalog/model/multipart-names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
@@ -19,6 +20,11 @@ import { bytesToEvict } from "../disk/capacity.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "members" | "totals">;
+
+export interface EvictionOptions extends DiskFillOptions {
+  readonly cluster: ClusterView;
+  readonly jobs: Pick<Jobs, "temporaryCopies">;
+}
 
 /**
  * A pass evicts only from this oldest fraction of the undo history's time span, so that the oldest versions go first.
@@ -41,11 +47,7 @@ export class DiskShortage {
     this.beforeMs = beforeMs;
   }
 
-  static async find(
-    options: DiskFillOptions & { readonly cluster: ClusterView },
-    nowMs: WallMs,
-    historyOf: HistoryOf,
-  ): Promise<DiskShortage> {
+  static async find(options: EvictionOptions, nowMs: WallMs, historyOf: HistoryOf): Promise<DiskShortage> {
     const deficitBytes = deficitByNode(options);
     const surplusBytes =
       deficitBytes.size === 0 ? new Map<ClientId, number>() : await surplusByClient(options.cluster, historyOf);
@@ -115,18 +117,15 @@ export async function hasUndoHistory(cluster: Pick<ClusterView, "catalog" | "tot
 }
 
 /** The bytes that each nearly full disk must free. Skips nodes whose report may be out of date, or soon will be. */
-function deficitByNode({
-  cluster,
-  gossipOf,
-  limits,
-}: DiskFillOptions & { readonly cluster: ClusterView }): Map<NodeId, number> {
+function deficitByNode({ cluster, gossipOf, limits, jobs }: EvictionOptions): Map<NodeId, number> {
   const { nodes } = cluster.totals();
   const bytes = new Map<NodeId, number>();
   for (const { id } of cluster.members()) {
     const peer = gossipOf(id);
     if (peer?.alive !== true || peer.status.isDeleting === true || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
     const { freeBytes, bytes: usedBytes, reclaimableBytes = 0 } = peer.status;
-    const deficitBytes = bytesToEvict({ freeBytes, usedBytes }, reclaimableBytes, limits);
+    const deficitBytes =
+      bytesToEvict({ freeBytes, usedBytes }, reclaimableBytes, limits) - jobs.temporaryCopies.replicaBytes(id);
     if (deficitBytes > 0) bytes.set(id, deficitBytes);
   }
   return bytes;

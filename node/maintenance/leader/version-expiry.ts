@@ -38,13 +38,12 @@ import {
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { proposeBatch } from "../propose-batch.ts";
-import type { DiskFillOptions } from "./disk-fills.ts";
-import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
+import { bytesOverQuota, DiskShortage, type EvictionOptions, undoBytesOf } from "./eviction.ts";
 import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 import { RulesCache } from "./rules-cache.ts";
 
-export interface VersionExpiryOptions extends DiskFillOptions {
+export interface VersionExpiryOptions extends EvictionOptions {
   readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
   readonly clock: AgeClock;
 }

@@ -174,7 +174,7 @@ const status = z.object({
   freeBytes: nonNegativeInt,
   /** What `bytes` was when `freeBytes` was measured. Omitted until the replicas are counted, and by older nodes. */
   measuredReplicaBytes: lenient(nonNegativeInt).optional(),
-  /** What compaction and the latest deletions add to `freeBytes`. Older nodes omit it, and the next three fields. */
+  /** What background work and recent deletions add to `freeBytes`. Older nodes omit it, and the next three fields. */
   reclaimableBytes: lenient(nonNegativeInt).optional(),
   /** Set while deletions are pending. The leader can learn of their end before it gets the next status. */
   isDeleting: lenient(z.boolean()).optional(),

@@ -29,11 +29,10 @@ import { type CopyPlan, type DurableCopies, discardCopies, tryEach } from "../de
 import { streamCopies } from "../deposit/stream-copies.ts";
 import { chooseNodes, requireCandidates } from "../placement/choose-nodes.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
-import { type JobSpace, NoRoomError } from "./job-space.ts";
+import { hasRoomForCopy, NoRoomError } from "./job-space.ts";
 
 export interface EncryptOptions extends RetrieveOptions {
   readonly bandwidth: ByteThrottle;
-  readonly space: JobSpace;
   readonly signal: AbortSignal;
 }
 
@@ -51,7 +50,7 @@ export async function encryptVersion(
   file: FileRecord,
   encryption: FileEncryption,
 ): Promise<void> {
-  const { replication, space, clock, signal } = options;
+  const { replication, jobs, clock, signal } = options;
   const leaving = refuseLeavingRemote(replication.catalog, file);
   if (leaving !== undefined) throw refusalError(leaving);
   requireWritableRemote(options, file);
@@ -61,9 +60,19 @@ export async function encryptVersion(
     signal.throwIfAborted();
     plan = planCopies(options, file);
   }
-  const sealed = await space.whileWriting(sealedSize(file.blob.sizeBytes), () =>
-    writeCopies(options, plan, file, encryption),
-  );
+  // A copy may go to any candidate.
+  const replicas = { nodes: plan.candidates, sizeBytes: sealedSize(file.blob.sizeBytes) };
+  await jobs.temporaryCopies.whileCopyingReplicas(replicas, () => replaceBlob(options, plan, file, encryption));
+}
+
+async function replaceBlob(
+  options: EncryptOptions,
+  plan: CopyPlan,
+  file: FileRecord,
+  encryption: FileEncryption,
+): Promise<void> {
+  const { replication } = options;
+  const sealed = await writeCopies(options, plan, file, encryption);
   const { blob, copies, seal } = sealed;
   const { failed } = await tryEach(copies, ({ node }) => verifyCopy(options, node, sealed, file.blob, encryption));
   let error = failed[0]?.error;
@@ -106,7 +115,7 @@ function requireWritableRemote({ replication, remotes }: EncryptOptions, file: F
  * Returns undefined if the room is uncertain until the nodes have reported the job's latest writes.
  */
 function planCopies(options: EncryptOptions, file: FileRecord): CopyPlan | undefined {
-  const { space } = options;
+  const { temporaryCopies } = options.jobs;
   const members = options.replication.members();
   const count = copiesToEncrypt(file, members);
   const [blobId, sizeBytes] = [newBlobId(options.random), sealedSize(file.blob.sizeBytes)];
@@ -115,12 +124,13 @@ function planCopies(options: EncryptOptions, file: FileRecord): CopyPlan | undef
   const { ranking, epochs } = chosen;
   const weaker = refuseWeakerCopies(file, chosen.candidates.slice(0, count), members);
   if (weaker !== undefined) throw refusalError(weaker);
-  const withRoomFor = (bytes: number) => chosen.candidates.filter((node) => space.hasRoom(node, bytes));
+  const withRoom = chosen.candidates.filter((node) => hasRoomForCopy(options, node, sizeBytes));
   const areEnough = (nodes: readonly NodeId[]) =>
     nodes.length >= count && refuseWeakerCopies(file, nodes.slice(0, count), members) === undefined;
-  if (!areEnough(withRoomFor(sizeBytes)))
-    throw new NoRoomError(chosen.candidates.filter((node) => !space.hasRoom(node, sizeBytes)));
-  const candidates = withRoomFor(sizeBytes + space.unreportedBytes());
+  if (!areEnough(withRoom)) throw new NoRoomError(chosen.candidates.filter((node) => !withRoom.includes(node)));
+  const candidates = withRoom.filter((node) =>
+    hasRoomForCopy(options, node, sizeBytes + temporaryCopies.replicaBytes(node)),
+  );
   if (!areEnough(candidates)) return undefined;
   return { share: "encryption", blobId, candidates, ranking, epochs, count, minCopies: count };
 }

@@ -18,7 +18,7 @@ import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import { type EncryptOptions, encryptVersion } from "./encrypt-version.ts";
-import { JobSpace, NoRoomError } from "./job-space.ts";
+import { NoRoomError } from "./job-space.ts";
 import { plainFileOfRow } from "./plain-files.ts";
 
 /** Small files go several at a time, to share syncs. Larger ones go singly, to need space for only one. */
@@ -44,7 +44,6 @@ interface Pass {
 /** Has a job while this node leads and a request is open, and no timer otherwise. */
 export class EncryptionJob {
   readonly #options: RetrieveOptions;
-  readonly #space: JobSpace;
   #waitsForSpace = false;
   #running: { readonly since: LogIndex; readonly job: Job } | undefined;
   #closed: Promise<unknown> = Promise.resolve();
@@ -53,7 +52,6 @@ export class EncryptionJob {
 
   constructor(options: RetrieveOptions) {
     this.#options = options;
-    this.#space = new JobSpace(options);
   }
 
   start(): void {
@@ -101,7 +99,6 @@ export class EncryptionJob {
     const options = {
       ...this.#options,
       signal,
-      space: this.#space,
       bandwidth: new ByteThrottle(clock, repair.maxMiBPerSecond),
     };
     const pass: Pass = { encrypted: 0, failed: 0, failures: [] };

@@ -183,8 +183,11 @@ export class ErasureJob {
   }
 
   async *#compact(what: string, erase: () => Promise<boolean>): Steps {
+    const { replication, jobs } = this.#options;
+    const compact = async () =>
+      jobs.temporaryCopies.whileCopyingMetadata(await replication.history.compactionBytes(), erase);
     yield* this.#awaitRoom();
-    for await (const wait of this.#until(`compacting ${what}, which a backup in progress delays`, erase)) {
+    for await (const wait of this.#until(`compacting ${what}, which a backup in progress delays`, compact)) {
       yield wait;
       yield* this.#awaitRoom();
     }

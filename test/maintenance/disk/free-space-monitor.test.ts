@@ -174,7 +174,7 @@ test("Free space: dead space counts only on its own volume, also if it is reclai
       ...quiet,
       folders: { data: "data", segments: "segments" },
       disk: { space: async (path) => ({ freeBytes: 10, totalBytes: 100, device: path === "data" ? 1 : device }) },
-      reclaimable: { folder: "segments", bytes: () => samples.shift() ?? 0 },
+      reclaimable: () => ({ segments: samples.shift() ?? 0 }),
       clock: new ManualClock(),
       onMeasured: () => {},
     });

@@ -13,7 +13,7 @@ const usual = { index: 750 as number | undefined, freeBytes: 50_000, hasTrash: t
 
 for (const [claim, change, expected] of [
   ["it stays while the log since it is short", { index: 850 }, []],
-  ["it is renewed beside the old one once that log is long", {}, ["renew", "trim"]],
+  ["it is renewed beside the old one once that log is long", {}, ["renew, with 400 reclaimable", "trim"]],
   ["it takes the old one's place if two would evict", { freeBytes: 5500 }, ["remove", "renew", "trim"]],
   ["the old one stays if the catalog is damaged", { freeBytes: 5500, lacksRows: true }, ["fatal"]],
   ["the first one waits if it would evict", { index: undefined, freeBytes: 5500 }, ["wait"]],
@@ -36,8 +36,14 @@ for (const [claim, change, expected] of [
         spare: {
           index,
           sizeBytes: index && 400,
-          renew: () => events.push("renew"),
-          remove: () => events.push("remove"),
+          renew() {
+            const bytes = jobs.temporaryCopies.metadataBytes();
+            events.push(bytes === 0 ? "renew" : `renew, with ${bytes} reclaimable`);
+          },
+          remove() {
+            Object.assign(this, { sizeBytes: undefined });
+            events.push("remove");
+          },
         },
         log: { indexBeforeLast: (sizeBytes: number) => 1000 - sizeBytes },
         space: () => ({ catalogBytes: 400, freeBytes }),
@@ -59,5 +65,6 @@ for (const [claim, change, expected] of [
     job.start();
     await until("the step has ended", () => events.includes("fatal") || jobs.list()[0]?.state === "idle");
     assert.deepEqual([...events, ...jobs.spaceReport().waitingForSpace.map(() => "wait")], expected);
+    assert.equal(jobs.temporaryCopies.metadataBytes(), 0);
     await job.close();
   });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { TemporaryCopies } from "../../../node/base/flow/temporary-copies.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
@@ -33,7 +34,14 @@ async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
   };
   const peer = { lastSeenWallMs: 0, alive: true };
   const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), ...peer });
-  const expiry = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  const jobs = { temporaryCopies: new TemporaryCopies(cluster.clock) };
+  const expiry = new VersionExpiry({
+    jobs,
+    cluster: leader,
+    gossipOf,
+    limits: { minFreeBytes: 0 },
+    clock: cluster.clock,
+  });
   let sent = 0;
   return {
     cluster,
@@ -41,6 +49,7 @@ async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
     http,
     disk,
     peer,
+    jobs,
     service,
     async round() {
       cluster.clock.advance(10_000);
@@ -207,6 +216,19 @@ test("Eviction: nothing is evicted for space that compaction can free", async ()
     for (let at = 0; at < 3; at++) await node.round();
     assert.equal(node.undoBytes(), undoBytes);
   }
+});
+
+test("Eviction: nothing is evicted for a job's temporary copy, but only on the nodes that may hold it", async () => {
+  const node = await start();
+  for (let at = 0; at < 2; at++) await node.put("a", 100);
+  node.disk.freeBytes = 0;
+  const undoBytesDuringCopy = (id: NodeId) =>
+    node.jobs.temporaryCopies.whileCopyingReplicas({ nodes: [id], sizeBytes: 60_000 }, async () => {
+      for (let at = 0; at < 3; at++) await node.round();
+      return node.undoBytes();
+    });
+  assert.equal(await undoBytesDuringCopy(node.cluster.node(0).id), 100);
+  assert.equal(await undoBytesDuringCopy("other" as NodeId), 0);
 });
 
 for (const [what, outdated] of [

@@ -241,6 +241,7 @@ test("Migration: nothing expires or is evicted until it is finished", async () =
   await service.editClient(cluster.client, { quotaBytes: 1 });
   cluster.clock.advance(99 * dayMs);
   const expiry = new VersionExpiry({
+    jobs: cluster.node(0).jobs,
     cluster: replication,
     gossipOf: () => undefined,
     limits: { minFreeBytes: 0 },

@@ -199,7 +199,7 @@ test("Eviction: full disks leave cold versions alone, and still evict from a cli
     members: () => replication.members(),
     propose: replication.propose.bind(replication),
   };
-  const expiry = new VersionExpiry({ ...options, cluster: leader });
+  const expiry = new VersionExpiry({ ...options, jobs: cluster.node(0).jobs, cluster: leader });
   const undoBytes = () =>
     [cluster.client, clientId].map((id) => readClient(catalog, id)).map((client) => client && undoBytesOf(client));
   await run(expiry);

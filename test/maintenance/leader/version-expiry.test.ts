@@ -25,6 +25,7 @@ class ExpiryHarness {
     };
     const { replication } = cluster.node(0);
     this.expiry = new VersionExpiry({
+      jobs: cluster.node(0).jobs,
       cluster: replication,
       gossipOf,
       limits: { minFreeBytes: 0 },
@@ -106,6 +107,7 @@ test("Noncurrent versions: those that no rule keeps expire at once, even if thei
     wallMs: () => cluster.clock.wallMs() - dayMs,
   };
   const expiry = new VersionExpiry({
+    jobs: cluster.node(0).jobs,
     cluster: replication,
     gossipOf: () => undefined,
     limits: { minFreeBytes: 0 },

@@ -188,3 +188,16 @@ test("Encrypting existing files: the job waits above the eviction threshold, say
   await cluster.until(() => run()?.isRunning === false, "the job ends");
   assert.equal((await count()).files, 0);
 });
+
+test("Encrypting existing files: a copy counts as temporary until the nodes have measured their disks again", async (t) => {
+  const { cluster, setRules, encryptAll } = await start(t);
+  await cluster.deposit(0, "in/a", someBytes(100_000), { replicas: 2 });
+  await setRules({ encryption: "s3" });
+  cluster.freeBytes.set(cluster.node(2).id, minFreeBytes + 110_000);
+  await encryptAll();
+  const { sizeBytes } = (await cluster.record(0, "in/a")).blob;
+  const temporaryBytes = () => cluster.ids.map((id) => cluster.node(0).jobs.temporaryCopies.replicaBytes(id));
+  assert.deepEqual(temporaryBytes(), [sizeBytes, sizeBytes, 0]);
+  await cluster.pass(10_000, 5000);
+  assert.deepEqual(temporaryBytes(), [0, 0, 0]);
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { JobSpace } from "../../../node/service/encryption/job-space.ts";
+import { hasRoomForCopy } from "../../../node/service/encryption/job-space.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
 
 const node = "n2" as NodeId;
@@ -13,7 +13,7 @@ function hasRoom(reported: object, inCatalog: object): boolean {
     gossip: { of: () => ({ status: { freeBytes: 1000, bytes: 1000, measuredReplicaBytes: 1000, ...reported } }) },
     replication: { totals: () => ({ nodes: new Map([[node, { bytes: 1000, ...inCatalog }]]) }) },
   };
-  return new JobSpace(options as unknown as ServiceOptions).hasRoom(node, 500);
+  return hasRoomForCopy(options as unknown as ServiceOptions, node, 500);
 }
 
 test("Encrypting existing files: a pull takes room from the job until the node has measured its disk again", () => {

@@ -95,7 +95,8 @@ class HistoryFixture {
         "S3 versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
         "an S3 delete marker": () => service.versions.s3.marker(grant, parseFileName(versioned)),
         "a new S3 version": () => this.#put(versioned),
-        "an expiry pass that removes nothing": () => runPass(new VersionExpiry(leader)),
+        "an expiry pass that removes nothing": () =>
+          runPass(new VersionExpiry({ ...leader, jobs: cluster.node(0).jobs })),
       }),
     };
   }

@@ -61,7 +61,13 @@ async function openBox({ isVersioned = true, headers = {} } = {}) {
         },
       });
       for (const Job of [LifecycleScanner, VersionExpiry]) {
-        const job = new Job({ cluster: view, gossipOf: () => undefined, limits: { minFreeBytes: 0 }, clock });
+        const job = new Job({
+          jobs: cluster.node(0).jobs,
+          cluster: view,
+          gossipOf: () => undefined,
+          limits: { minFreeBytes: 0 },
+          clock,
+        });
         while (await job.step());
       }
       assert.equal(interference, undefined, "the jobs proposed nothing");

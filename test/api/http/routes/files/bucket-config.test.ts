@@ -33,6 +33,7 @@ const editOf = async (bucket: string, ...rules: LifecycleRuleJson[]) => ({
 async function runJobs(): Promise<void> {
   for (const Job of [LifecycleScanner, VersionExpiry, UploadExpiry]) {
     const job = new Job({
+      jobs: cluster.node(0).jobs,
       cluster: replication,
       gossipOf: () => undefined,
       limits: { minFreeBytes: 0 },
