@@ -14,12 +14,16 @@ import type { ApiOptions } from "../options.ts";
 import { matchesTag, parseMatch } from "./entity-tags.ts";
 import { parseHttpDate } from "./http-date.ts";
 
-export interface Validators {
-  /** Strong ETags, with their quotes. A condition may match any of them. */
-  readonly tags: readonly string[];
+interface ChangeTimes {
   /** The time of the last change, in Unix milliseconds. */
   readonly changedMs: number;
-  /** The `Last-Modified` value that the protocol reports for that change. */
+  readonly staleUpTo: FileRecord["staleUpTo"];
+}
+
+export interface Validators extends ChangeTimes {
+  /** Strong ETags, with their quotes. A condition may match any of them. */
+  readonly tags: readonly string[];
+  /** The `Last-Modified` value that the protocol reports for the last change. */
   readonly modifiedMs: number;
 }
 
@@ -53,10 +57,11 @@ export function evaluateReadConditions(
   const matches = (match: Match) => validators.tags.some((tag) => matchesTag(match, tag));
   if (ifMatch !== undefined) {
     if (!matches(ifMatch)) return "precondition-failed";
-  } else if (isNewer(validators.changedMs, unmodifiedSince(headers, nowMs))) return "precondition-failed";
+  } else if (isNewer(validators, unmodifiedSince(headers, nowMs))) return "precondition-failed";
   if (ifNoneMatch !== undefined) return matches(ifNoneMatch) ? "not-modified" : "send";
   const modifiedSince = parseHttpDate(headers["if-modified-since"], nowMs);
-  return modifiedSince !== undefined && validators.modifiedMs <= modifiedSince ? "not-modified" : "send";
+  if (modifiedSince === undefined || mayBeStale(validators, modifiedSince)) return "send";
+  return validators.modifiedMs <= modifiedSince ? "not-modified" : "send";
 }
 
 /**
@@ -73,8 +78,13 @@ function unmodifiedSince(headers: IncomingHttpHeaders, nowMs: number): number | 
  * Compares full seconds. During the first second after a change, readers get the current second as `Last-Modified`, and
  * that date must keep matching later.
  */
-function isNewer(changedMs: number, since: number | undefined): boolean {
-  return since !== undefined && floorToSecondMs(changedMs) > since;
+function isNewer(times: ChangeTimes, since: number | undefined): boolean {
+  return since !== undefined && (floorToSecondMs(times.changedMs) > since || mayBeStale(times, since));
+}
+
+/** Whether a date after the file's own may be that of older bytes, which were written while a clock was ahead. */
+function mayBeStale({ changedMs, staleUpTo }: ChangeTimes, date: number): boolean {
+  return staleUpTo !== undefined && lastModifiedMs(changedMs) < date && date <= lastModifiedMs(staleUpTo);
 }
 
 /** The header fields that make a change conditional. */
@@ -112,7 +122,7 @@ export async function resolveUnmodifiedSince(
     throw error;
   });
   if (current === undefined) return { ...headers, "if-none-match": "*" };
-  const hasChanged = isNewer(changedMs(current), since);
+  const hasChanged = isNewer({ changedMs: changedMs(current), staleUpTo: current.staleUpTo }, since);
   if (hasChanged && !mayBeRetry)
     throw new DepositoError("precondition-failed", "the file was modified after the given date");
   return { ...headers, "if-match": hasChanged ? unmatchableTag : tagOf(current) };

@@ -9,10 +9,12 @@ import { rulesOfClient } from "../folders/read-folders.ts";
 import { importedAgeStart } from "../folders/rule-actions.ts";
 import { cancelBucketDeletion } from "../folders/write-folders.ts";
 import { maxDateMs, withAttributes } from "../model/attributes.ts";
+import { staleUpToAfter, timeAfter } from "../model/change-times.ts";
 import { pickReplicaCount, type StoredMetadata, type StoredReplicaCount } from "../model/file-metadata.ts";
 import { hasFeature } from "../model/level.ts";
 import { type CommandTime, refuseShorterLock } from "../model/locks.ts";
 import { type FileName, originalName } from "../model/names.ts";
+import { keptAge } from "../model/record-updates.ts";
 import { refuseRevertWithoutVersions } from "../model/stored-refusals.ts";
 import type {
   Actor,
@@ -25,6 +27,7 @@ import type {
   MemberRecord,
   Mutable,
   Outcome,
+  WallMs,
 } from "../model/types.ts";
 import { mayHaveBytes } from "../placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
@@ -154,13 +157,16 @@ export function makeCurrent(
   { source, requested }: { readonly source?: FileRecord | undefined; readonly requested: FileAttributes | undefined },
 ): FileRecord {
   const { index, clientId, name, rules, time, current, importedId } = target;
-  const at = Math.max(time.at, current?.updatedAt ?? 0, source?.updatedAt ?? 0);
-  const { createdAt = current?.createdAt ?? time.at, attributes: given } = content;
+  const { level } = draft.cluster;
+  const at = Math.max(timeAfter(current, time.at, level), timeAfter(source, time.at, level));
+  const staleUpTo = staleUpToAfter(current, at);
+  const notLater = (ms: WallMs) => (hasFeature(level, "presentTimes") ? Math.min(ms, at) : ms);
+  const createdAt = notLater(content.createdAt ?? current?.createdAt ?? time.at);
+  const given = content.attributes;
   const namedAt =
     inheritedNamedAt(draft, target) ??
-    (current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current));
-  const attributes =
-    requested?.retention === undefined ? withDefaultRetention(given, rules, time, draft.cluster.level) : given;
+    (current === undefined ? (source === undefined ? createdAt : at) : notLater(namedAtOf(current)));
+  const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time, level) : given;
   const { blob, holders, replicas, contentType } = content;
   let record: Mutable<FileRecord> = {
     clientId,
@@ -177,12 +183,14 @@ export function makeCurrent(
   if (content.cappedFrom !== undefined) record.cappedFrom = content.cappedFrom;
   if (attributes !== undefined) record.attributes = attributes;
   if (namedAt !== createdAt) record.namedAt = namedAt;
+  if (staleUpTo !== undefined) record.staleUpTo = staleUpTo;
+  if (source !== undefined) Object.assign(record, keptAge(source, at, level));
   if (addsOwnId(target)) record.s3Version = "own";
   if (importedId !== undefined) record.importedId = importedId;
   if (importedId !== undefined && importedAgeStart(at) > at) record.renewedAt = importedAgeStart(at);
   if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
   if (content.remote !== undefined) record.remote = content.remote;
-  if (source !== undefined && hasFeature(draft.cluster.level, "moveOrigins")) {
+  if (source !== undefined && hasFeature(level, "moveOrigins")) {
     const { name: oldName, position } = entryOf(source);
     if (oldName !== name) record.movedFrom = { name: oldName, position };
   }

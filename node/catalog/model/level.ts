@@ -206,6 +206,8 @@ export const featureLevels = {
   keyMakers: 8,
   /** The node that stores a resumable upload applies the limits of the session that ends it. */
   uploadSessionLimits: 8,
+  /** A change has the present time even if its name's last change has a later one (`change-times.ts`). */
+  presentTimes: 8,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

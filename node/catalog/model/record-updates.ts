@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type LogIndex, version } from "../../base/ids.ts";
 import { isSameForReaders } from "./attributes.ts";
+import { staleUpToAfter, timeAfter } from "./change-times.ts";
 import { pickMetadata, type StoredMetadata } from "./file-metadata.ts";
 import { hasFeature } from "./level.ts";
 import { type FileName, originalName } from "./names.ts";
@@ -48,12 +49,16 @@ export function updateRecord(
   if (isUnchangedForReaders && isDeepStrictEqual(pickMetadata(metadata), pickMetadata(existing)))
     return metadata.hasDefaultCount === hasDefaultCount ? existing : withExplicitCount(existing);
   const keepsTime = isUnchangedForReaders && hasFeature(change.level, "separateModifiedTime");
+  const updatedAt = timeAfter(existing, change.at, change.level);
+  const staleUpTo = staleUpToAfter(existing, updatedAt);
   return {
     ...kept,
     ...metadata,
     name,
     version: version(change.index),
-    updatedAt: Math.max(change.at, existing.updatedAt),
+    updatedAt,
+    ...(staleUpTo !== undefined && { staleUpTo }),
+    ...keptAge(existing, updatedAt, change.level),
     ...(keepsTime ? { modifiedAt: modifiedAtOf(existing) } : {}),
     ...(hasFeature(change.level, "versionOrigin") ? historyFieldsOf(existing, name) : {}),
   };
@@ -85,6 +90,11 @@ export function originOf({ origin, version, updatedAt }: Pick<FileRecord, "origi
 /** The time from which folder rules count a file's age. */
 export function ageStartOf(file: Pick<FileRecord, "modifiedAt" | "updatedAt" | "renewedAt">): WallMs {
   return Math.max(modifiedAtOf(file), file.renewedAt ?? 0);
+}
+
+/** Stored bytes do not get older when their time goes back, or a clock that is behind would make a rule delete them. */
+export function keptAge(before: FileRecord, at: WallMs, level: number): Pick<FileRecord, "renewedAt"> {
+  return hasFeature(level, "presentTimes") && ageStartOf(before) > at ? { renewedAt: ageStartOf(before) } : {};
 }
 
 /** When the file last changed for readers: its bytes, content type or attributes, but not its replica count. */

@@ -156,12 +156,17 @@ export interface FileRecord {
   readonly cappedFrom?: ReplicaCount | undefined;
   readonly version: Version;
   readonly createdAt: WallMs;
-  /** Never decreases, even though the coordinators' clocks differ. */
+  /** Decreases only after a clock was wrong; see `change-times.ts`. */
   readonly updatedAt: WallMs;
-  /** When the file last changed for readers, if that was before `updatedAt`; see `modifiedAtOf`. */
+  /** The latest time that the name had before its time went back. Readers of older bytes may hold dates up to it. */
+  readonly staleUpTo?: WallMs | undefined;
+  /** When the file last changed for readers, if that was not at `updatedAt`; see `modifiedAtOf`. */
   readonly modifiedAt?: WallMs | undefined;
   readonly attributes?: FileAttributes | undefined;
-  /** When identical bytes were last deposited again. Set where a folder rule depends on the age of files. */
+  /**
+   * When identical bytes were last deposited again. Set where a folder rule depends on the age of files, and by
+   * `keptAge`.
+   */
   readonly renewedAt?: WallMs | undefined;
   /** The change that stored these bytes. Omitted if the record has not changed since; see `originOf`. */
   readonly origin?: Origin | undefined;

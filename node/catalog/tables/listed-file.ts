@@ -76,7 +76,7 @@ const hasSealField = (cursor: RowCursor): boolean => fileExtras.find("seal", cur
 const hasMovedFromField = (cursor: RowCursor): boolean => fileExtras.find("movedFrom", cursor);
 const hasImportedIdField = (cursor: RowCursor): boolean => fileExtras.find("importedId", cursor);
 const hasHistoryFields = (cursor: RowCursor): boolean =>
-  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
+  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt", "staleUpTo"], cursor);
 /** The encoded optional fields of most files: only `hasDefaultCount`. */
 const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
 
@@ -175,6 +175,10 @@ export class ListedFile implements FileRecord {
 
   get earlier(): readonly CurrentPeriod[] | undefined {
     return this.#optional(hasHistoryFields) === true ? this.#decoded.earlier : undefined;
+  }
+
+  get staleUpTo(): WallMs | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.staleUpTo : undefined;
   }
 
   get renewedAt(): WallMs | undefined {

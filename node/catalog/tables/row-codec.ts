@@ -125,6 +125,7 @@ export const fileExtras = new OptionalFields<
     | "endedBy"
     | "movedFrom"
     | "importedId"
+    | "staleUpTo"
   > &
     Pick<FileBlob, "seal" | "plainId">
 >({
@@ -153,6 +154,7 @@ export const fileExtras = new OptionalFields<
   importedId: { number: 15, level: featureLevels.imports, ...importedIdField },
   seal: { number: 16, level: featureLevels.encryption, ...sealField },
   plainId: { number: 17, level: featureLevels.encryption, write: uuidField, read: idOf },
+  staleUpTo: { number: 18, level: featureLevels.presentTimes, ...integer },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

@@ -1,6 +1,10 @@
-/** Finds the version that was current under a name at a given time, by walking the name's version history. */
-import { originOf } from "../model/record-updates.ts";
+/**
+ * Finds the version that was current under a name at a given time, by walking the name's version history. Where a wrong
+ * clock has left times that contradict the order of the log, the log decides.
+ */
+import { modifiedAtOf, originOf } from "../model/record-updates.ts";
 import type { DeleteMarker, WallMs } from "../model/types.ts";
+import { endedBy } from "./expiry.ts";
 import { type HistoryEntry, namedAtOf } from "./history-entries.ts";
 
 /** `lost`: a file existed at that time, but its entry is gone. `none`: no remaining entry shows that a file existed. */
@@ -9,7 +13,9 @@ export type PointInTimeEntry = Exclude<HistoryEntry, DeleteMarker> | "lost" | "n
 /** Pass the entries of one name to `visit`: the current version first, then the others from newest to oldest. */
 export class PointInTimeFinder {
   readonly #at: WallMs;
-  #found: { readonly entry: Exclude<HistoryEntry, DeleteMarker>; readonly since: WallMs } | undefined;
+  #found: Exclude<HistoryEntry, DeleteMarker> | undefined;
+  /** The log had reached this position by the given time. */
+  #reached = 0;
   #hadFile = false;
 
   constructor(at: WallMs) {
@@ -17,22 +23,28 @@ export class PointInTimeFinder {
   }
 
   get result(): PointInTimeEntry {
-    return this.#found?.entry ?? (this.#hadFile ? "lost" : "none");
+    return this.#found ?? (this.#hadFile ? "lost" : "none");
   }
 
   /** Returns false once older entries cannot change the result. */
   visit(entry: HistoryEntry): boolean {
     const at = this.#at;
     const end = entry.type === "version" ? (entry.record.ended?.at ?? Number.POSITIVE_INFINITY) : entry.at;
-    if (end <= at) return mayHideUndeleted(entry);
+    const endIndex = endedBy(entry.type === "version" ? entry.record : entry);
+    if (end <= at || (endIndex > 0 && endIndex <= this.#reached)) {
+      this.#reached = Math.max(this.#reached, entry.position);
+      return mayHideUndeleted(entry);
+    }
     const namedAt = entry.type === "version" ? namedAtOf(entry.record) : entry.namedAt;
     this.#hadFile ||= namedAt !== undefined && namedAt <= at;
     if (entry.type === "marker") return true;
-    const start = entry.type === "version" ? originOf(entry.record).at : entry.since;
+    // Identical bytes keep their origin when they are uploaded again, even an origin in the future.
+    const start =
+      entry.type === "version" ? Math.min(originOf(entry.record).at, modifiedAtOf(entry.record)) : entry.since;
     const earlier = entry.type === "version" ? entry.record.earlier : undefined;
-    const since = start <= at ? start : earlier?.find(({ from, to }) => from <= at && at < to)?.from;
-    // A version that S3 made current again overlaps the entries in between, so the latest start time wins.
-    if (since !== undefined && since > (this.#found?.since ?? -1)) this.#found = { entry, since };
+    const wasCurrent = start <= at || earlier?.some(({ from, to }) => from <= at && at < to) === true;
+    // A version that S3 made current again overlaps the entries in between, so the newest entry wins.
+    if (wasCurrent && entry.position > (this.#found?.position ?? -1)) this.#found = entry;
     return true;
   }
 }

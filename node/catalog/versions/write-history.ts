@@ -6,6 +6,7 @@
 import { type ClientId, type LogIndex, version } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import type { Change } from "../events/file-events.ts";
+import { timeAfter } from "../model/change-times.ts";
 import { hasFeature } from "../model/level.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
@@ -210,7 +211,7 @@ export function addDeleteMarker(
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
   if (s3Version === "null") displaceNullVersion(draft, change);
   const ref = { type: "marker", position: version(change.index) } as const;
-  const at = ended === undefined ? time.at : endTimeOf(ended, time);
+  const at = timeAfter(ended, time.at, draft.cluster.level);
   const marker: DeleteMarker = {
     ...ref,
     clientId,
@@ -246,7 +247,7 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
     name,
     id: newEventId(clientId, name, ref),
     since,
-    at: source.ended?.at ?? endTimeOf(source, time),
+    at: source.ended?.at ?? timeAfter(source, time.at, draft.cluster.level),
     namedAt: namedAtOf(source),
     s3Version,
     to: { name: to.name, position: originOf(to).version },
@@ -254,7 +255,7 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
   });
 }
 
-/** Node clocks differ, so this makes sure that a version never ends before it began. */
-function endTimeOf({ updatedAt }: FileRecord, { at }: CommandTime): WallMs {
-  return Math.max(at, updatedAt);
+/** A version's period counts from its end. Either time may be the wrong one, and the later one deletes nothing early. */
+function endTimeOf(file: FileRecord, { at }: CommandTime): WallMs {
+  return Math.max(at, file.updatedAt, originOf(file).at);
 }

@@ -56,7 +56,8 @@ export class DiskShortage {
       (min, id) => Math.min(min, historyOf(id)?.oldestMs ?? never),
       never,
     );
-    const beforeMs = oldestMs === never ? 0 : oldestMs + (nowMs - oldestMs) * ageFractionPerPass;
+    // A clock that was ahead may have left even the oldest version in the future.
+    const beforeMs = oldestMs === never ? 0 : oldestMs + Math.max(0, nowMs - oldestMs) * ageFractionPerPass;
     return new DiskShortage(deficitBytes, surplusBytes, beforeMs);
   }
 

@@ -210,6 +210,7 @@ type FileExtras = Pick<
   | "earlier"
   | "ended"
   | "renewedAt"
+  | "staleUpTo"
   | "s3Version"
   | "namedAt"
   | "aclEpoch"
@@ -236,6 +237,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     hasDefaultCount: fc.constant(true),
     origin: record({ version: anyInteger.map(version), at: anyInteger }),
     renewedAt: anyInteger,
+    staleUpTo: anyInteger,
     earlier: fc.array(record({ from: anyInteger, to: anyInteger, how: anyEndReason }), { maxLength: 3 }),
     ended: record({ how: anyEndReason, at: anyInteger }),
     s3Version: fc.constantFrom("own", "null", "displaced"),

@@ -12,11 +12,22 @@ import { anyFile } from "../support/arbitraries.ts";
 /** Reads every field, including those that are decoded lazily. */
 function allOf(file: FileRecord): unknown {
   const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = file;
-  const { modifiedAt, attributes, hasDefaultCount, cappedFrom, origin, earlier, ended, renewedAt } = file;
+  const { modifiedAt, attributes, hasDefaultCount, cappedFrom, origin, earlier, ended, renewedAt, staleUpTo } = file;
   const { blobId, sizeBytes, sha256 } = blob;
   const blobInfo = { blobId, sizeBytes, sha256 };
   const record = { clientId, name, blob: blobInfo, contentType, replicas, version, createdAt, updatedAt, holders };
-  return { ...record, modifiedAt, attributes, hasDefaultCount, cappedFrom, origin, earlier, ended, renewedAt };
+  return {
+    ...record,
+    modifiedAt,
+    attributes,
+    hasDefaultCount,
+    cappedFrom,
+    origin,
+    earlier,
+    ended,
+    renewedAt,
+    staleUpTo,
+  };
 }
 
 test("List: a listed file has the same fields as the record that was encoded", () => {

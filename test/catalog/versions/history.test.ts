@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { BlobId } from "../../../node/base/ids.ts";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
+import { ageStartOf, modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { isListedByS3 } from "../../../node/catalog/versions/newer-entries.ts";
 import { PointInTimeFinder } from "../../../node/catalog/versions/point-in-time.ts";
@@ -279,4 +279,42 @@ test("History: after any commands, S3's latest entry is the current file or a ma
     }),
     { numRuns: examples(30, 150) },
   );
+});
+
+for (const [what, change, expected] of [
+  ["an upload", (catalog) => put(catalog, name, "four", 4, { at: 20_000 }), id(4)],
+  ["an upload of the same bytes", (catalog) => put(catalog, name, "three", 4, { at: 20_000 }), id(4)],
+  ["a revert", (catalog) => catalog.apply(restore(name, 1, { at: 20_000 })), id(1)],
+  ["a deletion", (catalog) => catalog.apply(remove({ name, at: 20_000 })), "none"],
+  ["a move", (catalog) => catalog.apply(move(name, "b/moved", { at: 20_000 })), "none"],
+] as const satisfies readonly (readonly [string, (catalog: TestCatalog) => unknown, unknown])[])
+  test(`History: after a clock was ahead, ${what} counts from the present time`, () => {
+    const catalog = withUndo();
+    put(catalog, name, "one", 1, { at: 10_000 });
+    put(catalog, name, "two", 2, { at: 80_000 });
+    put(catalog, name, "three", 3, { at: 90_000 });
+    change(catalog);
+    assert.deepEqual(blobsAt(catalog, name, [15_000, 25_000, 85_000, 95_000]), [id(1), expected, expected, expected]);
+    checkCatalog(catalog);
+  });
+
+test("History: a time goes back only by two seconds or more, and never shortens the replaced version's period", () => {
+  const catalog = versioned();
+  for (const at of [90_000, 88_001, 88_000]) put(catalog, name, "same", catalog.next, { at });
+  const records = entriesOf(catalog, name).flatMap((entry) => (entry.type === "version" ? entry.record : []));
+  assert.deepEqual(records.map(modifiedAtOf), [88_000, 90_000, 90_000]);
+  assert.deepEqual(
+    records.map(({ ended }) => ended?.at),
+    [undefined, 90_000, 90_000],
+  );
+});
+
+test("History: a clock that is behind does not age a file that it edits or moves", () => {
+  for (const change of [{ contentType: "text/csv" }, { newName: parseFileName("b/moved") }]) {
+    const catalog = withUndo();
+    put(catalog, name, "one", 1, { at: 90_000 });
+    const outcome = catalog.apply(edit({ name, ...change, at: 1000 }));
+    assert.ok(outcome.type === "edited");
+    assert.deepEqual([modifiedAtOf(outcome.record), ageStartOf(outcome.record)], [1000, 90_000]);
+  }
 });

@@ -247,3 +247,15 @@ for (const [what, outdated] of [
     }
     assert.deepEqual(undoBytes, [100, 0]);
   });
+
+test("Eviction: a version that was replaced while the clock was ahead can be evicted", async (t) => {
+  const node = await start();
+  const aheadMs = node.cluster.clock.wallMs() + dayMs;
+  const { mock } = t.mock.method(node.cluster.clock, "wallMs", () => aheadMs);
+  for (let at = 0; at < 2; at++) await node.put("a", 100);
+  mock.restore();
+  assert.equal(node.undoBytes(), 100);
+  node.disk.freeBytes = 0;
+  for (let at = 0; at < 3; at++) await node.round();
+  assert.equal(node.undoBytes(), 0);
+});

@@ -40,7 +40,12 @@ export function failedReadCondition(
   record: FileRecord,
 ): { readonly name: string; readonly isNotModified: boolean } | undefined {
   const changedMs = modifiedAtOf(record);
-  const validators = { tags: etagsOf(options, record), changedMs, modifiedMs: floorToSecondMs(changedMs) };
+  const validators = {
+    tags: etagsOf(options, record),
+    changedMs,
+    modifiedMs: floorToSecondMs(changedMs),
+    staleUpTo: record.staleUpTo,
+  };
   const verdict = evaluateReadConditions(withQuotes(headers), validators, options.clock.wallMs());
   if (verdict === "send") return undefined;
   const isNotModified = verdict === "not-modified";

@@ -223,3 +223,31 @@ test("S3: an unfinished upload is listed with the storage class that it was crea
   for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(created)}`])
     assert.deepEqual(elements((await s3.request("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
 });
+
+test("Both APIs: after a clock was ahead, only the date of the current bytes satisfies a condition", async (t) => {
+  for (const [client, path] of [
+    [s3, "/photos/ahead"],
+    [api, "/v1/files/photos/ahead-too"],
+  ] as const) {
+    const upload = async (body: string) => {
+      await client.request("PUT", path, { body });
+      cluster.clock.advance(2000);
+      return String((await client.request("GET", path)).headers["last-modified"]);
+    };
+    const statusesFor = async (date: string) => [
+      (await client.request("GET", path, { headers: { "if-modified-since": date } })).status,
+      (await client.request("GET", path, { headers: { "if-unmodified-since": date } })).status,
+      (await client.request("DELETE", path, { headers: { "if-unmodified-since": date } })).status,
+    ];
+    const wallMs = cluster.clock.wallMs.bind(cluster.clock);
+    const { mock } = t.mock.method(cluster.clock, "wallMs", () => wallMs() + 30_000);
+    const first = await upload("first");
+    mock.restore();
+    const [second, third] = [await upload("second"), await upload("third")];
+    assert.ok(Date.parse(third) <= wallMs());
+    cluster.clock.advance(40_000);
+    assert.deepEqual(await statusesFor(first), [200, 412, 412]);
+    assert.deepEqual(await statusesFor(second), [200, 412, 412]);
+    assert.deepEqual(await statusesFor(third), [304, 200, 204]);
+  }
+});

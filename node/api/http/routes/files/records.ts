@@ -67,7 +67,7 @@ export function recordRoute({ service }: ApiOptions): Route {
         const changedMs = record.updatedAt;
         // Accept the file's entity tag too, because callers can take it from the record's `etag` field.
         const tags = [etag, shownFileTag(service.clusterKeys, record)];
-        const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
+        const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs), staleUpTo: record.staleUpTo };
         // Never respond with 304: replicas change without a new version, so a matching tag does not prove that a cached
         // record is current.
         if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")

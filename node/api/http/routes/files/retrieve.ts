@@ -67,7 +67,8 @@ async function retrieve(options: RouteOptions, exchange: Exchange, grant: Grant)
   // Each client has its own namespace, so the same URL names a different file for a different client.
   if (isCacheable(record)) varyBy(response, "Authorization");
   if (coding !== undefined) varyBy(response, "Accept-Encoding");
-  switch (evaluateReadConditions(request.headers, { tags, changedMs: modifiedAtOf(record), modifiedMs }, nowMs)) {
+  const current = { tags, changedMs: modifiedAtOf(record), modifiedMs, staleUpTo: record.staleUpTo };
+  switch (evaluateReadConditions(request.headers, current, nowMs)) {
     case "precondition-failed":
       throw new DepositoError("precondition-failed", `the entity tag of the file is now ${etag}`);
     case "not-modified":
