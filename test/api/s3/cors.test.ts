@@ -26,7 +26,7 @@ async function preflight(path: string) {
   return [status, headers[allowOrigin]];
 }
 
-async function postForm(bucket: string, origin: string) {
+async function postForm(bucket: string, origin: string, signs = {}) {
   const policy = btoa(JSON.stringify({ expiration: "2999-01-01T00:00:00Z", conditions: [{ bucket }, { key: "a" }] }));
   const signature = createHmac("sha1", cluster.secret).update(policy).digest("base64");
   const body = new FormData();
@@ -35,7 +35,7 @@ async function postForm(bucket: string, origin: string) {
   const response = await fetch(`http://127.0.0.1:${s3.port}/${bucket}`, {
     method: "POST",
     body,
-    headers: scriptOf(origin),
+    headers: { ...scriptOf(origin), ...signs },
   });
   return [response.status, response.headers.get(allowOrigin)];
 }
@@ -57,12 +57,12 @@ test("S3 CORS: a proxy may answer the preflights for a bucket without rules, or 
     }
 });
 
-test("S3 CORS: a proxy may also answer the preflights for a bucket with rules", async () => {
-  const put = async (origin: string) =>
-    (await s3.request("PUT", "/ruled/a", { headers: { ...scriptOf(origin), ...proxied } })).status;
-  assert.equal(await put(other), 200);
-  // The node itself passes this origin's preflight, so nothing shows that the page could read the response.
-  assert.equal(await put(listed), 403);
+test("S3 CORS: no change through a proxy is refused, and the proxy decides whether the page sees the response", async () => {
+  for (const origin of [other, listed]) {
+    const { status, headers } = await s3.request("PUT", "/ruled/a", { headers: { ...scriptOf(origin), ...proxied } });
+    assert.deepEqual([status, headers[allowOrigin]], [200, undefined]);
+  }
+  for (const bucket of ["ruled", "plain"]) assert.deepEqual(await postForm(bucket, other, proxied), [204, null]);
 });
 
 test("S3 CORS: credentials are left to a proxy, unless s3.corsCredentials decides", async () => {

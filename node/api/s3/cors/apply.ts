@@ -46,7 +46,7 @@ export function setDefaultCors(options: S3Options, exchange: Sides): void {
 /**
  * Follows the rules of the bucket, or else the server's list. Call it before the operation runs. STS and admin calls
  * have no `target`.
- * @throws {S3Error} `AccessDenied` for a change by a script whose origin is not allowed
+ * @throws {S3Error} `AccessDenied` for a change by a script whose origin is not allowed, unless a proxy sent it
  */
 export async function enforceCors(
   options: S3Options,
@@ -69,8 +69,10 @@ export async function enforceCors(
   if (isFromBrowser(headers)) response.locals.isForOtherOrigins = true;
   if (!needsCorsHeaders(headers)) return;
   if (permit === undefined) {
-    // A browser may have cached a preflight from before the rules changed, so rules yield only if a proxy shows itself.
-    if ((rules === undefined || seemsProxied(request)) && (await isAllowedByProxy(options, exchange))) return;
+    // A proxy may set CORS headers of its own, so the node cannot tell what the page will see.
+    if (seemsProxied(request)) return;
+    // With rules, the browser may just have cached a preflight from before they changed.
+    if (rules === undefined && (await impliesProxy(options, exchange))) return;
     throw refusalOf(
       exchange,
       rules === undefined ? "s3.corsOrigins or in a CORS rule of the bucket" : "the bucket's CORS rules",
@@ -88,7 +90,7 @@ export async function enforceCors(
  * Whether the request needs a preflight that this node would fail. The browser has sent it all the same, so a proxy has
  * answered the preflight, or serves S3 under the page's own origin. Either way, the page can read the response.
  */
-async function isAllowedByProxy(options: S3Options, exchange: Exchange): Promise<boolean> {
+async function impliesProxy(options: S3Options, exchange: Exchange): Promise<boolean> {
   const { method, headers } = exchange.request;
   const { origin = "", authorization = "" } = headers;
   const { bucket } = parseUnsignedAddress(exchange, options.settings.domains);
