@@ -227,12 +227,15 @@ export class Session {
   }
 
   /**
-   * Reports, once, that the key may not list every name under the prefix. The command continues with the other names,
-   * and fails if the prefix is a folder. A prefix such as `photos` only warns: a key for `photos/` has all of its folder.
-   * A key with fixed folders is only warned too, because it sees all that it has ever seen.
+   * Reports, once, that the key may not list every name under the prefix. The command continues with the other names.
+   * It fails if a policy hides names in the caller's folders, or if it `deletes` and so may leave files behind.
+   *
+   * A prefix such as `photos` only warns: a key for `photos/` has all of its folder. A key with fixed folders is only
+   * warned too, because it sees all that it has ever seen.
    */
-  reportPartial(prefix: string, { fixedFolders, mayFail = true }: PartialMark & { readonly mayFail?: boolean }): void {
-    const fails = mayFail && fixedFolders === undefined && (prefix === "" || prefix.endsWith("/"));
+  reportPartial(prefix: string, mark: PartialMark, { mayFail = true, deletes = false } = {}): void {
+    const isHarmless = mark.fixedFolders !== undefined || (mark.hasWholeFolders === true && !deletes);
+    const fails = mayFail && !isHarmless && (prefix === "" || prefix.endsWith("/"));
     if (this.#partialPrefixes.has(prefix)) return;
     this.#partialPrefixes.add(prefix);
     const { partialListing, partialListingHint } = this.output.texts;

@@ -501,6 +501,9 @@ export const partialMark = z.object({
   fixedFolders: z.array(z.string()).readonly().optional().meta({
     description: "With `isPartial`, for a key whose folders never change: the answer omits only names outside these",
   }),
+  hasWholeFolders: z.boolean().optional().meta({
+    description: "With `isPartial`: true if the answer omits only names outside the folders that the caller has now",
+  }),
 });
 export type PartialMark = z.infer<typeof partialMark>;
 

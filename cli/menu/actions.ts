@@ -95,7 +95,7 @@ export async function listAll(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const rows: string[][] = [];
-  const onPartial = () => session.reportPartial("", { mayFail: false });
+  const onPartial = () => session.reportPartial("", {}, { mayFail: false });
   for await (const record of session.client().list({ signal, onPartial }))
     rows.push([sizeText(record.size, texts.locale), `${presentReplicas(record)}/${record.replicas}`, record.name]);
   if (rows.length === 0) return output.note(texts.menu.nothing);

@@ -11,10 +11,10 @@ export interface PrefixSummary {
 }
 
 /** Yields all files whose names start with `prefix`, in name order, one page at a time. Reports a partial listing. */
-export function listPrefix(session: Session, prefix: string): AsyncIterable<FileRecordJson> {
+export function listPrefix(session: Session, prefix: string, { deletes = false } = {}): AsyncIterable<FileRecordJson> {
   return session
     .client()
-    .list({ prefix, signal: session.signal, onPartial: (mark) => session.reportPartial(prefix, mark) });
+    .list({ prefix, signal: session.signal, onPartial: (mark) => session.reportPartial(prefix, mark, { deletes }) });
 }
 
 /**

@@ -40,6 +40,6 @@ export interface PartialListener {
 }
 
 /** The mark of a page, for a total over several pages. Empty if the page is whole. */
-export function markOf({ isPartial, fixedFolders }: PartialMark): PartialMark {
-  return isPartial === true ? { isPartial, fixedFolders } : {};
+export function markOf({ isPartial, fixedFolders, hasWholeFolders }: PartialMark): PartialMark {
+  return isPartial === true ? { isPartial, fixedFolders, hasWholeFolders } : {};
 }

@@ -27,7 +27,7 @@ export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "un
 
 export interface FolderRevertResult
   extends FolderRevertSums,
-    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial" | "fixedFolders"> {
+    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial" | "fixedFolders" | "hasWholeFolders"> {
   /** The names of the files behind each total. Older nodes return no names. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];

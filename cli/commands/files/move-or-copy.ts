@@ -69,7 +69,8 @@ async function applyToFiles(session: Session, folder: string, to: string, operat
   let isEmpty = true;
   // Moves are sent in batches, copies one by one.
   const concurrency = operation.command === "mv" ? batchConcurrency : new AdaptiveConcurrency();
-  await inParallel(listPrefix(session, folder), concurrency, async (record) => {
+  const records = listPrefix(session, folder, { deletes: operation.command === "mv" });
+  await inParallel(records, concurrency, async (record) => {
     const { name } = record;
     isEmpty = false;
     await session.attempt(name, () =>

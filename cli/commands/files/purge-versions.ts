@@ -39,7 +39,7 @@ async function purge(session: Session, prefix: string, { leftBehind, force }: Pu
   const folder = prefix || "/";
   // Only the versions that are counted here are deleted, whatever enters the trash during the confirmation.
   const chosen: Pick<FileVersion, "name" | "version">[] = [];
-  const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark);
+  const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark, { deletes: true });
   for await (const { name, version } of versions.list({ prefix, leftBehind, signal, onPartial }))
     chosen.push({ name, version });
   if (force !== true && chosen.length > 0) {

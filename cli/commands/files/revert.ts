@@ -229,7 +229,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const gapEndOf = ({ completeSince }: FolderRevertResult) =>
     !ignoresGaps && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
   const report = (result: FolderRevertResult, extraFields: object = {}) => {
-    if (result.isPartial === true) session.reportPartial(prefix, result);
+    if (result.isPartial === true) session.reportPartial(prefix, result, { deletes: true });
     const gapUntil = gapEndOf(result);
     const lines = formatResult(result, {
       texts,
@@ -242,7 +242,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
     if (result.busy > 0) session.setExitReason("conflict");
     if (result.lost > 0 || gapUntil !== undefined) session.setExitReason("notFound");
   };
-  if (plan.isPartial === true) session.reportPartial(prefix, plan);
+  if (plan.isPartial === true) session.reportPartial(prefix, plan, { deletes: true });
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);
   await warnOfRulesLeft(session, plan);
   if (fields.dryRun) return report(plan);

@@ -104,7 +104,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   let isEmptied = true;
   // `purgeFolder` deletes the versions afterwards, so this loop removes only the current files.
   const fileOptions = shouldPurge(options) ? { ...options, forever: false } : options;
-  await inParallel(listPrefix(session, prefix), batchConcurrency, async (record) => {
+  await inParallel(listPrefix(session, prefix, { deletes: true }), batchConcurrency, async (record) => {
     if (record.version > confirmedUpTo) session.fail(concurrentChangeError(record), record.name);
     const isRemoved =
       record.version <= confirmedUpTo && (await removeIfUnchanged(session, record, fileOptions, client));
@@ -127,7 +127,7 @@ async function confirmUpTo(
   fileName: string | undefined,
 ): Promise<number | "declined"> {
   if (options.force === true && !shouldPurge(options)) return Number.POSITIVE_INFINITY;
-  const [files, noncurrent] = [await tally(listPrefix(session, prefix)), await tally(versions())];
+  const [files, noncurrent] = [await tally(listPrefix(session, prefix, { deletes: true })), await tally(versions())];
   if (options.force !== true) {
     if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
     const counts = { files: files.count, versions: noncurrent.count };
@@ -156,7 +156,7 @@ async function* versionsToDelete(
   const { versions } = session.client();
   if (name !== undefined)
     for await (const version of versions.history(name, { signal })) if (version.ended !== null) yield version;
-  yield* versions.list({ prefix, signal, onPartial: (mark) => session.reportPartial(prefix, mark) });
+  yield* versions.list({ prefix, signal, onPartial: (mark) => session.reportPartial(prefix, mark, { deletes: true }) });
 }
 
 async function tally(

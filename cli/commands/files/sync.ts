@@ -112,7 +112,7 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   const isDeletionRefused = options.delete === true && !isListedWhole(mark, roots, extraneous);
   // An upload that deletes nothing sends every local file, whatever else the folder holds.
   if (mark.isPartial === true && (!roots.isUpload || options.delete === true))
-    session.reportPartial(roots.prefix, isDeletionRefused ? { isPartial: true } : mark);
+    session.reportPartial(roots.prefix, isDeletionRefused ? { isPartial: true } : mark, { deletes: roots.isUpload });
   if (wanted.length === 0) return refuseEmpty(session, roots, options, extraneous.length);
   await warnIfCold(
     session,
@@ -144,7 +144,7 @@ function isListedWhole(
   { prefix }: SyncRoots,
   pairs: readonly SyncPair[],
 ): boolean {
-  if (fixedFolders === undefined) return isPartial !== true;
+  if (fixedFolders === undefined) return isPartial !== true || pairs.length === 0;
   return pairs.every(({ relativePath }) => fixedFolders.some((folder) => (prefix + relativePath).startsWith(folder)));
 }
 

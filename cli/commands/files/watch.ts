@@ -22,7 +22,7 @@ async function watch(session: Session, folder: string): Promise<void> {
   const { output, signal } = session;
   const prefix = toFolderPrefix(folder);
   const { isPartial } = await session.client().page({ prefix, limit: 1, signal });
-  if (isPartial === true) session.reportPartial(prefix, { mayFail: false });
+  if (isPartial === true) session.reportPartial(prefix, {}, { mayFail: false });
   for await (const item of session.client().watch({ prefix, signal })) {
     if (item.type === "connected") output.note(output.texts.watching(prefix || "/", item.endpoint));
     if (item.type === "disconnected")

@@ -38,7 +38,16 @@ export function listsWhole(grant: Grant, prefix: string): boolean {
 export function fixedFolders(grant: Grant, prefix: string): readonly string[] | undefined {
   if (grant.canChange || grant.key === undefined) return undefined;
   const folders = within(prefix, foldersOf(grant.key));
-  return folders.length > 0 && folders.every((folder) => listsWhole(grant, folder)) ? folders : undefined;
+  return areListedWhole(grant, folders) ? folders : undefined;
+}
+
+/** Whether the caller has folders to list under the prefix, and no policy hides one of them or a name in one. */
+export function hasWholeFolders(grant: Grant, prefix: string): boolean {
+  return areListedWhole(grant, within(prefix, grant.access.prefixes("list")));
+}
+
+function areListedWhole(grant: Grant, folders: readonly string[]): boolean {
+  return folders.length > 0 && folders.every((folder) => listsWhole(grant, folder));
 }
 
 /**

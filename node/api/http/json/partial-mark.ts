@@ -3,10 +3,15 @@
 import type { ServerResponse } from "node:http";
 import type { PartialMark } from "../../../../client/wire.ts";
 import type { Grant } from "../../../service/request/grant.ts";
-import { fixedFolders, listsWhole } from "../../../service/request/scan-scope.ts";
+import { fixedFolders, hasWholeFolders, listsWhole } from "../../../service/request/scan-scope.ts";
 
 export function partialMark(grant: Grant, prefix: string): PartialMark {
-  return listsWhole(grant, prefix) ? {} : { isPartial: true, fixedFolders: fixedFolders(grant, prefix) };
+  if (listsWhole(grant, prefix)) return {};
+  return {
+    isPartial: true,
+    fixedFolders: fixedFolders(grant, prefix),
+    hasWholeFolders: hasWholeFolders(grant, prefix),
+  };
 }
 
 /** For an answer that is not JSON. */

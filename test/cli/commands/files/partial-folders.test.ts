@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../../support/run-deposito.ts";
@@ -22,16 +22,46 @@ function runAs(t: TestContext, id: string, secret: string) {
   return { folder, check };
 }
 
-test("A command on a folder above a user's own exits with 5, and one on the user's folder succeeds", async (t) => {
+test("Above a user's folders, a command warns, and exits with 5 only if it deletes", async (t) => {
   const rights = folders.map((prefix) => ({ prefix, actions: ["list", "get", "put", "delete"] as const }));
   await client.addUser({ name: "ana", password: "a long password", rights });
-  const { check } = runAs(t, "ana", "a long password");
-  const reads = ["ls @", "du @", "history @", "get @", "sync @ ./mirror"];
-  const changes = ["sync --delete ./mirror @", "cp @ target/", "mv @ target/", "rm -rf @", "purge -f @"];
-  for (const line of [...reads, ...changes])
-    assert.match(await check(line.replace("@", "team/"), 5), /only a part of team\/,/, line);
+  const { folder, check } = runAs(t, "ana", "a long password");
+  const checkAbove = async (code: number, lines: readonly string[]) => {
+    for (const line of lines)
+      assert.match(await check(line.replace("@", "team/"), code), /only a part of team\/,/, line);
+  };
+  await checkAbove(0, [
+    "ls @",
+    "du @",
+    "history @",
+    "get @",
+    "sync @ ./mirror",
+    "sync --delete @ ./mirror",
+    "cp @ target/copy/",
+  ]);
+  await checkAbove(5, ["sync --delete ./mirror @", "mv @ target/", "rm -rf @", "purge -f @"]);
+  const unseen = join(folder, "mirror/unseen");
+  writeFileSync(unseen, "x");
+  await checkAbove(5, ["sync --delete @ ./mirror"]);
+  assert.ok(existsSync(unseen));
+  rmSync(unseen);
   const whole = ["ls", "ls -r team/own", "sync ./mirror team/", "sync --delete team/own/ ./own", "rm -rf team/own/"];
   for (const line of whole) assert.doesNotMatch(await check(line, 0), /only a part of team\/,/, line);
+});
+
+test("A read exits with 5 if a Deny hides one of a user's folders, or a part of one", async (t) => {
+  const rights = folders.map((prefix) => ({ prefix, actions: ["list", "get"] as const }));
+  await client.addUser({ name: "bia", password: "a long password", rights });
+  const { check } = runAs(t, "bia", "a long password");
+  for (const [denied, code] of [
+    ["target/", 5],
+    ["team/own/secret/", 5],
+    ["elsewhere/", 0],
+  ] as const) {
+    for (const line of [`policy set hide --deny ${denied}`, "policy attach hide --user bia"])
+      assert.equal((await runCommand(line.split(" "), environment)).code, 0, line);
+    for (const line of ["du", "ls -r", "sync / ./all"]) await check(line, code);
+  }
 });
 
 test("A key that is fixed to folders is only warned, unless sync would delete a local file outside them", async (t) => {
