@@ -20,6 +20,8 @@ export class PatternSet {
   readonly #openEnds: Int32Array;
   /** For each literal code point, pairs of a word that contains it and its bits there. Sparse, as there may be thousands. */
   readonly #literals = new Map<number, number[]>();
+  /** A request asks several questions about each name. */
+  #last: { readonly text: string; readonly state: Int32Array } | undefined;
 
   constructor(patterns: readonly string[]) {
     const tokens = patterns.flatMap((pattern) => [...Array.from(pattern.replaceAll(/\*+/g, "*")), undefined]);
@@ -69,6 +71,7 @@ export class PatternSet {
   }
 
   #stateAfter(text: string): Int32Array {
+    if (this.#last?.text === text) return this.#last.state;
     const state = this.#starts.slice();
     for (let offset = 0; offset < text.length; ) {
       const code = text.codePointAt(offset) as number;
@@ -90,6 +93,7 @@ export class PatternSet {
         carry = (moved | skipped) >>> 31;
       }
     }
+    this.#last = { text, state };
     return state;
   }
 }

@@ -2,7 +2,8 @@
 
 import type { Clock } from "../clock.ts";
 
-const sliceMs = 10;
+/** How long one request may keep the event loop. */
+export const sliceMs = 10;
 
 export class Pacer {
   readonly #clock: Pick<Clock, "monotonicMs" | "defer">;

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { repeatEvery } from "../../base/clock.ts";
+import { sliceMs } from "../../base/flow/pacer.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { FileEvent } from "../../catalog/events/event.ts";
 import { currentEventsOf } from "../../catalog/events/file-events.ts";
@@ -51,9 +52,8 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
       isSending = true;
       while (waiting.length > 0) {
         await ticks.acquire();
-        refreshGrant(options, grant);
-        const shown = waiting.splice(0, eventsPerStep).filter(({ file }) => mayList(grant, file));
-        if (shown.length > 0) onEvents(shown.map((event) => redacted(options, grant, event)));
+        const shown = takeStep(options, refreshGrant(options, grant), waiting);
+        if (shown.length > 0) onEvents(shown);
       }
       isSending = false;
     };
@@ -78,16 +78,29 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
   };
 }
 
+/** Removes one step's events from `waiting`, and returns those to show. A large policy takes milliseconds for each. */
+function takeStep(options: Options, grant: Grant, waiting: FileEvent[]): readonly FileEvent[] {
+  const endMs = options.clock.monotonicMs() + sliceMs;
+  const shown: FileEvent[] = [];
+  let count = 0;
+  for (const event of waiting) {
+    if (mayList(grant, event.file)) shown.push(redacted(options, grant, event));
+    if (++count === eventsPerStep || options.clock.monotonicMs() >= endMs) break;
+  }
+  waiting.splice(0, count);
+  return shown;
+}
+
 /**
  * Reports when replicas of the client's files are created, lost or dropped, except for new files that start with all
  * their replicas. Returns the function that unsubscribes.
  */
 export function replicaEvents(options: Options, grant: Grant, listener: (event: ReplicaEvent) => void): () => void {
   return options.replication.files.watch(grant.clientId, undefined, ({ before, after }) => {
-    if (after === undefined || !mayList(refreshGrant(options, grant), after.name)) return;
+    if (after === undefined) return;
     const isNew = before?.blob.blobId !== after.blob.blobId;
     const { state, placement } = healthOf(options, after);
-    if (isNew && state === "safe") return;
+    if ((isNew && state === "safe") || !mayList(refreshGrant(options, grant), after.name)) return;
     const countOf = (...states: readonly string[]) =>
       placement.filter((replica) => states.includes(replica.state)).length;
     const { name, version, replicas } = after;

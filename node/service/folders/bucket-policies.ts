@@ -1,17 +1,15 @@
 /** Turns a bucket policy into the change that stores it, and puts together the policy that is in effect. */
 
 import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
 import { maxBucketPolicies, readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
-import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
-import { costOfBucketPolicy, requireCheapWildcards } from "../policy/wildcard-cost.ts";
-import type { Grant } from "../request/grant.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };
@@ -23,7 +21,7 @@ export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string 
  */
 export function policyChange(
   view: CatalogView,
-  { clientId, hasFullAccess }: Pick<Grant, "clientId" | "hasFullAccess">,
+  clientId: ClientId,
   bucket: string,
   text: string | undefined,
 ): PolicyChange {
@@ -32,9 +30,6 @@ export function policyChange(
   const removal = { reads: null, lists: null, policy: null, ...(isExact && { bucketPolicy: null }) };
   if (text === undefined) return removal;
   const policy = readBucketPolicy(JSON.parse(text), bucket);
-  const row = readFolderRow(view, clientId, `${bucket}/`);
-  const replaced = row?.policy ?? row?.publication?.policy;
-  if (!hasFullAccess) requireCheapWildcards(policy.statements, costOfBucketPolicy(replaced));
   const change = { ...removal, ...changeOfPolicy(policy, text) };
   if (typeof change.bucketPolicy !== "string") return change;
   if (!isExact)

@@ -115,7 +115,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       }
       return current();
     },
-    policyChange: (grant, bucket, text) => policyChange(catalog, grant, bucket, text),
+    policyChange: ({ clientId }, bucket, text) => policyChange(catalog, clientId, bucket, text),
     access,
     exposures: (grant, prefix, isAborted) => exposuresOf(options, grant, prefix, isAborted),
     hasPublicAcl: (version) =>

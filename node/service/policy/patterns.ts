@@ -26,7 +26,7 @@ export function literalStart(pattern: string): string {
 }
 
 /** Whether comparing the two ends of a text is not enough: the pattern has a `?`, or stars in two places. */
-export function needsAutomaton(pattern: string): boolean {
+function needsAutomaton(pattern: string): boolean {
   return /\?|\*[^*]+\*/.test(pattern);
 }
 

@@ -10,7 +10,6 @@ import { type Condition, existingTagKey } from "./conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
 import { literalStart } from "./patterns.ts";
 import { Principal } from "./principal.ts";
-import { requireCheapWildcards } from "./wildcard-cost.ts";
 
 export interface StoredFields {
   readonly document: string;
@@ -132,5 +131,4 @@ export function requireHarmless(document: string): void {
         `patterns with a wildcard before their end may have ${maxOwnPatternLength} characters together. Shorten them, or ask an administrator`,
       );
   }
-  requireCheapWildcards(statements);
 }

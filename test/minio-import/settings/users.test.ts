@@ -359,7 +359,7 @@ test("Import: a warning names each policy that tests the caller's address", asyn
   ]);
 });
 
-test("Import: a policy over the limit on wildcards is taken whole", async (t) => {
+test("Import: a policy with many wildcards is taken whole", async (t) => {
   const Resource = Array.from({ length: 70 }, (_, at) => `arn:aws:s3:::docs/${at}/*/public/*`);
   const own = documentOf("", { Resource });
   const { service, reported } = await importSettings(

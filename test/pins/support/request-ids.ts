@@ -80,8 +80,7 @@ const service = {
   publications: {
     set: change,
     list: async () => [],
-    policyChange: (_grant: unknown, bucket: string, policy?: string) =>
-      policyChange(catalog, { clientId: ann, hasFullAccess: true }, bucket, policy),
+    policyChange: (_grant: unknown, bucket: string, policy?: string) => policyChange(catalog, ann, bucket, policy),
   },
   buckets: {
     set: change,

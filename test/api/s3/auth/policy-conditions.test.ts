@@ -136,12 +136,11 @@ test("A policy for one's own key can neither ask about tags nor keep a node busy
   const byTag = deny("s3:GetObject", "*", { StringEquals: { "s3:ExistingObjectTag/class": "secret" } });
   await assert.rejects(add(byTag), { message: /^statement 2: only an administrator/ });
   await assert.rejects(add(deny("s3:*", "*a".repeat(300))), { message: /512 characters together/ });
-  await assert.rejects(add(denying(129, "?")), { message: /4096 characters together/ });
   await add(deny("s3:*", "bkt/*.tmp"));
 });
 
-function denying(count: number, pattern = "*/private/*") {
-  const Resource = Array.from({ length: count }, (_, at) => `${arn}bkt/${at}/${pattern}`);
+function denying(count: number) {
+  const Resource = Array.from({ length: count }, (_, at) => `${arn}bkt/${at}/*/private/*`);
   return { ...deny("s3:DeleteObject", ""), Resource };
 }
 
@@ -152,17 +151,11 @@ test("Policies: a key with full access may write any number of wildcards", async
   assert.equal(service.policies.checkTemporaryKey(cluster.grant, policy), policy);
 });
 
-test("Policies: a bucket's user may add costly wildcards only up to a limit, and may keep the owner's", async (t) => {
+test("Policies: a bucket's user may fill its policy with wildcards", async (t) => {
   t.after(() => owner("DELETE /bkt?policy"));
   await attach({ ...everything, Resource: `${arn}bkt/*` });
-  const put = (...statements: readonly object[]) =>
-    ["PUT /bkt?policy", { body: documentOf(...statements.map((each) => ({ ...each, Principal: "*" }))) }] as const;
-  assert.equal(await statusOf(...put(denying(128), denying(300, "*.bak"))), 204);
-  assert.match((await user(...put(denying(129)))).text, /4096 characters together/);
-
-  await owner(...put(denying(400)));
-  for (const count of [400, 399]) assert.equal(await statusOf(...put(denying(count))), 204);
-  assert.equal(await statusOf(...put(denying(400))), 400);
+  assert.equal(await statusOf("PUT /bkt?policy", { body: documentOf({ ...denying(550), Principal: "*" }) }), 204);
+  assert.equal(await statusOf("DELETE /bkt/549/a/private/b"), 403);
 });
 
 test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {

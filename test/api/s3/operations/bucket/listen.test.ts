@@ -208,6 +208,19 @@ test("Listening: a large batch is passed on in steps, and one beyond the limit e
   assert.equal(lost.mock.callCount(), 1);
 });
 
+test("Listening: slow decisions make the steps smaller", async (t) => {
+  const feed = t.mock.method(replication.events, "listen");
+  const { grant } = cluster;
+  const step = Promise.withResolvers<number>();
+  t.after(service.fileChanges(grant, "")({ onEvents: ({ length }) => step.resolve(length), onLost: assert.fail }));
+  const decisions = t.mock.method(grant, "mayAlso");
+  const startMs = cluster.clock.monotonicMs();
+  t.mock.method(cluster.clock, "monotonicMs", () => startMs + 4 * decisions.mock.callCount());
+  const event = { name: "ObjectRemoved:Delete", clientId: cluster.client, file: "a", at: 0 } as FileEvent;
+  feed.mock.calls[0]?.arguments[0](Array.from({ length: 100 }, () => event));
+  assert.equal(await step.promise, 3);
+});
+
 test("Listening: a node that skips entries of the log ends the stream", async () => {
   const stream = await listen(`/photos?${created}`);
   replication.events.end();
