@@ -26,6 +26,19 @@ deposito sync ./docs / --all-files && holds a one
 deposito bucket show docs
 `;
 
+const withTwoFolders = `
+echo "a long password" > password && deposito user add bia --password-file password --write docs/ --write notes/
+as_bia() { DEPOSITO_CLIENT_ID=bia DEPOSITO_CLIENT_SECRET="a long password" "$@"; }
+as_bia deposito ls
+as_bia deposito sync notes/ ./own --delete && cmp b own/b
+`;
+
+const aboveTwoFolders = `
+as_bia deposito du
+as_bia deposito ls -r
+as_bia deposito sync / ./both && cmp b both/notes/b && [ ! -e both/b ]
+`;
+
 export const commandsInProse: Readonly<Record<Release, string>> = {
   "0.5.0": `${ofEveryRelease}
 deposito sync "" ./copy && cmp b copy/b
@@ -45,8 +58,9 @@ deposito mc admin user add store ana "a long password"
 deposito mc admin policy set store "" user=ana
 deposito mc admin user svcacct ls store ""
 `,
-  "0.6.0": since060,
-  "0.7.0": `${since060}
+  "0.6.0": since060 + withTwoFolders + aboveTwoFolders,
+  // 0.7.0 itself fails `aboveTwoFolders`. Later releases must run it again.
+  "0.7.0": `${since060}${withTwoFolders}
 deposito policy ls
 deposito policy set no-taxes --deny docs/taxes
 `,

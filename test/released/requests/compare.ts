@@ -12,6 +12,8 @@ import { type Answer, compareAnswers, outcomeOf, succeeded } from "../answers.ts
 import type { Build } from "../builds.ts";
 import type { Difference } from "../differences.ts";
 import { startBuild } from "../server.ts";
+import { proxiedScenarios } from "./behind-proxy.ts";
+import { largeScenarios } from "./large-documents.ts";
 import { nodeOf, type PreparedRequest, prepareRequest } from "./prepared-request.ts";
 import {
   commonVariations,
@@ -28,7 +30,11 @@ const connectingOut = new Set(["POST /v1/cluster/nodes", "PUT /v1/cluster/webhoo
 /** The two nodes have accounts with different names, so only the presence of a field counts. */
 const everyField = /^/;
 /** Which fields these have depends on background work, random ids or the clock. The OpenAPI comparison covers them. */
-const unsteadyBodies = /^GET \/v1\/(?:cluster(?:\/(?:jobs|traffic|plain-files))?|clients|past)$|^POST \/v1\/reverts$/;
+const unsteadyBodies = /^GET \/v1\/(?:cluster\/(?:jobs|traffic|plain-files)|clients|past)$|^POST \/v1\/reverts$/;
+/** The parts of the cluster's status that come and go with background work. */
+const unsteadyStatus = /^lost (?:nodes\[\]\.scrub\.|(?:problems|failureCost\.(?:machines|disks))\[\])/;
+/** These are variations already. */
+const unvaried = [...proxiedScenarios, ...largeScenarios];
 
 type Pair = readonly [released: PreparedRequest, candidate: PreparedRequest];
 
@@ -64,7 +70,7 @@ export async function* requestDifferences(
     const first = await Promise.all(pending);
     return { name: scenario.name, outline: first[0].outline(), first, prepare: () => Promise.all(onBoth()) };
   };
-  const chosen = scenarios.filter(({ name }) => requests.test(name) && !connectingOut.has(name));
+  const chosen = [...scenarios, ...unvaried].filter(({ name }) => requests.test(name) && !connectingOut.has(name));
   const unprepared: string[] = [];
   let pairCount = 0;
   for (const scenario of chosen) {
@@ -75,7 +81,8 @@ export async function* requestDifferences(
     }
     const { outline } = subject;
     const kinds = [withEachKey, fieldVariations(outline), foreignVariations(outline, documented)];
-    for await (const found of compare(subject, [...commonVariations(outline), ...kinds.flatMap(choose)])) {
+    const variations = unvaried.includes(scenario) ? [] : [...commonVariations(outline), ...kinds.flatMap(choose)];
+    for await (const found of compare(subject, variations)) {
       pairCount++;
       yield* found;
     }
@@ -96,7 +103,8 @@ async function* compare(
     const [was, is] = await Promise.all([pair[0].send(variation), pair[1].send(variation)]);
     assert.ok(was.status !== 429 && was.status !== 0, `${name}, ${variation.name}: the release answered ${was.status}`);
     const expected = unsteadyBodies.test(name) && succeeded(was) ? { status: was.status, headers: {}, text: "" } : was;
-    return { was, is, found: isUnknownRoute(was) ? [] : compareAnswers(expected, is, everyField) };
+    const found = isUnknownRoute(was) ? [] : compareAnswers(expected, is, everyField);
+    return { was, is, found: found.filter((each) => name !== "GET /v1/cluster" || !unsteadyStatus.test(each)) };
   };
   const report = (variation: Variation, { was, is, found }: Awaited<ReturnType<typeof send>>) =>
     found.map((difference) => ({
@@ -105,6 +113,8 @@ async function* compare(
     }));
 
   const valid = await send(plain);
+  const comparesNothing = variations.length === 0 && !succeeded(valid.was) && !succeeded(valid.is);
+  assert.ok(!comparesNothing, `both builds refuse ${name}: ${valid.is.text}`);
   yield report(plain, valid);
   if (isUnknownRoute(valid.was)) return;
   let isUsed = !isRead(outline.spec);
