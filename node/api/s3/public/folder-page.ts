@@ -5,7 +5,7 @@
 
 import { escapeUnprintable } from "../../../../client/display/invisible-characters.ts";
 import { sizeText } from "../../../../client/display/sizes.ts";
-import { mayList, mayRead, type PublicAccess } from "../../../catalog/folders/public-access.ts";
+import { mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { ListPage } from "../../../service/read/list-types.ts";
@@ -19,17 +19,21 @@ export interface FolderPage {
   /** Relative to the public folder: empty, or ending in `/`. */
   readonly folder: string;
   readonly page: ListPage;
+  /** The files of the page that are public. */
+  readonly readable: ReadonlySet<FileRecord>;
   readonly isFirst: boolean;
 }
 
 /** All links are relative to the folder's URL, so they work under a bucket's own host and behind a proxy. */
-export function renderFolderPage({ access, folder, page, isFirst }: FolderPage): string {
+export function renderFolderPage({ access, folder, page, readable, isFirst }: FolderPage): string {
   const prefix = access.folder + folder;
   const nameOf = (fullName: string): string => fullName.slice(prefix.length);
   const rows = [
     ...page.prefixes.map((subfolder) => folderRow(nameOf(subfolder))),
     // A file with the folder's own name only marks the folder.
-    ...page.records.flatMap((file) => (file.name === prefix ? [] : fileRow(nameOf(file.name), file, access))),
+    ...page.records.flatMap((file) =>
+      file.name === prefix ? [] : fileRow(nameOf(file.name), file, readable.has(file)),
+    ),
   ];
   const pages = [
     ...(isFirst ? [] : ['<a href="./">First page</a>']),
@@ -69,8 +73,8 @@ function folderRow(name: string): string {
   return `<tr><td><b>${link}</b></td><td></td><td></td></tr>`;
 }
 
-function fileRow(name: string, file: FileRecord, access: PublicAccess): string {
-  const title = mayRead(access, file)
+function fileRow(name: string, file: FileRecord, isReadable: boolean): string {
+  const title = isReadable
     ? `<a href="./${encodeURIComponent(name)}">${nameHtml(name)}</a>`
     : `${nameHtml(name)} <span class="dim">(not public)</span>`;
   const modified = lastModified(file).slice(0, "2026-03-01T12:00".length).replace("T", " ");

@@ -8,7 +8,8 @@
 
 import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
-import type { PublicAccess } from "../../../catalog/folders/public-access.ts";
+import { filterPaced, Pacer } from "../../../base/flow/pacer.ts";
+import { mayRead, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
@@ -61,12 +62,15 @@ export class PublicHandler {
   readonly #options: S3Options;
   readonly #admission: AdmissionControl;
   readonly #access: ClientAccess;
+  /** Shared by all readers, because matching one name against a large policy takes milliseconds. */
+  readonly #pacer: Pacer;
   readonly #rateLimit: AttemptLimit;
 
   constructor(options: S3Options, admission: AdmissionControl, access: ClientAccess) {
     this.#options = options;
     this.#admission = admission;
     this.#access = access;
+    this.#pacer = new Pacer(options.clock);
     const perMinute = options.limits.publicReadsPerMinute;
     this.#rateLimit = new AttemptLimit({
       description: "requests without a signature",
@@ -186,8 +190,9 @@ export class PublicHandler {
     const isFirst = after === undefined;
     if (folder !== "" && isFirst && page.records.length + page.prefixes.length === 0) return false;
     if (exchange.target.path.endsWith("/")) {
+      const readable = new Set(await filterPaced(this.#pacer, page.records, (file) => mayRead(access, file)));
       // `no-store` keeps a shared cache from serving the page to an S3 client, which expects XML at the same URL.
-      const html = renderFolderPage({ access, folder, page, isFirst });
+      const html = renderFolderPage({ access, folder, page, readable, isFirst });
       sendPlainPage(exchange, 200, html, "no-store", requestIdHeader(exchange));
     } else {
       redirectToFolder(exchange, { "Cache-Control": "no-store" });
@@ -216,6 +221,7 @@ export class PublicHandler {
     if (file !== undefined) return await send(file);
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
     if (missing !== undefined) return await send(missing, true);
+    await this.#pacer.next();
     // Report NoSuchKey only if the reader could have read or listed this name, so that the error reveals nothing new.
     const { allows, statement } = exchange.grant.access.decide("get", access.folder + key, { isPrefix: false });
     const mayRevealMissing =
@@ -231,6 +237,7 @@ export class PublicHandler {
 
   /** Returns undefined if the file does not exist or the grant may not read it. */
   async #find({ grant }: Pick<S3Exchange, "grant">, key: string): Promise<Retrieval | undefined> {
+    await this.#pacer.next();
     try {
       return await this.#options.service.retrieve(grant, parseFileName(folderOf(grant) + key));
     } catch (error) {

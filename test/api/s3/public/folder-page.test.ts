@@ -5,6 +5,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import type { PublicFolderJson, Publishing } from "../../../../client/publish-wire.ts";
 import { entriesPerPage } from "../../../../node/api/s3/public/folder-page.ts";
+import { PatternSet } from "../../../../node/base/pattern-set.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { noPreconditions } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
@@ -162,4 +163,20 @@ test("Folder page: a browser gets a readable page for a broken share link and fo
   assert.deepEqual([link.status, link.heading], [403, "This link does not work"]);
   const malformed = await open("/odd/%zz");
   assert.deepEqual([malformed.status, malformed.heading], [400, "This address is not valid"]);
+});
+
+test("Folder page: slow patterns let the event loop turn between names", async (t) => {
+  await store(...Array.from({ length: 20 }, (_, at) => `slow/${at}`));
+  await publish("slow/", { list: true });
+  let [addedMs, inTick, most] = [0, 0, 0];
+  const monotonicMs = cluster.clock.monotonicMs.bind(cluster.clock);
+  t.mock.method(cluster.clock, "monotonicMs", () => monotonicMs() + addedMs);
+  t.mock.method(PatternSet.prototype, "matches", () => {
+    if (inTick === 0) setImmediate(() => (inTick = 0));
+    addedMs += 5;
+    most = Math.max(most, ++inTick);
+    return true;
+  });
+  assert.equal((await open("/slow/")).links.length, 20);
+  assert.ok(most > 0 && most < 10, `${most} names in one tick`);
 });
