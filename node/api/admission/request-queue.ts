@@ -126,8 +126,10 @@ export class RequestQueue {
     if (this.#waitLimits === undefined) return undefined;
     const { memory, clock } = this.#waitLimits;
     const sizeBytes = waitingBytesOf(request);
-    if (!memory.tryAcquire(laneName, sizeBytes))
-      return void refuse(overloaded("this node has no memory for more waiting requests of this client or address"));
+    if (!memory.tryAcquire(laneName, sizeBytes)) {
+      refuse(overloaded("this node has no memory for more waiting requests of this client or address"));
+      return undefined;
+    }
     const cancel = clock.after(maxWaitMs, () =>
       refuse(overloaded(`the request waited ${maxWaitMs / 60_000} minutes for earlier requests to finish`)),
     );
