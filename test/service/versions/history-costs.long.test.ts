@@ -96,7 +96,7 @@ class HistoryFixture {
         "an S3 delete marker": () => service.versions.s3.marker(grant, parseFileName(versioned)),
         "a new S3 version": () => this.#put(versioned),
         "an expiry pass that removes nothing": () =>
-          runPass(new VersionExpiry({ ...leader, jobs: cluster.node(0).jobs })),
+          runPass(new VersionExpiry({ ...leader, jobs: this.cluster.node(0).jobs })),
       }),
     };
   }
