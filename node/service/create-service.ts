@@ -215,7 +215,7 @@ export function createService(node: ServiceOptions): RunningService {
     },
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),
-    replicaEvents: (grant, listener) => replicaEvents(options, grant, listener),
+    replicaEvents: (grant, listener, onLost) => replicaEvents(listening, grant, listener, onLost),
     clusterName: () => readMeta(replication.catalog).clusterName,
     fileChanges: (grant, prefix) => fileChanges(listening, grant, prefix),
     whenReplicated: (record, until) => whenReplicated(options, record, until),

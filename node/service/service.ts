@@ -179,7 +179,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
    */
   clusterEvents(listener: (event: ClusterEvent) => void): () => void;
   /** Reports the replication progress of the client's own files. Returns a function that unsubscribes. */
-  replicaEvents(grant: Grant, listener: (event: ReplicaEvent) => void): () => void;
+  replicaEvents(grant: Grant, listener: (event: ReplicaEvent) => void, onLost?: () => void): () => void;
   clusterName(): string;
   /** See `events/listen.ts`. */
   fileChanges(grant: Grant, prefix: string): Subscribe;

@@ -60,10 +60,23 @@ test("PatternSet: patterns on which a backtracking matcher never finishes are ma
 
 test("PatternSet: the shortcuts of a policy's patterns give the automaton's answers", () => {
   fc.assert(
-    fc.property(anyPatterns, anyText, (patterns, text) => {
-      const [quick, set] = [new Patterns(patterns), new PatternSet(patterns)];
+    fc.property(anyPatterns, anyText, fc.constantFrom(1, 32), (patterns, text, stars) => {
+      // Only long patterns are searched for piece by piece.
+      const stretched = patterns.map((pattern) => pattern.replace("*", "*".repeat(stars)));
+      const [quick, set] = [new Patterns(stretched), new PatternSet(patterns)];
       assert.deepEqual([quick.matches(text), quick.coverage(text)], [set.matches(text), set.coverage(text)]);
     }),
     runs,
   );
+});
+
+test("PatternSet: long patterns with several stars never run the automaton", (t) => {
+  const automaton = t.mock.method(PatternSet.prototype, "matches");
+  const user = "u".repeat(64);
+  const patterns = new Patterns([`b/*${user}*${user}*u`]);
+  assert.deepEqual(
+    [128, 129].map((length) => patterns.matches(`b/${"u".repeat(length)}`)),
+    [false, true],
+  );
+  assert.equal(automaton.mock.callCount(), 0);
 });

@@ -30,9 +30,13 @@ export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
 
 export class ClientAccess {
   readonly #options: ClientAccessOptions;
+  /** Starts the requests that policy documents decide, because one decision may take milliseconds. */
+  readonly #starts: Pacer;
+  readonly #pacers = new WeakMap<object, Pacer>();
 
   constructor(options: ClientAccessOptions) {
     this.#options = options;
+    this.#starts = new Pacer(options.clock);
   }
 
   /** Resumes requests a few at a time, because hundreds may pass the same read barrier at once. */
@@ -49,11 +53,12 @@ export class ClientAccess {
   async admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): Promise<void> {
     const { anonymous, key } = grant;
     if (anonymous === undefined) response.locals.requester = requesterOf(grant);
+    if (grant.hasDocuments) await this.#starts.next();
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
     if (key?.hasPublishedPassword) throw new DepositoError("forbidden", publishedPasswordMessage);
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
-    if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
+    if (grant.hasDocuments) grant.pacer = this.#pacerOf(grant);
     if (grant.temporaryKey !== undefined) response.locals.expiresAtMs = grant.temporaryKey.expiresAtMs;
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
@@ -68,6 +73,14 @@ export class ClientAccess {
     // The log refuses a removed key's commands, but checks no rights. A copy or a purge may run long without a body.
     if (grant.canChange || grant.temporaryKey !== undefined || (grant.hasDocuments && anonymous === undefined))
       response.once("close", response.locals.access.watch());
+  }
+
+  /** A key's requests share one time slice. With one for all keys, each quick step would wait for others' slow ones. */
+  #pacerOf({ key, anonymous, client }: Grant): Pacer {
+    const caller = key ?? anonymous ?? client;
+    const pacer = this.#pacers.get(caller) ?? new Pacer(this.#options.clock);
+    this.#pacers.set(caller, pacer);
+    return pacer;
   }
 
   /**
@@ -87,7 +100,7 @@ export class ClientAccess {
   admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
     this.#options.service.recordUse(grant);
     describeConnection(grant, response, this.#options);
-    if (grant.hasDocuments) grant.pacer = new Pacer(this.#options.clock);
+    if (grant.hasDocuments) grant.pacer = this.#pacerOf(grant);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
     // A demotion also ends a request that is under way.
     if (grant.canChange) response.once("close", response.locals.access.watch());

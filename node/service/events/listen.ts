@@ -17,7 +17,8 @@ import type { SharedBarrier } from "../request/shared-barrier.ts";
 import type { ReplicaEvent } from "../types.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;
-type ChangeOptions = Options & { readonly barrier: SharedBarrier; readonly ticks: TickLimiter };
+type StepOptions = Options & { readonly ticks: TickLimiter };
+type ChangeOptions = StepOptions & { readonly barrier: SharedBarrier };
 
 /** A node without a leader would stay silent, and would not learn that the listener's key was removed. */
 const confirmEveryMs = 5000;
@@ -39,38 +40,26 @@ export type Subscribe = (listener: Listener) => () => void;
  * @throws {DepositoError} `forbidden` if the key may list none of them
  */
 export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string): Subscribe {
-  const { replication, clock, barrier, ticks } = options;
+  const { replication, clock, barrier } = options;
   const requireListing = () =>
     grant.access.peek(() => scanScope(replication.catalog, refreshGrant(options, grant), prefix));
   requireListing();
   grant.access.relyOn(() => grant.narrowPrefix(prefix).length > 0);
   return ({ onEvents, onLost }) => {
-    const waiting: FileEvent[] = [];
-    let isSending = false;
-    // In steps, because a large batch times many listeners would stall the node.
-    const sendWaiting = async () => {
-      isSending = true;
-      while (waiting.length > 0) {
-        await ticks.acquire();
-        const shown = takeStep(options, refreshGrant(options, grant), waiting);
-        if (shown.length > 0) onEvents(shown);
-      }
-      isSending = false;
-    };
+    const show = (event: FileEvent) => (mayList(grant, event.file) ? redacted(options, grant, event) : undefined);
+    const queue = stepQueue(options, grant, show, onEvents);
     const lose = () => {
       stop();
       onLost();
     };
     const collect = (events: readonly FileEvent[]) => {
-      for (const event of events)
-        if (event.clientId === grant.clientId && event.file.startsWith(prefix)) waiting.push(event);
-      if (waiting.length > maxWaitingEvents) lose();
-      else if (!isSending && waiting.length > 0) void sendWaiting();
+      if (!queue.add(events.filter(({ clientId, file }) => clientId === grant.clientId && file.startsWith(prefix))))
+        lose();
     };
     const stopEvents = replication.events.listen(collect, lose, currentEventsOf);
     const stopTimer = repeatEvery(clock, confirmEveryMs, () => void barrier.pass().then(requireListing).catch(lose));
     const stop = () => {
-      waiting.length = 0;
+      queue.clear();
       stopEvents();
       stopTimer();
     };
@@ -78,35 +67,92 @@ export function fileChanges(options: ChangeOptions, grant: Grant, prefix: string
   };
 }
 
-/** Removes one step's events from `waiting`, and returns those to show. A large policy takes milliseconds for each. */
-function takeStep(options: Options, grant: Grant, waiting: FileEvent[]): readonly FileEvent[] {
-  const endMs = options.clock.monotonicMs() + sliceMs;
-  const shown: FileEvent[] = [];
-  let count = 0;
-  for (const event of waiting) {
-    if (mayList(grant, event.file)) shown.push(redacted(options, grant, event));
-    if (++count === eventsPerStep || options.clock.monotonicMs() >= endMs) break;
-  }
-  waiting.splice(0, count);
-  return shown;
+interface StepQueue<Item> {
+  /** Returns false if too many events wait. The caller must then end the stream. */
+  add(events: readonly Item[]): boolean;
+  isEmpty(): boolean;
+  clear(): void;
+}
+
+/** Passes events on in steps, because a large batch times many listeners, or times a large policy, would stall the node. */
+function stepQueue<Item>(
+  options: StepOptions,
+  grant: Grant,
+  show: (event: Item) => Item | undefined,
+  onEvents: (events: readonly Item[]) => void,
+): StepQueue<Item> {
+  const { clock, ticks } = options;
+  const waiting: Item[] = [];
+  let isSending = false;
+  const sendWaiting = async () => {
+    isSending = true;
+    while (waiting.length > 0) {
+      await ticks.acquire();
+      refreshGrant(options, grant);
+      const endMs = clock.monotonicMs() + sliceMs;
+      const shown: Item[] = [];
+      let count = 0;
+      for (const event of waiting) {
+        const visible = show(event);
+        if (visible !== undefined) shown.push(visible);
+        if (++count === eventsPerStep || clock.monotonicMs() >= endMs) break;
+      }
+      waiting.splice(0, count);
+      if (shown.length > 0) onEvents(shown);
+    }
+    isSending = false;
+  };
+  return {
+    add(events) {
+      if (waiting.length + events.length > maxWaitingEvents) return false;
+      for (const event of events) waiting.push(event);
+      if (!isSending && waiting.length > 0) void sendWaiting();
+      return true;
+    },
+    isEmpty: () => waiting.length === 0,
+    clear() {
+      waiting.length = 0;
+    },
+  };
 }
 
 /**
  * Reports when replicas of the client's files are created, lost or dropped, except for new files that start with all
- * their replicas. Returns the function that unsubscribes.
+ * their replicas. `onLost` is as in `Listener`. Returns the function that unsubscribes.
  */
-export function replicaEvents(options: Options, grant: Grant, listener: (event: ReplicaEvent) => void): () => void {
-  return options.replication.files.watch(grant.clientId, undefined, ({ before, after }) => {
+export function replicaEvents(
+  options: StepOptions,
+  grant: Grant,
+  listener: (event: ReplicaEvent) => void,
+  onLost?: () => void,
+): () => void {
+  const show = (event: ReplicaEvent) => (mayList(grant, event.name) ? event : undefined);
+  const queue = stepQueue(options, grant, show, (events) => {
+    for (const event of events) listener(event);
+  });
+  const stop = () => {
+    queue.clear();
+    stopWatching();
+  };
+  const stopWatching: () => void = options.replication.files.watch(grant.clientId, undefined, ({ before, after }) => {
     if (after === undefined) return;
     const isNew = before?.blob.blobId !== after.blob.blobId;
     const { state, placement } = healthOf(options, after);
-    if ((isNew && state === "safe") || !mayList(refreshGrant(options, grant), after.name)) return;
+    if (isNew && state === "safe") return;
     const countOf = (...states: readonly string[]) =>
       placement.filter((replica) => states.includes(replica.state)).length;
     const { name, version, replicas } = after;
     const [present, missing] = [countOf("present"), countOf("missing", "damaged")];
-    listener({ type: "file", name, version, replicas, present, missing, state });
+    const event: ReplicaEvent = { type: "file", name, version, replicas, present, missing, state };
+    // Only a policy's document can make the decision slow.
+    if (queue.isEmpty() && !refreshGrant(options, grant).hasDocuments) {
+      if (mayList(grant, name)) listener(event);
+    } else if (!queue.add([event])) {
+      stop();
+      onLost?.();
+    }
   });
+  return stop;
 }
 
 /**

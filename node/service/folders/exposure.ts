@@ -1,13 +1,13 @@
 /** Reports what is public in a part of a client's files, without revealing anything about the other parts. */
 
 import type { ClientId } from "../../base/ids.ts";
-import { PatternSet } from "../../base/pattern-set.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
 import { allFolders, foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
+import { Patterns } from "../policy/patterns.ts";
 import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -47,7 +47,7 @@ export function accessWithin(access: PublicReport, prefixes: readonly string[]):
   const { folder } = access;
   const inner = prefixes.filter((prefix) => overlap(prefix, folder)).map((prefix) => prefix.slice(folder.length));
   const reaches = (pattern: string) => {
-    const set = new PatternSet([pattern]);
+    const set = new Patterns([pattern]);
     return inner.some((prefix) => set.coverage(prefix) !== "none");
   };
   const [reads, writes] = [access.reads.filter(reaches), access.writes.filter(reaches)];

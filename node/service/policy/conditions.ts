@@ -117,12 +117,7 @@ const equalsIgnoringCase: Operator = {
 const like: Operator = {
   testOf(values) {
     const patterns = new Patterns(values);
-    // A request for many names asks about the same header for each.
-    let last = { actual: "", isMatch: patterns.matches("") };
-    return (actual) => {
-      if (actual !== last.actual) last = { actual, isMatch: patterns.matches(actual) };
-      return last.isMatch;
-    };
+    return (actual) => patterns.matches(actual);
   },
 };
 const inSubnet: Operator = {

@@ -1,4 +1,4 @@
-/** Matches a name, or all names under a prefix, against patterns with `*` and `?`, in linear time. */
+/** Matches a name, or all names under a prefix, against patterns with `*` and `?`, without backtracking. */
 
 import { type Coverage, PatternSet } from "../../base/pattern-set.ts";
 
@@ -25,56 +25,80 @@ export function literalStart(pattern: string): string {
   return at < 0 ? pattern : pattern.slice(0, at);
 }
 
-/** Whether comparing the two ends of a text is not enough: the pattern has a `?`, or stars in two places. */
+/** A shorter pattern takes at most one word of the automaton, which costs less than a search in an unlucky text. */
+const minSearchedLength = 32;
+
 function needsAutomaton(pattern: string): boolean {
-  return /\?|\*[^*]+\*/.test(pattern);
+  // A search for a lone surrogate could find half of a character.
+  const isSearchable = pattern.length >= minSearchedLength && pattern.isWellFormed();
+  return pattern.includes("?") || (!isSearchable && /\*[^*]+\*/.test(pattern));
 }
 
-/** The texts before a pattern's first wildcard and after its last. */
-interface Ends {
+/** The texts before, between and after a pattern's wildcards. */
+interface Pieces {
   readonly start: string;
+  readonly middle: readonly string[];
   readonly end: string;
 }
 
-function endsOf(pattern: string): Ends {
-  return { start: literalStart(pattern), end: pattern.split(/[*?]/).at(-1) ?? "" };
+function piecesOf(pattern: string): Pieces {
+  const [start = "", ...rest] = pattern.split(/[*?]+/);
+  return { start, middle: rest.slice(0, -1), end: rest.at(-1) ?? "" };
 }
 
-/** Nearly every pattern is a text or has one star, and comparing those is far quicker than running the automaton. */
+/** The first occurrence of a piece leaves the most room for the others, so no later one needs to be tried. */
+function hasPieces(text: string, { start, middle, end }: Pieces): boolean {
+  if (!text.startsWith(start) || !text.endsWith(end)) return false;
+  let offset = start.length;
+  for (const piece of middle) {
+    const at = text.indexOf(piece, offset);
+    if (at < 0) return false;
+    offset = at + piece.length;
+  }
+  return offset + end.length <= text.length;
+}
+
+/** Avoids the automaton where it can, because its cost grows with the patterns, and variables can make those long. */
 export class Patterns {
   readonly #texts: readonly string[];
-  readonly #withOneStar: readonly Ends[];
-  readonly #others: readonly Ends[];
+  readonly #withStars: readonly Pieces[];
+  readonly #others: readonly Pieces[];
   readonly #automaton: PatternSet | undefined;
+  /** A request asks several questions about each name. */
+  #last: { readonly text: string; readonly isMatch: boolean } | undefined;
 
   /** `prefixes` are literal, whatever they contain. */
   constructor(patterns: readonly string[], prefixes: readonly string[] = []) {
     const {
       texts = [],
-      withOneStar = [],
+      withStars = [],
       others,
     } = Object.groupBy(patterns, (pattern) => {
       if (needsAutomaton(pattern)) return "others";
-      return pattern.includes("*") ? "withOneStar" : "texts";
+      return pattern.includes("*") ? "withStars" : "texts";
     });
     this.#texts = texts;
-    this.#withOneStar = [...prefixes.map((start) => ({ start, end: "" })), ...withOneStar.map(endsOf)];
-    this.#others = others?.map(endsOf) ?? [];
+    this.#withStars = [...prefixes.map((start) => ({ start, middle: [], end: "" })), ...withStars.map(piecesOf)];
+    this.#others = others?.map((pattern) => ({ ...piecesOf(pattern), middle: [] })) ?? [];
     this.#automaton = others && new PatternSet(others);
   }
 
   matches(text: string): boolean {
-    const fits = ({ start, end }: Ends) =>
-      text.length >= start.length + end.length && text.startsWith(start) && text.endsWith(end);
-    if (this.#withOneStar.some(fits) || this.#texts.includes(text)) return true;
+    if (this.#last?.text !== text) this.#last = { text, isMatch: this.#match(text) };
+    return this.#last.isMatch;
+  }
+
+  #match(text: string): boolean {
+    const fits = (pieces: Pieces) => hasPieces(text, pieces);
+    if (this.#withStars.some(fits) || this.#texts.includes(text)) return true;
     return this.#others.some(fits) && this.#automaton?.matches(text) === true;
   }
 
   coverage(prefix: string): Coverage {
-    if (this.#withOneStar.some(({ start, end }) => end === "" && prefix.startsWith(start))) return "all";
-    const overlaps = ({ start }: Ends) => start.startsWith(prefix) || prefix.startsWith(start);
+    if (this.#withStars.some((pieces) => pieces.end === "" && hasPieces(prefix, pieces))) return "all";
+    const overlaps = ({ start }: Pieces) => start.startsWith(prefix) || prefix.startsWith(start);
     const plain =
-      this.#withOneStar.some(overlaps) || this.#texts.some((text) => text.startsWith(prefix)) ? "some" : "none";
+      this.#withStars.some(overlaps) || this.#texts.some((text) => text.startsWith(prefix)) ? "some" : "none";
     return this.#automaton && this.#others.some(overlaps) ? most(plain, this.#automaton.coverage(prefix)) : plain;
   }
 }

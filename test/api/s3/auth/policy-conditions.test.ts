@@ -158,7 +158,7 @@ test("Policies: a bucket's user may fill its policy with wildcards", async (t) =
   assert.equal(await statusOf("DELETE /bkt/549/a/private/b"), 403);
 });
 
-test("Policies: a request for many names lets the event loop turn between slow decisions", async (t) => {
+test("Policies: many requests, or one for many names, let the event loop turn between slow decisions", async (t) => {
   const keys = Array.from({ length: 60 }, (_, at) => `many/${at}`);
   for (const key of keys) await owner(`PUT /bkt/${key}`, { body: "x" });
   await Promise.all(keys.map((key) => owner(`POST /bkt/${key}?uploads`)));
@@ -186,6 +186,7 @@ test("Policies: a request for many names lets the event loop turn between slow d
   };
 
   await check("GET /v1/records?prefix=bkt/many/");
+  await Promise.all(keys.map((key) => check(`GET /bkt/${key}`)));
   // A listing that hides nothing asks about no name, so it cannot pace the decisions that follow it.
   await attach(everything, deny("s3:*", "other/*/secret/*"));
   const to = new Date(cluster.clock.wallMs()).toISOString();

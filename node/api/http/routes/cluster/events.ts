@@ -84,7 +84,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
           const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
           const unsubscribers = [
             service.clusterEvents((event) => (client !== undefined && isForOperators(event) ? undefined : emit(event))),
-            grant && service.replicaEvents(grant, emit),
+            grant && service.replicaEvents(grant, emit, end),
             grant && onRightsChange(grant, exchange.clock, () => send(textOf({ event: "rights", data: {} }))),
             changes?.({ onEvents: (events) => send(events.map(changeText).join("")), onLost: end }),
           ];

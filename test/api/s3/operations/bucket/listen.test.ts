@@ -4,6 +4,7 @@ import { get, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import type { FileEvent } from "../../../../../node/catalog/events/event.ts";
+import { parseFileName } from "../../../../../node/catalog/model/names.ts";
 import type { minioRecord } from "../../../../../node/service/events/minio-record.ts";
 import { S3Client, type S3RequestOptions } from "../../support/s3-client.ts";
 import { openWithUser } from "../../support/users.ts";
@@ -234,4 +235,18 @@ test("Listening: streams are limited, and take no slots of requests", async () =
   assert.match((await small.request("GET", `/photos?${created}`)).text, /too many event streams/);
   assert.equal((await small.request("GET", "/photos")).status, 200);
   for (const each of streams) each.close();
+});
+
+test("Listening: under a policy, events about replicas wait for their step, and too many end the stream", async (t) => {
+  const { grant } = cluster;
+  const watch = t.mock.method(replication.files, "watch");
+  const lost = t.mock.fn();
+  await owner("PUT /photos/repaired", { body: "x" });
+  const { record } = await service.retrieve(grant, parseFileName("photos/repaired"));
+  t.after(service.replicaEvents(grant, () => undefined, lost));
+  t.mock.getter(grant, "hasDocuments", () => true);
+  const notify = watch.mock.calls.at(-1)?.arguments[2] as (change: object) => void;
+  const decisions = t.mock.method(grant, "mayAlso");
+  for (let count = 0; count <= 20_000; count += 1) notify({ before: record, after: record });
+  assert.deepEqual([decisions.mock.callCount(), lost.mock.callCount()], [0, 1]);
 });
