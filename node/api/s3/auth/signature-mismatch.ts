@@ -29,9 +29,12 @@ interface Mismatch {
 }
 
 const methods = ["GET", "HEAD", "PUT", "POST", "DELETE"];
+/** Above any real link. Whoever knows a key's id can have the query canonicalized many times. */
+const maxQuery = { length: 6144, parameters: 32 };
 
 /** Recognizes a signature for another method, and a link that has gained parameters. Returns the explanation. */
 export function findAlteration({ request, query, signature, textsOf, isValid }: Mismatch): string | undefined {
+  if (query.length > maxQuery.length || query.split("&").length > maxQuery.parameters) return undefined;
   const { method = "", headers } = request;
   const signedMethodOf = (original: string, candidates: readonly string[]) => {
     const texts = textsOf(original).map((text) => text.slice(method.length));
