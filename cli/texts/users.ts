@@ -33,12 +33,12 @@ export const englishUsers = {
   administrator: (groups: readonly string[] | undefined) =>
     groups === undefined ? "administrator" : `administrator (through ${groups.join(", ")})`,
   othersStay:
-    "The users that they added stay, as do keys with no recorded maker: check deposito user ls and deposito key ls.",
+    "Users and client secrets that they made stay, as do keys with no recorded maker: check deposito user ls and deposito key ls.",
   keysStay: (name: string, keys: string) =>
     `these keys that ${name} made stay valid: ${keys}. To end one: deposito key remove ID`,
   keysWillStay: (keys: string) => `These keys that they made stay valid, unless you add --remove-keys: ${keys}`,
-  keysWillGo: (keys: string) => `These keys that they made will be removed too: ${keys}`,
-  keysRemoved: (keys: string) => `These keys that they made were removed: ${keys}`,
+  keysWillGo: (keys: string) => `These keys that they made, and their service accounts, will be removed too: ${keys}`,
+  keysRemoved: (keys: string) => `These keys that they made, and their service accounts, were removed: ${keys}`,
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
   confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
@@ -90,13 +90,13 @@ export const portugueseUsers: typeof englishUsers = {
   administrator: (groups) =>
     groups === undefined ? "administrador" : `administrador (por meio de ${groups.join(", ")})`,
   othersStay:
-    "Os usuários que a pessoa adicionou ficam, assim como as chaves sem criador registrado: confira deposito user ls e deposito key ls.",
+    "Os usuários e segredos de cliente que a pessoa criou ficam, assim como as chaves sem criador registrado: confira deposito user ls e deposito key ls.",
   keysStay: (name, keys) =>
     `estas chaves que ${name} criou continuam valendo: ${keys}. Para remover uma: deposito key remove ID`,
   keysWillStay: (keys) =>
     `Estas chaves que a pessoa criou continuam valendo, a menos que você acrescente --remove-keys: ${keys}`,
-  keysWillGo: (keys) => `Estas chaves que a pessoa criou também serão removidas: ${keys}`,
-  keysRemoved: (keys) => `Estas chaves que a pessoa criou foram removidas: ${keys}`,
+  keysWillGo: (keys) => `Estas chaves que a pessoa criou, e suas contas de serviço, também serão removidas: ${keys}`,
+  keysRemoved: (keys) => `Estas chaves que a pessoa criou, e suas contas de serviço, foram removidas: ${keys}`,
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
   confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,

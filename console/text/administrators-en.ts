@@ -9,7 +9,7 @@ export const administratorsEn = {
   demote: "Make ordinary user",
   demoteTitle: (name: string) => `Make ${name} an ordinary user?`,
   demoteDetail:
-    "From now on, only their own rights and policies count. The users that they added stay, as do keys with no recorded maker, so check both lists.",
+    "From now on, only their own rights and policies count. Users and client secrets that they made stay, as do keys with no recorded maker, so check both lists.",
   disableTitle: (name: string) => `Disable ${name}?`,
   disableDetail: "Their sessions end, and their service accounts stop until you enable them again.",
   keysStay: "These keys that they made stay valid, unless you remove them:",

@@ -11,7 +11,7 @@ export const administratorsPt: typeof administratorsEn = {
   demote: "Tornar usuário comum",
   demoteTitle: (name) => `Tornar ${name} um usuário comum?`,
   demoteDetail:
-    "A partir de agora, só valem seus próprios direitos e políticas. Os usuários que a pessoa adicionou ficam, assim como as chaves sem criador registrado, então confira as duas listas.",
+    "A partir de agora, só valem seus próprios direitos e políticas. Os usuários e segredos de cliente que a pessoa criou ficam, assim como as chaves sem criador registrado, então confira as duas listas.",
   disableTitle: (name) => `Desativar ${name}?`,
   disableDetail: "As sessões da pessoa terminam, e suas contas de serviço param até que você a ative de novo.",
   keysStay: "Estas chaves que a pessoa criou continuam valendo, a menos que você as remova:",

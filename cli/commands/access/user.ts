@@ -235,7 +235,10 @@ async function remove(
     if (!(await confirm(session, question))) return;
   }
   await client.removeUser(name, { signal, removeKeys });
-  output.result({ name, removed: true }, `${texts.outcomes.removed}  ${name}`);
+  output.result(
+    { name, removed: true, ...(removeKeys && { removedKeys: lastingKeys ?? [] }) },
+    `${texts.outcomes.removed}  ${name}`,
+  );
   reportLastingKeys(output, user, removeKeys);
   if (user.admin) output.note(texts.users.othersStay);
 }

@@ -257,6 +257,11 @@ test("Administrators: a promotion by name outlasts the group, and so does one th
   await groups.set(root, "former", { removeMembers: ["kept"] });
   assert.deepEqual(powersOf(await resume(user)), everything);
 
+  const holder = await addThroughGroups("holder", "earlier");
+  await users.set(root, "holder", { attach: ["consoleAdmin"] });
+  await groups.set(root, "earlier", { removeMembers: ["holder"] });
+  assert.deepEqual(powersOf(await resume(holder)), everything);
+
   const old = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of the cluster" });
   const { service: at7 } = old.node(0);
   await at7.users.add(old.grant, { name: "ana", password, isAdministrator: true, promotedThrough: ["team"] });

@@ -46,6 +46,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
   // A script that was written for MinIO ends an administrator's rights by detaching this policy.
   const losesConsoleAdmin = user.policies?.includes("consoleAdmin") === true && !policies.includes("consoleAdmin");
   const isAdministrator = edit.isAdministrator ?? (user.isAdministrator && !losesConsoleAdmin);
+  const isPromotedByName = edit.isAdministrator === true || policies.includes("consoleAdmin");
   const unfit = refusePolicies(draft, user, edit, policies);
   if (unfit !== undefined) return unfit;
   const isNewPassword = secretHash !== undefined && secretHash !== user.secretHash;
@@ -57,8 +58,7 @@ export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
     policies: policies.length === 0 ? undefined : policies,
     isDisabled: isDisabled ? true : undefined,
     isAdministrator: isAdministrator ? true : undefined,
-    // A promotion by name no longer depends on a group.
-    promotedThrough: isAdministrator && edit.isAdministrator === undefined ? user.promotedThrough : undefined,
+    promotedThrough: isAdministrator && !isPromotedByName ? user.promotedThrough : undefined,
     ...(user.person && edit.isAdministrator !== undefined && { promotedWith: isAdministrator ? policies : undefined }),
     // The same password is sealed again too, because the cluster's secret may have changed.
     ...(secretHash !== undefined && { secretHash, sealedSecret, hasPublishedPassword }),
