@@ -10,6 +10,8 @@
 export type Coverage = "all" | "some" | "none";
 
 export class PatternSet {
+  /** The steps that all sets have taken, by which synchronous work can limit itself. */
+  static steps = 0;
   /** The characters of all patterns, each pattern followed by undefined. Bit i of a state means that token i is next. */
   readonly #tokens: readonly (string | undefined)[];
   readonly #starts: Int32Array;
@@ -73,6 +75,7 @@ export class PatternSet {
   #stateAfter(text: string): Int32Array {
     if (this.#last?.text === text) return this.#last.state;
     const state = this.#starts.slice();
+    PatternSet.steps += text.length * state.length;
     for (let offset = 0; offset < text.length; ) {
       const code = text.codePointAt(offset) as number;
       offset += code > 0xff_ff ? 2 : 1;

@@ -10,12 +10,12 @@
  * - `follow` repeats the remembered checks when the rights have changed.
  *
  * A batch may check any number of names, so only the first `maxChecks` checks are remembered as they are. Later checks
- * are summarized as `Permit`s, by folder where possible. If the permits overflow too, any change of rights ends the
- * request.
+ * are summarized as `Permit`s, by folder where possible. If the permits overflow too, or repeating the checks would
+ * stall the node, any change of rights ends the request.
  */
 
 import { isDeepStrictEqual } from "node:util";
-import type { Coverage } from "../../base/pattern-set.ts";
+import { type Coverage, PatternSet } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
@@ -52,6 +52,8 @@ const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configu
 const noAction = [undefined] as const;
 /** The limit on remembered checks, and also on permits. `follow` repeats them all in one turn of the event loop. */
 const maxChecks = 256;
+/** Only a policy near its size limit, with hundreds of long names, takes `follow` this many steps of `PatternSet`. */
+const maxFollowSteps = 16_000_000;
 
 /** A question and the answer that the request relies on, such as: `get` on `photos/` is allowed for `all` names. */
 interface Permit {
@@ -158,14 +160,20 @@ export class Access {
     if (principal === this.#principal) return true;
     const permits = [...(this.#permits?.values() ?? [])];
     const { madeOf } = principal.parts;
-    // Dropped permits cannot be checked again, so the request goes on only if its rights are unchanged.
-    if (permits.length > maxChecks && !(madeOf && isDeepStrictEqual(madeOf, this.#principal.parts.madeOf)))
-      return false;
     const before = [this.#principal, this.#sources] as const;
+    // What cannot be checked again holds only if the rights are unchanged.
+    const isUnchanged = () => madeOf !== undefined && isDeepStrictEqual(madeOf, before[0].parts.madeOf);
+    if (permits.length > maxChecks && !isUnchanged()) return false;
     this.#principal = principal;
     this.describe({ nowMs });
-    const passes =
-      this.peek(() => this.#checks.every((check) => check())) && permits.every((each) => this.#isPermitted(each));
+    const lastStep = PatternSet.steps + maxFollowSteps;
+    const passes = this.peek(() => {
+      for (const check of [...this.#checks, ...permits.map((each) => () => this.#isPermitted(each))]) {
+        if (PatternSet.steps > lastStep) return isUnchanged();
+        if (!check()) return false;
+      }
+      return true;
+    });
     if (!passes) [this.#principal, this.#sources] = before;
     return passes;
   }
