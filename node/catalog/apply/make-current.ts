@@ -184,7 +184,8 @@ export function makeCurrent(
   if (attributes !== undefined) record.attributes = attributes;
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (staleUpTo !== undefined) record.staleUpTo = staleUpTo;
-  if (source !== undefined) Object.assign(record, keptAge(source, at, level));
+  if (current !== undefined) Object.assign(record, keptAge(current, at, level));
+  if (source !== undefined) Object.assign(record, keptAge(source, record.renewedAt ?? at, level));
   if (addsOwnId(target)) record.s3Version = "own";
   if (importedId !== undefined) record.importedId = importedId;
   if (importedId !== undefined && importedAgeStart(at) > at) record.renewedAt = importedAgeStart(at);

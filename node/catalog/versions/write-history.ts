@@ -10,7 +10,7 @@ import { timeAfter } from "../model/change-times.ts";
 import { hasFeature } from "../model/level.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
-import { originOf } from "../model/record-updates.ts";
+import { keptAge, originOf } from "../model/record-updates.ts";
 import type { CatalogView, DeleteMarker, FileRecord, ImportedId, VersionEnd, WallMs } from "../model/types.ts";
 import { mayHaveBytes } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -98,7 +98,7 @@ export function asNoncurrent(
   return {
     ...current,
     name: noncurrentName(current.name, originOf(current).version),
-    ended: { how, at: endTimeOf(current, time) },
+    ended: { how, at: endTimeOf(current, time, draft.cluster.level) },
     namedAt: namedAtOf(current),
     s3Version,
   };
@@ -256,6 +256,6 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
 }
 
 /** A version's period counts from its end. Either time may be the wrong one, and the later one deletes nothing early. */
-function endTimeOf(file: FileRecord, { at }: CommandTime): WallMs {
-  return Math.max(at, file.updatedAt, originOf(file).at);
+function endTimeOf(file: FileRecord, { at }: CommandTime, level: number): WallMs {
+  return Math.max(keptAge(file, at, level).renewedAt ?? at, file.updatedAt, originOf(file).at);
 }

@@ -318,3 +318,15 @@ test("History: a clock that is behind does not age a file that it edits or moves
     assert.deepEqual([modifiedAtOf(outcome.record), ageStartOf(outcome.record)], [1000, 90_000]);
   }
 });
+
+test("History: several changes under a clock that is behind shorten no period", () => {
+  const catalog = withUndo();
+  put(catalog, "b/old", "one", 1, { at: 90_000 });
+  catalog.apply(move("b/old", name, { at: 1000 }));
+  put(catalog, name, "two", 2, { at: 2000 });
+  put(catalog, name, "three", 3, { at: 3000 });
+  const records = entriesOf(catalog, name).flatMap((entry) => (entry.type === "version" ? entry.record : []));
+  const starts = records.map((record) => record.ended?.at ?? ageStartOf(record));
+  assert.deepEqual(starts, [90_000, 90_000, 90_000]);
+  assert.deepEqual(blobsAt(catalog, name, [1500, 2500, 3500]), [id(1), id(2), id(3)]);
+});
