@@ -176,7 +176,7 @@ export class DepositoClient extends ClusterView {
     return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
-  /** Whether a user or a service account may do something, and which statement decides. A user may ask for itself. */
+  /** Whether a user or a key may do something, and which statement decides. Each may ask for itself. */
   async userCan(name: string, question: AccessQuestion, { signal }: Abortable = {}): Promise<AccessAnswer> {
     const request = { method: "POST", path: `${userPath(name)}/can`, json: question, signal };
     return await onNewerNode("tell what a user can do", this.connection.requestJson(request, checks.accessAnswer));

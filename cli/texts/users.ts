@@ -55,6 +55,7 @@ export const englishUsers = {
   can: {
     answers: { allowed: "allowed", refused: "refused", depends: "depends" },
     reasons: englishReasons,
+    listHint: "deposito user ls shows the users, and deposito key ls the keys",
     forbiddenHint: "ask about your own name, or log in with an administrator's key",
   },
   group: (name: string) => `group ${name}`,
@@ -113,6 +114,7 @@ export const portugueseUsers: typeof englishUsers = {
   can: {
     answers: { allowed: "permitido", refused: "recusado", depends: "depende" },
     reasons: portugueseReasons,
+    listHint: "deposito user ls mostra os usuários, e deposito key ls as chaves",
     forbiddenHint: "pergunte sobre o seu próprio nome, ou faça login com uma chave de administrador",
   },
   group: (name) => `grupo ${name}`,

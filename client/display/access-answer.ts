@@ -19,8 +19,8 @@ export function describeReason({ answer, path, statement, obstacle }: AccessAnsw
 
 export const englishReasons: ReasonTexts = {
   obstacles: {
-    disabled: "The user is disabled.",
-    expired: "The service account has expired.",
+    disabled: "The user or key is disabled.",
+    expired: "The key has expired.",
     "published-password": "The password is a published default, which gives no rights.",
     "group-disabled": "One of the user's groups is disabled, which suspends all rights.",
   },
@@ -38,8 +38,8 @@ export const englishReasons: ReasonTexts = {
 
 export const portugueseReasons: ReasonTexts = {
   obstacles: {
-    disabled: "O usuário está desativado.",
-    expired: "A conta de serviço expirou.",
+    disabled: "O usuário ou a chave está desativado.",
+    expired: "A chave expirou.",
     "published-password": "A senha é um padrão publicado, que não dá direitos.",
     "group-disabled": "Um dos grupos do usuário está desativado, o que suspende todos os direitos.",
   },

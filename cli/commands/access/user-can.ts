@@ -1,4 +1,4 @@
-/** `deposito user can`: shows the server's answer to whether a user may do something. */
+/** `deposito user can`: shows the server's answer to whether a user or a key may do something. */
 
 import type { Command } from "commander";
 import { actions } from "../../../client/base/rights.ts";
@@ -12,10 +12,10 @@ export function addUserCan(user: Command): void {
   clusterCommand(
     user
       .command("can <user> <action> <path>")
-      .summary("tell whether a user may do something, and which statement decides")
+      .summary("tell whether a user or a key may do something, and why")
       .description(
         "Answers allowed, refused, or depends: on the name inside a folder, or on the request, such as its source " +
-          "address. Exits with 0 if allowed, and otherwise with 5. The user may also be a service account's id. " +
+          "address. Exits with 0 if allowed, and otherwise with 5. The user may also be the id of a key or a service account. " +
           "The answer is about signed requests; deposito publish lists what is public. " +
           `The action is an S3 action or one of ${actions.join(", ")}. A folder ends in /, and / is all files.\n` +
           "  deposito user can ana delete photos/2026/\n" +
@@ -27,7 +27,7 @@ export function addUserCan(user: Command): void {
 async function can(session: Session, name: string, question: AccessQuestion): Promise<void> {
   const { output, signal } = session;
   const { users } = output.texts;
-  session.useHints({ "key-not-found": users.listHint, forbidden: users.can.forbiddenHint });
+  session.useHints({ "key-not-found": users.can.listHint, forbidden: users.can.forbiddenHint });
   const result = await session
     .client()
     .userCan(name, question, { signal })

@@ -1,4 +1,4 @@
-/** Answers whether a user may do something, with the grant that its request would get. */
+/** Answers whether a user or a key may do something, with the grant that its request would get. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Coverage } from "../../base/pattern-set.ts";
@@ -16,7 +16,7 @@ import { Grant, readSecretRow } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 
 export interface AccessQuestion {
-  /** A user's name, or a service account's id. */
+  /** A user's name, or the id of an access key or a service account. */
   readonly name: string;
   /** A right or an S3 action, in any case. */
   readonly action: string;
@@ -56,9 +56,10 @@ export function checkAccess(options: ServiceOptions, asker: Grant, question: Acc
 
 function requireSubject(catalog: CatalogView, asker: Grant, name: string): AccessKey {
   const key = readKeyByPublicId(catalog, name);
-  if (name !== asker.publicId && key?.parent !== asker.keyId) requireFullAccess(asker, "ask about other users");
-  if (key?.clientId === asker.clientId && (key.isUser || key.parent !== undefined)) return key;
-  throw new DepositoError("key-not-found", `there is no user or service account ${name}`);
+  const isOwn = name === asker.publicId || (key?.parent !== undefined && key.parent === asker.keyId);
+  if (!isOwn) requireFullAccess(asker, "ask about other users or keys");
+  if (key?.clientId === asker.clientId) return key;
+  throw new DepositoError("key-not-found", `there is no user or key ${name}`);
 }
 
 function parseAction(text: string): Action | S3Action {

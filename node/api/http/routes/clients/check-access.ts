@@ -1,4 +1,4 @@
-/** The HTTP route that tells whether a user may do something. */
+/** The HTTP route that tells whether a user or a key may do something. */
 
 import { z } from "zod";
 import { accessAnswer, accessQuestion } from "../../../../../client/access-check-wire.ts";
@@ -8,7 +8,7 @@ import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
 
 const userParameter = pathSegment(
-  z.string().meta({ description: "A user's name, or a service account's id" }),
+  z.string().meta({ description: "A user's name, or the id of an access key or a service account" }),
   (name) => ({ name }),
 );
 const answers = { all: "allowed", some: "depends", none: "refused" } as const;
@@ -17,7 +17,7 @@ const answers = { all: "allowed", some: "depends", none: "refused" } as const;
 export function checkAccessRoute({ service, config }: ApiOptions): Route {
   return clientRoute("checkAccess", "post", "/v1/users/{name}/can", [])
     .describe(
-      "Tell whether a user may do something, and which statement decides. Changes nothing. A user may ask only for itself and its service accounts",
+      "Tell whether a user or a key may do something, and which statement decides. Changes nothing. Without full access, a caller may ask only for itself and its service accounts",
     )
     .problems("invalid-name", "key-not-found")
     .parameter(userParameter)

@@ -116,6 +116,19 @@ test("Can: the answer names the deciding statement, and agrees with the request"
   for (const [as, question, expected, ...requests] of table) await assertAgrees(as, question, expected, requests);
 });
 
+test("Can: an access key is answered by its preset and folder, and asks only about itself", async () => {
+  const app = { clientId: "app", secret: "the secret of the app" };
+  const body = JSON.stringify({ keyId: app.clientId, secret: app.secret, can: "read", folder: "own/" });
+  const made = await api.request("POST", "/v1/keys", { headers: { "content-type": "application/json" }, body });
+  assert.equal(made.status, 201, made.text);
+  await assertAgrees(app, "get own/a", /^allowed: the key's preset read$/, [["GET /own/a", true]]);
+  await assertAgrees(app, "put own/a", /^refused: nothing$/, [["PUT /own/a", false]]);
+  await assertAgrees(app, "get docs/a", /^refused: nothing$/, [["GET /docs/a", false]]);
+  assert.equal((await ask("app", "get own/a", app)).status, 200);
+  assert.equal((await ask("alice", "get own/a", app)).status, 403);
+  assert.equal((await ask("app", "get own/a", alice)).status, 403);
+});
+
 test("Can: a disabled group or user refuses everything, also for a service account", async () => {
   const assertRefused = async (expected: RegExp) => {
     for (const as of [alice, bot]) await assertAgrees(as, "get own/a", expected, [["GET /own/a", false]]);
