@@ -4,8 +4,11 @@
  */
 
 import type { Abortable, Connection } from "./connection/connection.ts";
+import { queryOf } from "./connection/paging.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
 import { type ClusterEvent, type FollowOptions, followCluster } from "./operations/cluster-events.ts";
+import { abilities, onNewerNode } from "./operations/newer-routes.ts";
+import type { LiveRequestsJson, RecentFailuresJson, RequestActivityJson, RequestFilter } from "./requests-wire.ts";
 import type { SessionJson, SessionRequest } from "./session-wire.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson } from "./wire.ts";
@@ -41,6 +44,44 @@ export class ClusterView {
   traffic({ after, signal }: Abortable & { readonly after?: string | undefined } = {}): Promise<ClusterTrafficJson> {
     const query = after === undefined ? "" : `?after=${encodeURIComponent(after)}`;
     return this.connection.requestJson({ method: "GET", path: `/v1/cluster/traffic${query}`, signal }, traffic);
+  }
+
+  /** Recent failed requests with their reasons, newest first. A client gets its own, and needs full access. */
+  recentFailures(filter: RequestFilter = {}, options: Abortable = {}): Promise<RecentFailuresJson> {
+    const request = { method: "GET", path: `/v1/requests/failures${queryOf({ ...filter })}`, ...options };
+    return onNewerNode(
+      abilities.requests,
+      this.connection.requestJson<RecentFailuresJson>(request, { failures: "list", silentNodes: "list" }),
+    );
+  }
+
+  /**
+   * The requests that have ended since the call that returned `cursor`. A call without a cursor only starts watching.
+   * Call again within ten seconds.
+   */
+  liveRequests(
+    query: RequestFilter & { readonly cursor?: string | undefined } = {},
+    options: Abortable = {},
+  ): Promise<LiveRequestsJson> {
+    const request = { method: "GET", path: `/v1/requests/live${queryOf({ ...query })}`, ...options };
+    return onNewerNode(
+      abilities.requests,
+      this.connection.requestJson<LiveRequestsJson>(request, {
+        requests: "list",
+        missed: "number",
+        cursor: "string",
+        silentNodes: "list",
+      }),
+    );
+  }
+
+  /** The requests, errors and bytes of each of the last 60 minutes. */
+  requestActivity(options: Abortable = {}): Promise<RequestActivityJson> {
+    const request = { method: "GET", path: "/v1/requests/activity", ...options };
+    return onNewerNode(
+      abilities.requests,
+      this.connection.requestJson<RequestActivityJson>(request, { minutes: "list", silentNodes: "list" }),
+    );
   }
 
   /**

@@ -85,6 +85,14 @@ export type {
   RemoteJson,
   RemoteRemoval,
 } from "./remotes-wire.ts";
+export type {
+  FailedRequestJson,
+  LiveRequestsJson,
+  RecentFailuresJson,
+  RequestActivityJson,
+  RequestFilter,
+  RequestRecordJson,
+} from "./requests-wire.ts";
 export type { RightExceptions } from "./right-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson, RulesSummary } from "./rules-wire.ts";
 export type { SessionJson, SessionRequest } from "./session-wire.ts";

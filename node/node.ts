@@ -563,6 +563,7 @@ async function openApis(
     uploads: service.localUploads,
     snapshots,
     jobs: () => context.jobs.list(),
+    requests: (query) => service.requests.local.read(query),
     prune: service.prune,
     streams,
     joining,
@@ -612,6 +613,7 @@ async function openApis(
     service,
     audit,
     latencies,
+    requests: service.requests.local,
     traffic,
     invitations: joining.invitations,
     cursors: new SealedCursors({

@@ -7,6 +7,7 @@ import { DepositoProblem } from "../errors.ts";
 export const abilities = {
   users: "have users",
   groups: "have groups",
+  requests: "show recent requests",
   buckets: "manage buckets through the HTTP API",
   bucketSettings: "show or change a bucket's settings",
 };

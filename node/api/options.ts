@@ -18,6 +18,7 @@ import type { Invitations } from "../service/cluster/invitations.ts";
 import type { NodeEndpoint } from "../service/cluster/node-endpoint.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { TrafficHistory } from "../service/cluster/traffic-history.ts";
+import type { RequestLog } from "../service/request-log/request-log.ts";
 import type { Service } from "../service/service.ts";
 import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
@@ -60,6 +61,8 @@ export interface ApiOptions {
   readonly httpMetrics?: HttpMetrics | undefined;
   /** Records changes and refusals. If omitted, nothing is recorded. */
   readonly audit?: AuditLog | undefined;
+  /** Counts requests and keeps their records. If omitted, nothing is kept. */
+  readonly requests?: Pick<RequestLog, "count" | "add" | "isWatched"> | undefined;
   /** Seals pagination cursors. If omitted, only this node can open the cursors that it has sealed. */
   readonly cursors?: SealedCursors | undefined;
   /** Issues session tokens. If omitted, only this node accepts the tokens that it has issued. */

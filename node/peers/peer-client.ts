@@ -17,6 +17,7 @@ import { requestPrune } from "./calls/prune.ts";
 import { readBlob, readBlobs } from "./calls/read-blobs.ts";
 import { RemoteSink } from "./calls/remote-sink.ts";
 import { discard, requestCopy, requestPull, store, verify } from "./calls/replicas.ts";
+import { readRequests } from "./calls/requests.ts";
 import { SmallBlobBatcher, type StagedBlobs } from "./calls/small-blob-batcher.ts";
 import { pullSnapshot } from "./calls/snapshot.ts";
 import { remoteUploads } from "./calls/uploads.ts";
@@ -104,6 +105,7 @@ export class RpcPeerClient implements PeerClient {
     linkParts(this.#poolFor(node), request, { clock: this.#options.clock, signal });
   readonly discard: PeerClient["discard"] = (node, blobIds) => discard(this.#poolFor(node), blobIds);
   readonly jobs: PeerClient["jobs"] = (node) => listJobs(this.#poolFor(node));
+  readonly requests: PeerClient["requests"] = (node, query, signal) => readRequests(this.#poolFor(node), query, signal);
   readonly prune: PeerClient["prune"] = (node, isDryRun) => requestPrune(this.#poolFor(node), isDryRun);
   readonly uploads: PeerClient["uploads"] = (node) => remoteUploads(this.#poolFor(node));
 

@@ -13,6 +13,7 @@ import { servePrune } from "./calls/prune.ts";
 import { serveRead } from "./calls/read-blobs.ts";
 import { serveSink } from "./calls/remote-sink.ts";
 import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
+import { serveRequests } from "./calls/requests.ts";
 import { serveSnapshot } from "./calls/snapshot.ts";
 import { serveAppendToUpload, serveCreateUpload, serveGetUpload, serveRemoveUpload } from "./calls/uploads.ts";
 import type { Guest } from "./invitations/guest-messages.ts";
@@ -62,6 +63,7 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   link: serveLink,
   snapshot: serveSnapshot,
   jobs: serveJobs,
+  requests: serveRequests,
   prune: servePrune,
   "create-upload": serveCreateUpload,
   "look-at-upload": serveGetUpload,

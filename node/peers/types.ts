@@ -5,6 +5,7 @@
 
 import type { JobStatus } from "../base/flow/job.ts";
 import type { BlobId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
+import type { RequestLogQuery, RequestLogResponse } from "../base/telemetry/request-record.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
@@ -106,6 +107,8 @@ export interface PeerClient {
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
   /** The background jobs of `node`. An older release has none. */
   jobs(node: NodeId): Promise<readonly JobStatus[]>;
+  /** Reads the request log of `node`. Older releases refuse this call. */
+  requests(node: NodeId, query: RequestLogQuery, signal: AbortSignal): Promise<RequestLogResponse>;
   /** Runs `ReplicaMaintenance.prune` on `node`. Older releases refuse this call. */
   prune(node: NodeId, isDryRun: boolean): Promise<BlobTally | undefined>;
   /** The uploads stored on `node`. Its methods throw the holder's own errors, or `peer-unreachable`. */

@@ -84,6 +84,7 @@ import { maskTags, withMaskedTags } from "./request/masked-tags.ts";
 import { depositAsAllowed, forbidden } from "./request/permissions.ts";
 import { readRecord } from "./request/read-record.ts";
 import { SharedBarrier } from "./request/shared-barrier.ts";
+import { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type { RunningService } from "./service.ts";
 import type { RemoveRequest } from "./types.ts";
 import { LocalUploads, type LocalUploadsOptions } from "./uploads/local-uploads.ts";
@@ -206,6 +207,7 @@ export function createService(node: ServiceOptions): RunningService {
     refreshLocalFacts: () => fetched.refreshLocal(),
     monitoring: monitoring(options, signers),
     clusterJobs: () => clusterJobs(options),
+    requests: new ClusterRequests(node),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
     whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),
     forecast: (gone) => forecast({ quorums: currentQuorums(options) }, gone),

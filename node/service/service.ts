@@ -45,6 +45,7 @@ import type { RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest, FileOperations } from "./request/file-requests.ts";
 import type { Grant, Proof } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
+import type { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type {
   ClusterEvent,
   ClusterStatus,
@@ -161,6 +162,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   refreshLocalFacts(): Promise<void>;
   readonly monitoring: Monitoring;
   clusterJobs(): Promise<readonly NodeJobs[]>;
+  readonly requests: ClusterRequests;
   /** Lists the files that are not safe, for one client or for all. @throws as `list` */
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
   /** See `health/what-if.ts`. */

@@ -216,6 +216,7 @@ export async function startNodes({ hasRemote = false, identity }: NodesOptions =
     clock,
     logger,
     latencies: new RequestLatencies(clock),
+    requests: service.requests.local,
     traffic: { after: () => [] },
     invitations: { issue: unused },
     backup: unused,

@@ -198,6 +198,8 @@ export class InProcessCluster implements TestNetwork {
     return node.service.prove(blobs, signal);
   };
   prune: TestNetwork["prune"] = (id, isDryRun) => this.node(this.ids.indexOf(id)).service.prune(isDryRun);
+  requests: TestNetwork["requests"] = async (id, query) =>
+    this.node(this.ids.indexOf(id)).service.requests.local.read(query);
   reportLost(id: NodeId, lost: LostReplica): void {
     this.nodes.find((each) => each.id === id)?.service.reportLost(lost);
   }

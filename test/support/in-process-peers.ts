@@ -40,6 +40,7 @@ export interface TestNetwork {
   uploads(node: NodeId): UploadHolder;
   jobs(node: NodeId): Jobs;
   prune: PeerClient["prune"];
+  requests: PeerClient["requests"];
   prove: (node: NodeId, ...args: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
   /** Notifies a node that a peer's read found its replica damaged or missing. */
   reportLost(node: NodeId, lost: LostReplica): void;
@@ -102,6 +103,11 @@ export class InProcessPeers implements PeerClient {
     if (this.#network.isDown(on)) throw unreachable(on);
     return this.#network.jobs(on).list();
   }
+
+  readonly requests: PeerClient["requests"] = async (on, query, signal) => {
+    if (this.#network.isDown(on)) throw unreachable(on);
+    return this.#network.requests(on, query, signal);
+  };
 
   readonly prune: PeerClient["prune"] = async (on, isDryRun) => {
     if (this.#network.isDown(on)) throw unreachable(on);

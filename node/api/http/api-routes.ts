@@ -36,6 +36,7 @@ import {
 } from "./routes/cluster/nodes.ts";
 import { encryptionJobRoute, plainFilesRoute } from "./routes/cluster/plain-files.ts";
 import { remoteRoutes } from "./routes/cluster/remotes.ts";
+import { requestRoutes } from "./routes/cluster/requests.ts";
 import { editSettingsRoute } from "./routes/cluster/settings.ts";
 import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status.ts";
 import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
@@ -119,6 +120,7 @@ export function apiRoutes(
     unsafeFilesRoute(options),
     whatIfRoute(options),
     jobsRoute(options),
+    ...requestRoutes(options),
     plainFilesRoute(options),
     encryptionJobRoute(options),
     inviteRoute(options),

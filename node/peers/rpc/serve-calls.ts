@@ -10,6 +10,7 @@ import type { JobStatus } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { RequestLogQuery, RequestLogResponse } from "../../base/telemetry/request-record.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { type LocalHolder, type LostReplica, lossOf } from "../../storage/local-holder.ts";
 import type { BlobTally } from "../../storage/set-aside.ts";
@@ -35,6 +36,7 @@ export interface PeerServices {
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
   readonly jobs: () => readonly JobStatus[];
+  readonly requests: (query: RequestLogQuery) => RequestLogResponse;
   /** See `PeerClient.prune`. */
   readonly prune: (isDryRun: boolean) => Promise<BlobTally | undefined>;
   /** Called when a read for a peer fails on a replica. */

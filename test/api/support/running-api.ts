@@ -143,6 +143,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     readiness: () => running.readiness,
     endpoints: () => running.endpoints,
     latencies,
+    requests: service.requests.local,
     traffic: { after: (at) => running.traffic.filter((sample) => sample.at > (at ?? 0)) },
     invitations: { issue: () => Promise.reject(new DepositoError("node-mismatch", "this node has no peer port")) },
     consolePage: async () => running.page,

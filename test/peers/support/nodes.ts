@@ -112,6 +112,7 @@ export interface NodeOverrides {
   readonly peerEncryption?: PeerEncryption;
   readonly directory?: PeerDirectory;
   readonly jobs?: PeerServices["jobs"];
+  readonly requests?: PeerServices["requests"];
   readonly prune?: PeerServices["prune"];
   readonly prove?: PeerServices["verify"];
   readonly uploads?: UploadHolder;
@@ -153,6 +154,7 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
     holder: overrides.holder ?? holder,
     verify: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
     jobs: overrides.jobs ?? (() => []),
+    requests: overrides.requests ?? (() => ({})),
     prune: overrides.prune ?? (async () => undefined),
     uploads: overrides.uploads ?? noUploads,
     snapshots: overrides.snapshots ?? noSnapshots,

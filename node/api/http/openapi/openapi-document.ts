@@ -44,6 +44,7 @@ const sections = [
     description: "Resumable uploads of large files, using the tus protocol 1.0 (tus.io).",
   },
   { name: "Clients", pathPrefix: "/v1/clients", description: "Client accounts and their secrets." },
+  { name: "Requests", pathPrefix: "/v1/requests", description: "Recent failures, live requests and activity." },
   {
     name: "Cluster",
     pathPrefix: "/v1/cluster",

@@ -50,6 +50,7 @@ export class HttpClient {
       clock,
       self: id,
       latencies: new RequestLatencies(clock),
+      requests: service.requests.local,
       traffic: { after: unused },
       invitations: { issue: unused },
       backup: unused,

@@ -71,6 +71,7 @@ export class S3Client {
       replication,
       readiness: () => replication.readiness(),
       latencies: this.latencies,
+      requests: service.requests.local,
       traffic: { after: unused },
       invitations: { issue: unused },
       backup: unused,
