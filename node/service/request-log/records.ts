@@ -21,9 +21,9 @@ function truncate(text: string | null): string | null {
   return text === null || text.length <= maxTextLength ? text : `${text.slice(0, maxTextLength).toWellFormed()}…`;
 }
 
-/** A request can fail after it has sent status 200. */
+/** A request can also end without a response, or fail after it has sent status 200. */
 export function hasFailed({ status, errorCode }: RequestRecord): boolean {
-  return status >= 400 || errorCode !== null;
+  return status === 0 || status >= 400 || errorCode !== null;
 }
 
 export function bucketOfRecord({ name }: RequestRecord): string | undefined {

@@ -25,6 +25,7 @@ function withJson(body: Json, rest: Rest = {}, size?: number): (fields: Fields) 
   return (fields) => ({ ...rest, headers: { "content-type": "application/json" }, body: json(fields, body, size) });
 }
 
+const requestFilter = allOptional({ errors: "true", bucket: "b", caller: "c", requestId: "r", minDurationMs: "1" });
 const operator = { key: "operator" } as const;
 const fileParams = ({ fileName }: Account) => ({ params: { name: fileName } });
 const clientParams = ({ clientId }: Account) => ({ params: { id: clientId } });
@@ -534,6 +535,9 @@ const cluster = [
   route("GET /v1/cluster"),
   route("GET /v1/cluster/events", () => ({ query: { changes: optional("folder/") } })),
   route("GET /v1/cluster/traffic", () => ({ query: { after: optional(past) } })),
+  route("GET /v1/requests/failures", () => ({ query: requestFilter })),
+  route("GET /v1/requests/live", () => ({ query: { ...requestFilter, cursor: optional("n1.1.1") } })),
+  route("GET /v1/requests/activity"),
   route("GET /v1/cluster/unsafe-files"),
   route("GET /v1/cluster/what-if", () => ({ query: { nodes: "n1" } })),
   route("POST /v1/cluster/nodes", () => withJson({ id: "n2", peer: { host: "127.0.0.1", port: 4102 } }), {
