@@ -69,7 +69,17 @@ export interface AuditedFile {
 /** How a request reports to the audit log (see `observability/request-audit.ts`). */
 export interface Audit {
   readonly onChange: ChangeListener;
-  logUnchanged(name: string, outcome?: "refused" | "failed"): void;
+  logUnchanged(name: string, errorCode: string, outcome?: "refused" | "failed"): void;
+}
+
+/** Why a request failed, as its sender is told. `observability/failure-reason.ts` decides what others may read. */
+export interface Failure {
+  /** The error code in the request's protocol. */
+  readonly code: string;
+  readonly message: string;
+  readonly error?: unknown;
+  /** If only some files of a bulk request failed, the first of them. */
+  readonly name?: string;
 }
 
 /** Per-request state, kept in Express's `response.locals`. */
@@ -83,17 +93,19 @@ export interface ResponseLocals {
   expiresAtMs?: number;
   /** The request slots that it holds. */
   slots?: (readonly [pool: FairSharePool, owner: string, size: number])[];
-  /** Why a limit on load refused the request. */
-  limitRefusal?: string;
+  /** Set by whatever reports an error to the sender, also inside a response with status 200. */
+  failure?: Failure;
+  /** The client of the admitted sender, or of the public folder. */
+  client?: ClientId;
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
   /** Set once the CORS headers of an S3 response are final. */
   isCorsDecided?: true;
   /** Relaxes the default `Cross-Origin-Resource-Policy`. */
   isForOtherOrigins?: true;
-  /** For the audit log. Set as soon as the sender is known, even if the request is refused later. */
+  /** Set as soon as the sender is known, even if the request is refused later. */
   requester?: Requester;
-  /** For the audit log: the targeted files, if the path does not end with a file name. */
+  /** The targeted files, if the path does not end with a file name. */
   files?: () => readonly AuditedFile[];
   /** Absent if the node keeps no audit log. */
   audit?: Audit;

@@ -110,6 +110,10 @@ test("Audit log: records each change and each refusal with its requester, but no
   await edit.send({ label: "a private word" }).expect(200);
   await http.get("/v1/cluster/backup").set("Authorization", `Bearer ${adminToken}`).expect(200);
   const written = await lines();
+  assert.deepEqual(
+    written.slice(0, 3).map(({ errorCode }) => errorCode),
+    [undefined, "file-not-found", "unauthenticated"],
+  );
   assert.deepEqual(written.map(summaryOf), [
     [client.clientId, "PUT", "/v1/files/{name}", "letters/a b", 201, "done"],
     [other.clientId, "DELETE", "/v1/files/{name}", "letters/a b", 404, "refused"],
@@ -292,6 +296,7 @@ test("Audit log: refused archive entries with huge names do not displace other l
   await post.send(Buffer.concat([...heads, tarEnd]));
   const lines = await changes();
   assert.equal(lines.length, names.length);
+  assert.ok(lines.some(({ errorCode }) => errorCode === "invalid-name"));
   assert.deepEqual(
     lines.filter(({ outcome }) => outcome === "done").map(({ name }) => name),
     ["last"],

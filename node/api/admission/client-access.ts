@@ -52,6 +52,7 @@ export class ClientAccess {
    */
   async admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): Promise<void> {
     const { anonymous, key } = grant;
+    response.locals.client = grant.clientId;
     if (anonymous === undefined) response.locals.requester = requesterOf(grant);
     if (grant.hasDocuments) await this.#starts.next();
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
@@ -116,7 +117,10 @@ export class ClientAccess {
       isFresh,
       watch: () =>
         repeatEvery(clock, recheckIntervalMs, () => {
-          if (!service.isValid(grant)) response.destroy();
+          if (service.isValid(grant)) return;
+          const code = response.locals.route.startsWith("s3 ") ? "AccessDenied" : "forbidden";
+          response.locals.failure = { code, message: "the key or its rights were withdrawn during the request" };
+          response.destroy();
         }),
       confirm: async () => {
         if (isFresh()) return;

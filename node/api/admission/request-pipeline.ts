@@ -8,17 +8,20 @@ import type { Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import type { AuditLog } from "../observability/audit-log.ts";
-import { printable } from "../observability/failed-sign-ins.ts";
-import type { HttpMetrics } from "../observability/http-metrics.ts";
-import type { LimitRefusals } from "../observability/limit-refusals.ts";
+import type { RefusalLog } from "../observability/refusal-log.ts";
 import { RequestAudit } from "../observability/request-audit.ts";
+import {
+  type RequestDescriber,
+  RequestRecorder,
+  type RequestRecorderOptions,
+} from "../observability/request-recorder.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { requestTarget } from "../request-target.ts";
 import type { FormatRawError } from "../server/parser-errors.ts";
 import { clientAddressOf } from "./attempt-limit.ts";
 
 /** The protocol-specific steps of the pipeline. The HTTP API and S3 each implement them. */
-export interface Protocol {
+export interface Protocol extends RequestDescriber {
   /** Formats the error response for a request that could not be parsed. */
   readonly formatRawError: FormatRawError;
   /** Whether an `Expect` other than `100-continue` is refused; otherwise it has no effect (RFC 9110 §10.1.1). */
@@ -41,11 +44,9 @@ export interface Protocol {
   refuse(error: unknown, exchange: Exchange): void;
 }
 
-export interface RequestPipelineOptions extends Pick<ApiOptions, "clock" | "logger"> {
+export interface RequestPipelineOptions extends RequestRecorderOptions, Pick<ApiOptions, "logger"> {
   readonly protocol: Protocol;
   readonly admission: AdmissionControl;
-  /** Omitted while the node is starting. */
-  readonly httpMetrics?: HttpMetrics | undefined;
   readonly audit?: AuditLog | undefined;
 }
 
@@ -58,11 +59,11 @@ export interface RequestPipelineOptions extends Pick<ApiOptions, "clock" | "logg
  */
 export class RequestPipeline {
   readonly #options: RequestPipelineOptions;
-  readonly #refusals: LimitRefusals;
+  readonly #recorder: RequestRecorder;
   readonly #onWriteError: (error: Error) => void;
 
-  constructor(options: RequestPipelineOptions, refusals: LimitRefusals) {
-    this.#refusals = refusals;
+  constructor(options: RequestPipelineOptions, refusals: RefusalLog) {
+    this.#recorder = new RequestRecorder(options, refusals);
     this.#options = options;
     this.#onWriteError = (error) => options.logger.debug({ err: error }, "a response could not be written");
   }
@@ -89,25 +90,15 @@ export class RequestPipeline {
   }
 
   #createExchange(request: Request, response: ApiResponse): Exchange {
-    const { clock, httpMetrics, audit, protocol, admission } = this.#options;
+    const { clock, audit, protocol, admission } = this.#options;
     const exchange = { request, response, target: requestTarget(request.url), clock, throttle: admission.transfers };
     // A closed socket no longer knows its address.
     const address = clientAddressOf(request);
+    const { socket } = request;
     const startMs = clock.monotonicMs();
     // A write to a closed connection emits an error here. The writer detects the failure from the response's state.
     response.on("error", this.#onWriteError);
-    response.on("close", () => {
-      const { limitRefusal, requestId, requester } = response.locals;
-      if (limitRefusal !== undefined)
-        this.#refusals.log(limitRefusal, { requestId, address: printable(address), ...requester });
-      const status = response.headersSent ? response.statusCode : 0;
-      httpMetrics?.recordResponse(
-        response.locals.route,
-        request.method,
-        status,
-        (clock.monotonicMs() - startMs) / 1000,
-      );
-    });
+    response.on("close", () => this.#recorder.end(exchange, socket, address, startMs));
     if (audit !== undefined) {
       const requestAudit = new RequestAudit(audit, exchange);
       response.locals.audit = requestAudit;

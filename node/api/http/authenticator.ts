@@ -203,7 +203,7 @@ export class Authenticator {
     if (!hasCode(error, "unauthenticated")) return error;
     // A browser asks without credentials first, which is no sign-in.
     if (request.headers.authorization !== undefined)
-      this.#failedSignIns.log(request, this.#idOf(request), error.message);
+      this.#failedSignIns.log(request, claimedIdOf(request), error.message);
     await this.#failures.count(request, response);
     const isScript = "x-requested-with" in request.headers;
     response.setHeader(
@@ -211,12 +211,6 @@ export class Authenticator {
       challenges[rule].map((challenge) => (isScript && challenge === basicChallenge ? scriptChallenge : challenge)),
     );
     return error;
-  }
-
-  /** The id in the request's credentials, if they have been parsed and have one. */
-  #idOf({ headers, socket }: Request): string | undefined {
-    const { field, authorization } = this.#lastByConnection.get(socket) ?? {};
-    return field === headers.authorization && authorization?.type === "basic" ? authorization.clientId : undefined;
   }
 
   /** @throws {DepositoError} `unauthenticated`: the field is missing, repeated or malformed. */
@@ -270,6 +264,11 @@ export function credentialsOf({ headers }: Request): Credentials {
   return authorization;
 }
 
+/** The id in the request's credentials, if they have one. It has not been verified. */
+export function claimedIdOf({ headers }: Request): string | undefined {
+  return parseBasic(headers.authorization ?? "")?.clientId;
+}
+
 const basic = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
 // RFC 6750 forbids spaces in a token, but the configuration allows any passphrase.
 const bearer = /^bearer +([\x21-\x7e][\x20-\x7e]*)$/i;
@@ -278,12 +277,16 @@ const bearer = /^bearer +([\x21-\x7e][\x20-\x7e]*)$/i;
 function parseAuthorization(field: string): Authorization {
   const token = bearer.exec(field)?.[1];
   if (token !== undefined) return { type: "bearer", token };
+  const credentials = parseBasic(field);
+  if (credentials === undefined)
+    throw new DepositoError("unauthenticated", "the Authorization field must be Basic (clientId:secret) or Bearer");
+  return { type: "basic", ...credentials };
+}
+
+function parseBasic(field: string): Credentials | undefined {
   const pair = Buffer.from(basic.exec(field)?.[1] ?? "", "base64").toString("utf8");
   const colon = pair.indexOf(":");
-  if (colon === -1) {
-    throw new DepositoError("unauthenticated", "the Authorization field must be Basic (clientId:secret) or Bearer");
-  }
-  return { type: "basic", clientId: pair.slice(0, colon), secret: pair.slice(colon + 1) };
+  return colon === -1 ? undefined : { clientId: pair.slice(0, colon), secret: pair.slice(colon + 1) };
 }
 
 function wrongCallerType(rule: AuthRule, caller: Caller): DepositoError {

@@ -4,7 +4,7 @@ import type { Express, Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
 import type { Protocol } from "../admission/request-pipeline.ts";
 import type { ApiConfig } from "../options.ts";
-import type { Authenticator } from "./authenticator.ts";
+import { type Authenticator, claimedIdOf } from "./authenticator.ts";
 import type { ClusterEndpoints } from "./cluster-origins.ts";
 import { CorsPolicy } from "./cors-policy.ts";
 import { formatRawProblem } from "./problems/problem-document.ts";
@@ -25,6 +25,9 @@ export function httpProtocol(options: HttpProtocolOptions): Protocol {
   const { app, authenticator, config, problems, noRoute } = options;
   const cors = new CorsPolicy(config.corsOrigins ?? [], options);
   return {
+    api: "http",
+    operationOf: ({ response: { locals } }) => (locals.route === "none" ? "Unknown" : locals.route),
+    claimedIdOf: ({ request }) => claimedIdOf(request),
     formatRawError: formatRawProblem,
     refusesExpectations: true,
     setCorsHeaders: (request, response) => cors.setHeaders(request, response),

@@ -42,32 +42,31 @@ export class RequestAudit implements Audit {
 
   readonly onChange: ChangeListener = (change, isCertain) => {
     const { name } = change;
-    const isTarget = name !== undefined && !this.#hasEnded && this.#files().some((file) => file.name === name);
+    const isTarget =
+      name !== undefined && !this.#hasEnded && filesOf(this.#exchange).some((file) => file.name === name);
     if (isTarget && isCertain && !this.#targetChanges.has(name)) this.#targetChanges.set(name, change);
     else this.#append({ outcome: isCertain ? "done" : "broken-off", ...change });
   };
 
   /** Logs a file of a bulk request that was not changed. The name has not been validated, so it is truncated. */
-  logUnchanged(name: string, outcome: "refused" | "failed" = "refused"): void {
-    this.#append({ outcome, name: name.slice(0, maxNameBytes) });
+  logUnchanged(name: string, errorCode: string, outcome: "refused" | "failed" = "refused"): void {
+    this.#append({ outcome, errorCode, name: name.slice(0, maxNameBytes) });
   }
 
   end(): void {
     const { request, response, target } = this.#exchange;
     this.#hasEnded = true;
     const status = response.headersSent ? response.statusCode : 0;
-    const { route, requester = {} } = response.locals;
+    const { route, failure, requester = {} } = response.locals;
     const isNotable = route === backupRoute || "issuedKey" in requester || deniedStatuses.includes(status);
     if (readMethods.test(request.method) && !isNotable) return;
     const isDryRun = new URLSearchParams(target.query).get("dryRun") === "true";
-    const fields = { status, outcome: outcomeOf(response), ...(isDryRun && { dryRun: true }) };
-    const files = this.#files();
+    // A file of a bulk request has a line of its own.
+    const errorCode = failure?.name === undefined ? failure?.code : undefined;
+    const fields = { status, outcome: outcomeOf(response), errorCode, ...(isDryRun && { dryRun: true }) };
+    const files = filesOf(this.#exchange);
     if (files.length === 0) this.#append(fields);
     for (const { name } of files) this.#append({ ...fields, name, ...this.#targetChanges.get(name) });
-  }
-
-  #files(): readonly AuditedFile[] {
-    return this.#exchange.response.locals.files?.() ?? filesInPath(this.#exchange);
   }
 
   #append(fields: Readonly<Record<string, unknown>>): void {
@@ -82,6 +81,11 @@ function outcomeOf({ headersSent, statusCode, writableEnded }: ApiResponse): Aud
   if (!headersSent || !writableEnded) return "broken-off";
   if (statusCode >= 500) return "failed";
   return statusCode >= 400 ? "refused" : "done";
+}
+
+/** The files that a request targets. */
+export function filesOf(exchange: Exchange): readonly AuditedFile[] {
+  return exchange.response.locals.files?.() ?? filesInPath(exchange);
 }
 
 /** Returns the targeted file if the route's path ends with a file name. */

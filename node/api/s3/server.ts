@@ -19,7 +19,6 @@ import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import { isPageRequest } from "../headers/browser-display.ts";
 import { FailedSignIns } from "../observability/failed-sign-ins.ts";
-import { noteLimitRefusal } from "../observability/limit-refusals.ts";
 import { type AdmissionControl, type ApiOptions, createAdmissionControl } from "../options.ts";
 import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { namesPort } from "../proxy-signs.ts";
@@ -41,6 +40,7 @@ import { handleHealthProbe, isHealthProbe } from "./minio-compat.ts";
 import { unsignedListener } from "./operations/bucket/listen.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { claimedIdOf, operationOf } from "./request/describe.ts";
 import { headerValue } from "./request/header-value.ts";
 import { presignedHeaders } from "./request/presigned-headers.ts";
 import { resolveKey } from "./request/resolve-key.ts";
@@ -65,6 +65,9 @@ export function createS3Server(options: S3Options, streams = new EventStreams(op
 }
 
 class S3Protocol implements Protocol {
+  readonly api = "s3";
+  readonly operationOf = operationOf;
+  readonly claimedIdOf = claimedIdOf;
   readonly formatRawError = formatS3ParserError;
   readonly refusesExpectations = false;
   readonly #options: S3Options;
@@ -117,7 +120,6 @@ class S3Protocol implements Protocol {
   }
 
   refuse(error: unknown, exchange: Exchange): void {
-    noteLimitRefusal(error, exchange.response);
     if (exchange.response.locals.route === adminRoute && sendAdminError(exchange, error)) return;
     if (exchange.response.locals.route.startsWith(stsRoute) && sendStsError(exchange, error)) return;
     sendError(this.#options, exchange, this.#scrapeApi.explain(error, exchange));

@@ -11,7 +11,7 @@ import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { RequestPipelineOptions } from "../admission/request-pipeline.ts";
 import { RequestPipeline } from "../admission/request-pipeline.ts";
 import type { ApiResponse, ResponseLocals } from "../exchange.ts";
-import { LimitRefusals } from "../observability/limit-refusals.ts";
+import { RefusalLog } from "../observability/refusal-log.ts";
 import { requestIdFor } from "../observability/request-id.ts";
 import type { ApiConfig, ApiLimits, ApiOptions } from "../options.ts";
 import * as http from "./node-http.ts";
@@ -50,7 +50,7 @@ export function createApiServer(options: ServerOptions): Server {
   const server =
     certificate === undefined ? http.createServer(settings) : certificate.attach(createSecureServer(settings));
   if (certificate !== undefined) trackRawSockets(server, options.protocol.formatRawError);
-  const refusals = new LimitRefusals(options);
+  const refusals = new RefusalLog(options);
   limitConnections(server, connections, refusals);
   handleParserErrors(server, options.protocol.formatRawError);
   const pipeline = new RequestPipeline(options, refusals);
@@ -79,13 +79,13 @@ function closeIfAbandoned(response: ServerResponse): void {
 }
 
 /** Closes connections over the limit immediately, without a response. */
-function limitConnections(server: Server, limit: number, refusals: LimitRefusals): void {
+function limitConnections(server: Server, limit: number, refusals: RefusalLog): void {
   const slots = new FairSharePool(limit);
   const reason = `this address has used up its share of the port's ${limit} connections`;
   server.prependListener("connection", (socket: Socket) => {
     const { remoteAddress = "" } = socket;
     if (slots.tryAcquire(remoteAddress)) return void socket.once("close", () => slots.release(remoteAddress));
-    refusals.log(reason, { address: remoteAddress });
+    refusals.logLimit(reason, { address: remoteAddress });
     socket.destroy();
   });
 }

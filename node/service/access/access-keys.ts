@@ -37,7 +37,7 @@ import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
-import { isKnownId, newSecret, type RegisterClientContext } from "./authentication.ts";
+import { clientOfId, newSecret, type RegisterClientContext } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import {
@@ -122,7 +122,9 @@ export function keyOperations(options: Options) {
     /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
     keys: (grant: Grant) => listKeys(options, grant),
     /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
-    isKnownId: (id: string) => isKnownId(options, id),
+    isKnownId: (id: string) => clientOfId(options, id) !== undefined,
+    /** The client to which a known id belongs. */
+    clientOfId: (id: string) => clientOfId(options, id),
     /** The client that has the root key, according to the local catalog. */
     rootClientId: (): ClientId | undefined => readRootKey(options.replication.catalog)?.clientId,
     /** Records that a request was admitted, to update `usedAt`. */

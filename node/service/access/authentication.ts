@@ -157,13 +157,16 @@ export function isValid({ replication, clock }: Pick<ServiceOptions, "replicatio
   }
 }
 
-/** Implements `Service.isKnownId`. */
-export function isKnownId({ replication: { catalog } }: Pick<ServiceOptions, "replication">, id: string): boolean {
+/** Implements `Service.clientOfId`. */
+export function clientOfId(
+  { replication: { catalog } }: Pick<ServiceOptions, "replication">,
+  id: string,
+): ClientId | undefined {
   const clientId = parseClientId(id);
   try {
-    return (readKeyByPublicId(catalog, id) ?? (clientId && readClient(catalog, clientId))) !== undefined;
+    return (readKeyByPublicId(catalog, id) ?? (clientId && readClient(catalog, clientId)))?.clientId;
   } catch (error) {
-    if (hasCode(error, "no-quorum")) return false;
+    if (hasCode(error, "no-quorum")) return undefined;
     throw error;
   }
 }

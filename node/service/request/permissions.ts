@@ -184,7 +184,9 @@ export function redactDepositError(grant: Grant, name: FileName, error: unknown)
 export function redactQuotaError({ client, coversAll }: Grant, error: unknown): unknown {
   if (error instanceof BucketQuotaError) return error;
   if (coversAll || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
-  return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
+  return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota", {
+    cause: error,
+  });
 }
 
 /**
@@ -193,7 +195,9 @@ export function redactQuotaError({ client, coversAll }: Grant, error: unknown): 
  */
 export function requireAction(grant: Grant, action: Action, name: FileName, details?: Details): void {
   if (grant.may(action, name, details)) return;
-  throw grant.covers(name) ? refusalOf(grant, action, name, undefined, details) : fileNotFound();
+  throw grant.covers(name)
+    ? refusalOf(grant, action, name, undefined, details)
+    : fileNotFound(lackOf(grant, action, name, details));
 }
 
 /** Refuses a request about many files at once if it can succeed for none. @throws {DepositoError} `forbidden` */

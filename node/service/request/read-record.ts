@@ -19,7 +19,8 @@ import { lackOf } from "./missing-right.ts";
  */
 export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get", details?: Details): void {
   if (grant.access.relyOn(() => grant.may("get", name, details) || grant.may(purpose, name, details))) return;
-  throw grant.covers(name) ? lackOf(grant, purpose, name, details) : fileNotFound();
+  const refusal = lackOf(grant, purpose, name, details);
+  throw grant.covers(name) ? refusal : fileNotFound(refusal);
 }
 
 /**
@@ -33,6 +34,7 @@ export function readRecord(catalog: CatalogView, grant: Grant, name: FileName, p
   return record;
 }
 
-export function fileNotFound(): DepositoError {
-  return new DepositoError("file-not-found", "there is no file of this name");
+/** `cause` is the refusal that this error hides from the caller. Only the request's record shows it. */
+export function fileNotFound(cause?: DepositoError): DepositoError {
+  return new DepositoError("file-not-found", "there is no file of this name", cause && { cause });
 }

@@ -6,8 +6,9 @@
 import type { RefusedFile } from "../../../../client/batch-wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { ItemResult } from "../../../service/batch/types.ts";
+import type { ApiResponse } from "../../exchange.ts";
 import { problemDocument } from "../problems/problem-document.ts";
-import { problemOf } from "../problems/problems.ts";
+import { type ProblemCode, problemOf } from "../problems/problems.ts";
 
 /** An item that was refused before it reached the service. */
 export interface Refused {
@@ -34,14 +35,23 @@ export async function runValidItems<Item extends object, Value>(
   return items.flatMap((item) => (isValid(item) ? (results.next().value ?? []) : item));
 }
 
-/** The response entry for a refused file. @throws {Error} `error` itself, if it is an internal error */
-export function refusedFile(name: string, error: unknown, requestId: string): RefusedFile {
-  return { name, outcome: "refused", problem: problemFromError(error, requestId) };
+/** Records a refused file, and returns its response entry. @throws {Error} `error` itself, if it is an internal error */
+export function refusedFile(name: string, error: unknown, { locals }: ApiResponse): RefusedFile {
+  const { code, message } = expectedFailure(error);
+  locals.failure ??= { code, message, error, name };
+  locals.audit?.logUnchanged(name, code);
+  return { name, outcome: "refused", problem: problemDocument(code, message, locals.requestId) };
 }
 
-/** @throws {Error} `error` itself, if it is an internal error */
-export function problemFromError(error: unknown, requestId: string): RefusedFile["problem"] {
+/** Records an error that ends a bulk request midway. @throws {Error} `error` itself, if it is an internal error */
+export function problemFromError(error: unknown, { locals }: ApiResponse): RefusedFile["problem"] {
+  const { code, message } = expectedFailure(error);
+  locals.failure = { code, message, error };
+  return problemDocument(code, message, locals.requestId);
+}
+
+function expectedFailure(error: unknown): { readonly code: ProblemCode; readonly message: string } {
   const known = error instanceof DepositoError ? problemOf(error.code) : undefined;
   if (known === undefined || known.code === "internal-error") throw error;
-  return problemDocument(known.code, (error as DepositoError).message, requestId);
+  return { code: known.code, message: (error as DepositoError).message };
 }

@@ -7,7 +7,6 @@ import type { IncomingMessage } from "node:http";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
 import type { ApiResponse } from "../../exchange.ts";
-import { noteLimitRefusal } from "../../observability/limit-refusals.ts";
 import type { ApiOptions } from "../../options.ts";
 import { send } from "../../response.ts";
 import { problemDocument, problemMediaType } from "./problem-document.ts";
@@ -34,7 +33,7 @@ export class ProblemHandler {
   respond(error: unknown, request: IncomingMessage, response: ApiResponse): void {
     const { requestId } = response.locals;
     const { code, problem, detail } = adjustForTus(request, this.#translate(error, requestId));
-    noteLimitRefusal(error, response);
+    response.locals.failure = { code, message: detail, error };
     if (problem.status >= 500) this.#log(error, problem, { requestId, method: request.method, code });
     if (response.headersSent || hasCode(error, "upload-aborted")) {
       // A response that has started must not look complete, and a disconnected client needs no response.

@@ -12,6 +12,7 @@ export function sendAdminError(exchange: Exchange, error: unknown): boolean {
   const { response, target } = exchange;
   if (failure === undefined || response.headersSent) return false;
   const { code: Code, message: Message, status } = failure;
+  response.locals.failure = { code: Code, message: Message, error };
   const inStream = isFromMc(exchange) && status === 501 ? streamedErrors.get(target.path) : undefined;
   if (inStream === undefined)
     sendJson(exchange, status, { Code, Message, Resource: target.path, RequestId: response.locals.requestId });

@@ -5,7 +5,7 @@ import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import { isListing, type S3Action, versionActionOf } from "../../../service/policy/actions.ts";
 import type { Grant } from "../../../service/request/grant.ts";
-import { forbiddenAction } from "../../../service/request/missing-right.ts";
+import { forbiddenAction, lackOf } from "../../../service/request/missing-right.ts";
 import { fileNotFound } from "../../../service/request/read-record.ts";
 import type { S3Exchange } from "../exchange.ts";
 
@@ -52,7 +52,8 @@ export function admitAction(
     headers: continuesUpload ? "checked" : "x-amz-acl" in headers ? { ...headers } : headers,
   });
   const name = bucket === "" ? "" : prefixOf(bucket) + key;
-  if (probe !== undefined && versionId === undefined && looksMissing(grant, name, probe)) throw fileNotFound();
+  if (probe !== undefined && versionId === undefined && looksMissing(grant, name, probe))
+    throw fileNotFound(lackOf(grant, "get", name));
   const isAllowed = (each: S3Action | undefined) =>
     grant.access.reach("any", name, { action: each, isPrefix: key === "", isCurrent }) !== "none";
   // As in MinIO, ListBuckets without its action shows the buckets that the caller can use.

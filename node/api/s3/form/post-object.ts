@@ -153,7 +153,9 @@ async function authenticateForm(
         ? createHmac("sha1", secret).update(policy).digest("base64")
         : signPolicy(secret, parsed.scope, policy);
     if (!signaturesMatch(signature, expected))
-      throw new S3Error("SignatureDoesNotMatch", "the signature of the policy does not match: check the secret key");
+      throw new S3Error("SignatureDoesNotMatch", "the signature of the policy does not match: check the secret key", {
+        AWSAccessKeyId: accessKey,
+      });
   });
   return grant;
 }

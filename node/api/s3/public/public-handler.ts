@@ -16,6 +16,7 @@ import type { FileRecord } from "../../../catalog/model/types.ts";
 import { parsePublicName } from "../../../catalog/tables/publications.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import type { Grant } from "../../../service/request/grant.ts";
+import { forbiddenAction } from "../../../service/request/missing-right.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import { AttemptLimit } from "../../admission/attempt-limit.ts";
 import type { ClientAccess } from "../../admission/client-access.ts";
@@ -227,6 +228,10 @@ export class PublicHandler {
     const mayRevealMissing =
       allows === "all" ||
       (statement?.effect !== "Deny" && mayList(exchange.grant, key) && !(await this.#exists(exchange)));
+    if (!mayRevealMissing && statement?.effect === "Deny")
+      throw Object.assign(notPublic(), {
+        cause: forbiddenAction("s3:GetObject", access.folder + key, { allows, statement }),
+      });
     throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
   }
 

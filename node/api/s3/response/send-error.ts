@@ -12,6 +12,7 @@ import { isPageRequest } from "../../headers/browser-display.ts";
 import { escapeHtml, sendPlainPage, standalonePage } from "../../pages/plain-page.ts";
 import { send } from "../../response.ts";
 import type { FormatRawError } from "../../server/parser-errors.ts";
+import { expandCompactTime } from "../auth/signature-v4.ts";
 import type { S3Options } from "../exchange.ts";
 import { minioErrorHeaders } from "../minio-compat.ts";
 import { isUnsigned } from "../request/unsigned.ts";
@@ -28,6 +29,18 @@ export const formatS3ParserError: FormatRawError = (code, detail, requestId) => 
 
 function internalError(): S3Error {
   return new S3Error("InternalError", "We encountered an internal error. Please try again.");
+}
+
+/** Adds what the XML document has in elements of their own. Most other elements may hold a secret. */
+function messageWithDetails({
+  code,
+  message,
+  details: { BucketName, RequestTime = "", ServerTime = "" },
+}: S3Error): string {
+  if (code === "NoSuchBucket" && BucketName !== undefined) return `${message}: ${BucketName}`;
+  const minutes = Math.round((Date.parse(expandCompactTime(RequestTime)) - Date.parse(ServerTime)) / 60_000);
+  if (Number.isNaN(minutes)) return message;
+  return `${message}: the client's is ${Math.abs(minutes)} minutes ${minutes < 0 ? "behind" : "ahead of"} this node's`;
 }
 
 /** Returns the name of the conditional header that the catalog rejected, or undefined for any other error. */
@@ -54,6 +67,7 @@ export function sendError(
   const s3Error = toS3Error(error);
   const failure = s3Error ?? internalError();
   const { requestId } = response.locals;
+  response.locals.failure = { code: failure.code, message: messageWithDetails(failure), error };
   const isClientGone = hasCode(error, "upload-aborted");
   if (s3Error === undefined && !isClientGone)
     logger.error({ requestId, method: request.method, err: error }, "a request failed");

@@ -59,6 +59,7 @@ export async function issueCredentials(
     limits: policy === undefined ? limits : { ...limits, policy },
   });
   const sessionName = sessionNameOf(parameters);
+  exchange.response.locals.client = grant.clientId;
   exchange.response.locals.requester = { ...requesterOf(grant), issuedKey: accessKeyId, sessionName };
   const Expiration = new Date(expiresAtMs).toISOString().replace(".000", "");
   return { AccessKeyId: accessKeyId, SecretAccessKey: secret, SessionToken: token, Expiration };

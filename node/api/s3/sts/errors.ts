@@ -52,6 +52,7 @@ export function sendStsError(exchange: Exchange, error: unknown): boolean {
   const converted = ofS3 && new StsError(codeByS3Code[ofS3.code] ?? "InvalidParameterValue", ofS3.message);
   const failure = error instanceof StsError ? error : converted;
   if (failure === undefined || exchange.response.headersSent) return false;
+  exchange.response.locals.failure = { code: failure.code, message: failure.message, error };
   const status = statusByCode[failure.code];
   const fields = { Type: status < 500 ? "Sender" : "Receiver", Code: failure.code, Message: failure.message };
   sendDocument(exchange, status, "ErrorResponse", { Error: fields, RequestId: exchange.response.locals.requestId });

@@ -97,6 +97,7 @@ export function signInRoutes(options: RouteOptions): readonly Route[] {
         const expiresAtMs = clock.wallMs() + 1000 * maxSessionSeconds;
         const grant = await service.users.signInExternal({ ...person, untilMs: expiresAtMs });
         const id = grant.publicId;
+        response.locals.client = grant.clientId;
         response.locals.requester = requesterOf(grant);
         const token = await sessions.issue(
           { type: "client", id },

@@ -85,10 +85,9 @@ async function changeAll(
   const isMinimal = returnMinimal.test(String(request.headers["prefer"] ?? ""));
   const results = outcomes.map((result, index): ChangeResult => {
     const { name = "" } = changes[index] ?? {};
-    if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
+    if ("refusal" in result) return refusedFile(name, result.refusal, response);
     return resultOf({ health, clusterKeys: service.clusterKeys }, name, result.value, isMinimal);
   });
-  for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.logUnchanged(name);
   return { results };
 }
 

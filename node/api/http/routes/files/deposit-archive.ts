@@ -68,25 +68,23 @@ async function receive(options: RouteOptions, exchange: Exchange, grant: Grant):
     for await (const received of receiver.results()) {
       const healthView = options.service.healthView();
       const source: RecordSource = { health: (file) => healthView.of(file), clusterKeys: options.service.clusterKeys };
-      const lines = received.map((file) => lineOf(source, file, response.locals.requestId));
+      const lines = received.map((file) => lineOf(source, file, response));
       files += lines.length;
-      const refusedNow = lines.filter(({ outcome }) => outcome === "refused");
-      refused += refusedNow.length;
-      for (const { name } of refusedNow) response.locals.audit?.logUnchanged(name);
+      refused += lines.filter(({ outcome }) => outcome === "refused").length;
       await output.write(lines);
     }
     output.end(200, { files, refused });
   } catch (error) {
     if (files === 0) throw error;
-    const problem = problemFromError(error, response.locals.requestId);
+    const problem = problemFromError(error, response);
     output.end(problem.status, { files, refused, problem });
   } finally {
     options.httpMetrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
-function lineOf(source: RecordSource, { name, result }: EntryResult, requestId: string): DepositedLine {
-  if ("refusal" in result) return refusedFile(name, result.refusal, requestId);
+function lineOf(source: RecordSource, { name, result }: EntryResult, response: Exchange["response"]): DepositedLine {
+  if ("refusal" in result) return refusedFile(name, result.refusal, response);
   const { record, outcome } = result.value;
   return { ...recordJson(source, record), outcome };
 }

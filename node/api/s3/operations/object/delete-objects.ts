@@ -225,7 +225,9 @@ async function deleteEach(
     const s3Error = toS3Error(error);
     if (s3Error === undefined) throw error;
     errors.push({ Key, VersionId, Code: s3Error.code, Message: s3Error.message });
-    exchange.response.locals.audit?.logUnchanged(name, s3Error.status >= 500 ? "failed" : "refused");
+    const { locals } = exchange.response;
+    locals.failure ??= { code: s3Error.code, message: s3Error.message, error, name };
+    locals.audit?.logUnchanged(name, s3Error.code, s3Error.status >= 500 ? "failed" : "refused");
   }
   if (!anyExisted) await requireBucket(options, exchange);
   return { Deleted: isQuiet ? [] : deleted, Error: errors };

@@ -1,18 +1,13 @@
-/** Logs the requests and connections that a limit on load has refused. They come in thousands, so the lines are few. */
+/** Logs what a limit on load has refused, and what valid keys were refused. Both come in thousands, so the lines are few. */
 
-import { hasCode } from "../../base/errors.ts";
 import { LogRateLimiter } from "../../base/telemetry/log-rate-limiter.ts";
-import type { ApiResponse } from "../exchange.ts";
 import type { ApiOptions } from "../options.ts";
 
 const linesPerMinute = 3;
 
-/** Marks the response if `error` comes from such a limit. `RequestPipeline` logs it when the response closes. */
-export function noteLimitRefusal(error: unknown, { locals }: ApiResponse): void {
-  if (hasCode(error, "too-many-requests")) locals.limitRefusal = error.message;
-}
+type Fields = Readonly<Record<string, unknown>>;
 
-export class LimitRefusals {
+export class RefusalLog {
   readonly #logger: ApiOptions["logger"];
   readonly #limiter: LogRateLimiter;
 
@@ -22,11 +17,18 @@ export class LimitRefusals {
   }
 
   /** `reason` must not quote the request. */
-  log(reason: string, fields: Readonly<Record<string, unknown>>): void {
+  logLimit(reason: string, fields: Fields): void {
     const logRest = (more: number) =>
       this.#logger.warn({ reason, more }, "a limit refused more requests in the last minute");
     // Each limit has lines of its own, whatever figures its reason has.
     if (this.#limiter.allow(reason.replaceAll(/\d+/g, ""), logRest))
       this.#logger.warn({ ...fields, reason }, "a limit refused a request");
+  }
+
+  /** Each key has lines of its own, so that one noisy program does not hide the others. */
+  logKey(id: string, fields: Fields): void {
+    const logRest = (more: number) =>
+      this.#logger.warn({ id, more }, "a valid key was refused more often in the last minute");
+    if (this.#limiter.allow(`key ${id}`, logRest)) this.#logger.warn({ ...fields, id }, "a valid key was refused");
   }
 }
