@@ -21,6 +21,29 @@ tests:
       - { eval_time: 3h, alertname: DepositoSlowSyncs, exp_alerts: [] }
       - { eval_time: 3h, alertname: DepositoAuditLinesLost, exp_alerts: [] }
       - { eval_time: 3h, alertname: DepositoCertificateEnds, exp_alerts: [] }
+  - name: lasting server errors raise an alert, unlike rare ones, one burst, probes and the mistakes of clients
+    interval: 1m
+    input_series:
+      - { series: 'deposito_http_requests_total{job="depot", instance="n1", route="s3 GET /{bucket}/{key}", method="GET", status="200"}', values: "0+540x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n1", route="s3 GET /{bucket}/{key}", method="GET", status="500"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n1", route="/readyz", method="GET", status="200"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="s3 GET /{bucket}/{key}", method="GET", status="200"}', values: "0+600x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="s3 GET /{bucket}/{key}", method="GET", status="503"}', values: "0+1x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="s3 GET /{bucket}/{key}", method="GET", status="404"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="s3 GET /{bucket}/{key}", method="GET", status="501"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="/stopz", method="GET", status="503"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n2", route="s3 GET /minio/health", method="GET", status="503"}', values: "0+60x30" }
+      - { series: 'deposito_http_requests_total{job="depot", instance="n3", route="s3 GET /{bucket}/{key}", method="GET", status="503"}', values: "0x14 500x15" }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: DepositoServerErrors, exp_alerts: [] }
+      - eval_time: 17m
+        alertname: DepositoServerErrors
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, instance: n1 }
+            exp_annotations:
+              summary: n1 answers 10% of its requests with a server error.
+              description: Run `deposito trace --errors` to see the failed requests and their causes.
+              manual: "docs/metrics.md#when-an-alert-fires"
   - name: a small disk stops accepting data long before its free space falls to 5 %
     interval: 1m
     input_series:

@@ -168,6 +168,18 @@ groups:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} for a synced write."
           description: Every change waits for a synced write on a majority of voters. Check for other load on this disk, or replace it.
           manual: "docs/metrics.md#when-an-alert-fires"
+      - alert: DepositoServerErrors
+        # A probe says "no" with 503. A 501 is a feature that deposito lacks, and a 507 is a lack of space.
+        expr: >
+          sum without (route, method, status) (rate(deposito_http_requests_total{status=~"50[0234]", route!~"/(livez|readyz|stopz|metrics)|s3 GET /minio/.*"}[5m]))
+          / sum without (route, method, status) (rate(deposito_http_requests_total{route!~"/(livez|readyz|stopz|metrics)|s3 GET /minio/.*"}[5m]))
+          > 0.01
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of its requests with a server error."
+          description: Run `deposito trace --errors` to see the failed requests and their causes.
+          manual: "docs/metrics.md#when-an-alert-fires"
       - alert: DepositoRemoteBacklog
         expr: >
           min by (job, remote) (deposito_remote_files{state="backlog"}) > 0
