@@ -95,6 +95,27 @@ test("Scrapes: usable space is what fits with two replicas on different disks", 
   assert.deepEqual(await read(100, 1, 2), [3e9, 103e9 + 3 * minFreeBytes]);
 });
 
+test("mc admin: info has each drive's state and space, which only the root key's client sees exactly", async (t) => {
+  t.after(() => {
+    cluster.freeBytes.clear();
+    cluster.bringUp(2);
+  });
+  cluster.freeBytes.set(cluster.node(0).id, 1_234_567_890);
+  cluster.takeDown(2);
+  for (const [as, freeBytes] of [
+    [root, 1_234_567_890],
+    [other, 1_200_000_000],
+  ] as const) {
+    const { servers, backend } = JSON.parse((await s3.request("GET", "/minio/admin/v3/info", { as })).text);
+    const [[up], [down]] = [servers[0].drives, servers[2].drives];
+    assert.deepEqual([up.state, up.availspace, up.totalspace - up.usedspace], ["ok", freeBytes, freeBytes]);
+    assert.deepEqual(
+      [down.state, down.totalspace, backend.onlineDisks, backend.offlineDisks],
+      ["offline", undefined, 2, 1],
+    );
+  }
+});
+
 test("Scrapes: only a current token for Prometheus, signed with its subject's secret, is accepted", async () => {
   const nowSeconds = cluster.clock.wallMs() / 1000;
   const mismatch = "403 SignatureDoesNotMatch";

@@ -1,13 +1,16 @@
 /**
- * The calls behind `mc admin info` and the usage in `mc stat`. Each node is a server, and the usage is the caller's. Figures that deposito lacks,
- * such as those of erasure sets, are left out.
+ * The calls behind `mc admin info` and the usage in `mc stat`. Each node is a server with one drive, and the usage is
+ * the caller's. Figures that deposito lacks are left out.
  */
 
 import { z } from "zod";
+import { approximateBytes } from "../../../base/approximate-bytes.ts";
 import { webhookArn } from "../../../catalog/events/webhooks.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
+import { spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { forecast } from "../../../service/health/forecast.ts";
+import type { ClusterStatus } from "../../../service/types.ts";
 import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
 import { isoTime } from "../../iso-time.ts";
 import { endpointOf } from "../minio-compat.ts";
@@ -25,18 +28,38 @@ async function serverInfo(request: AdminRequest): Promise<object> {
   const { options, grant } = request;
   const { cluster, nodes, quorums } = await options.service.clusterStatus();
   const nowMs = options.clock.wallMs();
+  const isOperator = grant.clientId === options.service.rootClientId();
+  const onlineDisks = nodes.filter(({ state }) => state === "up").length;
   return {
     mode: forecast({ quorums }).acceptsWrites ? "online" : "offline",
     deploymentID: cluster,
     sqsARN: options.service.buckets.webhooks(grant).map((name) => webhookArn(name, options.settings.region)),
     ...(await usageFields(request)),
-    servers: nodes.map((node) => {
+    // `mc` prints drives only for this type. As in the metrics, the cluster is one set, which has no parity.
+    backend: {
+      backendType: "Erasure",
+      onlineDisks,
+      offlineDisks: nodes.length - onlineDisks,
+      totalSets: [1],
+      totalDrivesPerSet: [nodes.length],
+    },
+    servers: nodes.map((node, index) => {
       const { startedAtMs = nowMs, build } = node.status ?? {};
       const state = node.state === "up" ? "online" : "offline";
       const uptime = state === "online" ? Math.max(0, Math.floor((nowMs - startedAtMs) / 1000)) : 0;
-      return { state, endpoint: endpointOf(node), uptime, version: build && `deposito ${build.version}` };
+      const drives = [{ ...driveOf(node, isOperator), pool_index: 0, set_index: 0, disk_index: index }];
+      return { state, endpoint: endpointOf(node), uptime, version: build && `deposito ${build.version}`, drives };
     }),
   };
+}
+
+/** Exact free space would tell a client the size of other clients' deposits. */
+function driveOf({ member, state, status }: ClusterStatus["nodes"][number], isOperator: boolean): object {
+  if (state !== "up" || status === undefined) return { endpoint: member.id, state: "offline" };
+  const { totalBytes, freeBytes } = spaceOf(status);
+  const round = (bytes: number) => (isOperator ? bytes : approximateBytes(bytes));
+  const [totalspace, availspace] = [round(totalBytes), round(freeBytes)];
+  return { endpoint: member.id, state: "ok", totalspace, usedspace: totalspace - availspace, availspace };
 }
 
 async function usageFields(request: AdminRequest): Promise<object> {

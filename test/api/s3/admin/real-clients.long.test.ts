@@ -71,7 +71,7 @@ test("mc admin: the real mc manages users, policies and service accounts", {
   assert.match(await sh("mc admin accesskey create store"), /Secret Key/);
 
   const info = await sh("mc admin info store");
-  assert.match(info, /Version: deposito.*1 Bucket, 1 Object/s);
+  assert.match(info, /Version: deposito.*Drives: 1\/1 OK.*1 Bucket, 1 Object/s);
   await sh("mc admin group add store staff ana; mc admin policy attach store writeonly --group staff");
   assert.match(await sh("mc admin group ls store; mc admin group info store staff"), /staff.*writeonly.*ana/s);
   assert.match(await sh("mc admin user info store ana"), /MemberOf: \[staff\]/);
