@@ -10,7 +10,7 @@ import type { WallMs } from "../catalog/model/types.ts";
 import type { Gossip, Replication } from "./types.ts";
 
 /** Smaller clock differences are ignored, because rules are measured in days. */
-const toleratedSkewMs = 60_000;
+export const toleratedSkewMs = 60_000;
 /** How long the median is cached, since every request reads the time. */
 const medianCacheMs = 100;
 

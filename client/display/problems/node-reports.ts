@@ -1,6 +1,7 @@
-/** The texts of the problems of a node's settings, certificate, identity provider, audit log, jobs and repairs. */
+/** The texts of the problems of a node's settings, clock, certificate, identity provider, audit log, jobs and repairs. */
 
 type Node = { readonly node: string };
+type Skew = Node & { readonly minutes: number; readonly isAhead: boolean };
 type Expiry = Node & { readonly ends: string };
 type Failure = Node & { readonly error: string };
 type Jobs = Node & { readonly jobs: readonly string[] };
@@ -9,6 +10,8 @@ type Settings = Node & { readonly settings: readonly string[] };
 
 const en = {
   problems: {
+    "clock-wrong": ({ node, minutes, isAhead }: Skew) =>
+      `The clock of ${node} is ${minutes} min ${isAhead ? "ahead of" : "behind"} other nodes. A node whose clock is over 15 min off refuses signed S3 requests.`,
     "certificate-expired": ({ node, ends }: Expiry) =>
       `The certificate of ${node} expired on ${ends.slice(0, 10)}, so clients refuse this node.`,
     "certificate-expiring": ({ node, ends }: Expiry) => `The certificate of ${node} expires on ${ends.slice(0, 10)}.`,
@@ -32,6 +35,7 @@ const en = {
       "If that is your proxy, let it set X-Forwarded-For, add it to the setting trustedProxies, and restart the node.",
     "check-audit-log": () =>
       "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
+    "set-clock": ({ node }: Node) => `Check the time on the machine of ${node}, and turn on NTP there.`,
     "set-once": () => "Merge the two or remove one, and restart the node.",
     "check-disk-health": () =>
       "Check the disk with smartctl and dmesg, and replace it if it has errors. This warning ends 7 days after the last repair.",
@@ -41,6 +45,8 @@ const en = {
 
 const pt: typeof en = {
   problems: {
+    "clock-wrong": ({ node, minutes, isAhead }) =>
+      `O relógio de ${node} está ${minutes} min ${isAhead ? "adiantado" : "atrasado"} em relação a outros nós. Um nó com mais de 15 min de erro recusa requisições S3 assinadas.`,
     "certificate-expired": ({ node, ends }) =>
       `O certificado de ${node} expirou em ${ends.slice(0, 10)}, então os clientes recusam este nó.`,
     "certificate-expiring": ({ node, ends }) => `O certificado de ${node} expira em ${ends.slice(0, 10)}.`,
@@ -65,6 +71,7 @@ const pt: typeof en = {
       "Se esse proxy é seu, faça-o definir X-Forwarded-For, inclua-o na configuração trustedProxies e reinicie o nó.",
     "check-audit-log": () =>
       "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
+    "set-clock": ({ node }) => `Confira a hora na máquina de ${node}, e ative o NTP nela.`,
     "set-once": () => "Junte as duas ou remova uma, e reinicie o nó.",
     "check-disk-health": () =>
       "Verifique o disco com smartctl e dmesg, e troque-o se tiver erros. Este aviso termina 7 dias após o último reparo.",

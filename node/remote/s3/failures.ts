@@ -2,6 +2,7 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
+import { maxSkewMs } from "../../base/signature-skew.ts";
 import { textOf, type XmlElement } from "./xml.ts";
 
 /** A failure that the same request may not meet again. */
@@ -40,8 +41,6 @@ const fullCodes = /Quota|StorageFull|Insufficient(Storage|Capacity)/;
 /** Garage and Backblaze B2 answer `AccessDenied`, so only the message tells. */
 const fullMessages = /quota|storage cap/i;
 const trafficMessages = /download|bandwidth|transaction|egress/i;
-/** Amazon and MinIO refuse a signature whose time is further from theirs. */
-const maxSkewMs = 15 * 60_000;
 const meanings = new Map<string, ErrorCode>([
   ["NoSuchKey", "remote-not-found"],
   ["NoSuchUpload", "remote-not-found"],

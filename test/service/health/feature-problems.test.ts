@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { problemText, stepText } from "../../../client/display/problems/texts.ts";
 import { problemsJson } from "../../../node/api/http/routes/cluster/problems-json.ts";
+import { parseNodeId } from "../../../node/base/ids.ts";
 import { decodeStatus, encodeStatus, type NodeStatus } from "../../../node/peers/streams/node-status.ts";
 import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
 import type { Facts } from "../../../node/service/health/facts.ts";
@@ -63,6 +64,31 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     const status = decodeStatus(encodeStatus(nodeStatus(peer.member.id, { ...peer.status, wallMs: nowMs, ...report })));
     assert.equal(added({ nodes: healthy.nodes.with(1, { ...peer, status }) }), expected);
   }
+});
+
+test("Problems: a wrong clock names its node, and is a warning only where signed requests fail", () => {
+  const model = healthy.nodes[0] ?? assert.fail("no node");
+  const nodesWith = (minutes: readonly number[], { hosts = "abcde", hasS3 = true } = {}) =>
+    minutes.map((ahead, at) => {
+      const id = parseNodeId(`n${at + 1}`) ?? assert.fail();
+      const api = { host: hosts.charAt(at), port: 1 };
+      const report = { node: id, api, s3: hasS3 ? api : undefined, wallMs: nowMs + ahead * minuteMs };
+      return { ...model, member: { ...model.member, id }, status: nodeStatus(id, { ...model.status, ...report }) };
+    });
+  const named = (nodes: Facts["nodes"]) =>
+    findProblems({ ...healthy, nodes })
+      .filter(({ code }) => code === "clock-wrong")
+      .map((problem) => `${problem.severity} ${/n\d is \d+ min \w+/.exec(problemText(problem, "en"))?.[0]}`);
+  assert.deepEqual(named(nodesWith([0, 0.9, 0])), []);
+  assert.deepEqual(named(nodesWith([0, 15, 0])), ["info n2 is 15 min ahead"]);
+  assert.deepEqual(named(nodesWith([-16, 0, 0, 0])), ["warning n1 is 16 min behind"]);
+  assert.deepEqual(named(nodesWith([0, 0, 60], { hasS3: false })), ["info n3 is 60 min ahead"]);
+  assert.deepEqual(named(nodesWith([0, 0, 2, 2], { hosts: "abcc" })), [
+    "info n3 is 2 min ahead",
+    "info n4 is 2 min ahead",
+  ]);
+  assert.deepEqual(named(nodesWith([0, -60]).map((node, at) => ({ ...node, state: at === 0 ? "up" : "down" }))), []);
+  assert.equal(added({ nodes: nodesWith([0, 60]) }), "warning clock-wrong, warning clock-wrong");
 });
 
 test("Problems: nodes that disagree about the identity provider are named", () => {

@@ -4,19 +4,13 @@
  */
 
 import { createHmac } from "node:crypto";
+import { maxSkewMs } from "../../../base/signature-skew.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
 import { findSubresource, selectsOperation } from "../request/subresource.ts";
 import { AlteredRequest, findAlteration } from "./signature-mismatch.ts";
-import {
-  expandCompactTime,
-  maxSkewMs,
-  type SignedRequest,
-  signaturesMatch,
-  skewError,
-  unsignedPayload,
-} from "./signature-v4.ts";
+import { expandCompactTime, type SignedRequest, signaturesMatch, skewError, unsignedPayload } from "./signature-v4.ts";
 
 /** A parsed version 2 signature that has not been verified yet. */
 export interface SignatureV2 {

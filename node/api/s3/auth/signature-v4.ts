@@ -5,6 +5,7 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { maxSkewMs } from "../../../base/signature-skew.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import type { ProxiedRequest } from "../../proxy-signs.ts";
@@ -60,7 +61,6 @@ export interface SignedRequest {
 }
 
 const algorithm = "AWS4-HMAC-SHA256";
-export const maxSkewMs = 15 * 60_000;
 const maxPresignedSeconds = 7 * 24 * 3600;
 export const unsignedPayload = "UNSIGNED-PAYLOAD";
 

@@ -3,6 +3,7 @@
 import type { Facts } from "../facts.ts";
 import { alertProblems } from "./alerts.ts";
 import { backupProblems } from "./backups.ts";
+import { clockProblems } from "./clocks.ts";
 import { diskProblems } from "./disks.ts";
 import { fileProblems } from "./files.ts";
 import { keyProblems } from "./keys.ts";
@@ -22,6 +23,7 @@ const sources: readonly ProblemSource[] = [
   quorumProblems,
   keyProblems,
   nodeProblems,
+  clockProblems,
   diskProblems,
   fileProblems,
   remoteProblems,
