@@ -556,12 +556,14 @@ async function openApis(
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
   const joining = createJoinServices(context, { ...cluster, service, audit });
+  const httpMetrics = new HttpMetrics(metrics);
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,
     verify: (blobs, signal) => service.prove(blobs, signal),
     uploads: service.localUploads,
     snapshots,
+    counters: (client) => httpMetrics.counters(client),
     jobs: () => context.jobs.list(),
     requests: (query) => service.requests.local.read(query),
     prune: service.prune,
@@ -636,7 +638,7 @@ async function openApis(
     clock,
     onFatal: fatal,
     limits: defaultApiLimits,
-    httpMetrics: new HttpMetrics(metrics),
+    httpMetrics,
     admission,
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
     shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort !== false ? new ShareLinks() : undefined,

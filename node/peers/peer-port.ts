@@ -6,6 +6,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { type AddCaller, askToJoinCall, serveAskToJoin } from "./calls/ask-to-join.ts";
+import { serveCounters } from "./calls/counters.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
 import { serveJobs } from "./calls/jobs.ts";
 import { serveLink } from "./calls/link-parts.ts";
@@ -62,6 +63,7 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   copy: serveCopy,
   link: serveLink,
   snapshot: serveSnapshot,
+  counters: serveCounters,
   jobs: serveJobs,
   requests: serveRequests,
   prune: servePrune,

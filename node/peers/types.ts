@@ -4,7 +4,8 @@
  */
 
 import type { JobStatus } from "../base/flow/job.ts";
-import type { BlobId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
+import type { BlobId, ClientId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
+import type { NodeCounters } from "../base/telemetry/node-counters.ts";
 import type { RequestLogQuery, RequestLogResponse } from "../base/telemetry/request-record.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
@@ -105,6 +106,8 @@ export interface PeerClient {
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** Asks `node` to delete blobs that no command can refer to any more. */
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
+  /** The counters of `node`, with the traffic of `client`. Older releases refuse this call. */
+  counters(node: NodeId, client: ClientId | undefined): Promise<NodeCounters>;
   /** The background jobs of `node`. An older release has none. */
   jobs(node: NodeId): Promise<readonly JobStatus[]>;
   /** Reads the request log of `node`. Older releases refuse this call. */

@@ -99,6 +99,11 @@ export class InProcessPeers implements PeerClient {
     }
   }
 
+  /** The counters belong to a node's ports, which these nodes lack. */
+  counters(on: NodeId): ReturnType<PeerClient["counters"]> {
+    return Promise.reject(unreachable(on));
+  }
+
   async jobs(on: NodeId): Promise<readonly JobStatus[]> {
     if (this.#network.isDown(on)) throw unreachable(on);
     return this.#network.jobs(on).list();

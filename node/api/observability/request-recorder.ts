@@ -60,7 +60,15 @@ export class RequestRecorder {
     const sentBytes = Math.max(0, socket.bytesWritten - counted.sent);
     counted.received += receivedBytes;
     counted.sent += sentBytes;
-    httpMetrics?.recordResponse(route, request.method, status, durationMs / 1000, receivedBytes, sentBytes);
+    httpMetrics?.recordResponse(
+      route,
+      request.method,
+      status,
+      durationMs / 1000,
+      receivedBytes,
+      sentBytes,
+      response.locals.client,
+    );
     this.#logRefusal(exchange, address);
 
     const isFailure = failure !== undefined || status === 0 || status >= 400;

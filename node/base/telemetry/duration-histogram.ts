@@ -63,18 +63,27 @@ export class DurationSeries {
     this.#sum += seconds;
   }
 
-  /** Returns the samples for `/metrics`, with cumulative bucket counts. */
+  /** The counts are cumulative, and the last bucket has no bound. */
+  buckets(): { maxSeconds: number | null; count: number }[] {
+    let count = 0;
+    return Array.from(this.#counts, (bucketCount, index) => {
+      count += bucketCount;
+      return { maxSeconds: this.#bounds[index] ?? null, count };
+    });
+  }
+
+  /** Returns the samples for `/metrics`. */
   samples(name: string) {
     const labels = this.#labels;
-    let count = 0;
-    const buckets = Array.from(this.#counts, (bucketCount, index) => {
-      count += bucketCount;
-      return { metricName: `${name}_bucket`, labels: { le: this.#bounds[index] ?? "+Inf", ...labels }, value: count };
-    });
+    const buckets = this.buckets().map(({ maxSeconds, count }) => ({
+      metricName: `${name}_bucket`,
+      labels: { le: maxSeconds ?? "+Inf", ...labels },
+      value: count,
+    }));
     return [
       ...buckets,
       { metricName: `${name}_sum`, labels, value: this.#sum },
-      { metricName: `${name}_count`, labels, value: count },
+      { metricName: `${name}_count`, labels, value: buckets.at(-1)?.value ?? 0 },
     ];
   }
 }

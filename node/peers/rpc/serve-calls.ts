@@ -7,9 +7,10 @@ import type { BufferAccount } from "../../base/buffer-pool.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, isFatalError } from "../../base/errors.ts";
 import type { JobStatus } from "../../base/flow/job.ts";
-import type { BlobId } from "../../base/ids.ts";
+import type { BlobId, ClientId } from "../../base/ids.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { NodeCounters } from "../../base/telemetry/node-counters.ts";
 import type { RequestLogQuery, RequestLogResponse } from "../../base/telemetry/request-record.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { type LocalHolder, type LostReplica, lossOf } from "../../storage/local-holder.ts";
@@ -35,6 +36,7 @@ export interface PeerServices {
   verify(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
+  readonly counters: (client: ClientId | undefined) => NodeCounters;
   readonly jobs: () => readonly JobStatus[];
   readonly requests: (query: RequestLogQuery) => RequestLogResponse;
   /** See `PeerClient.prune`. */

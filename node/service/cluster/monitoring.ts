@@ -1,5 +1,7 @@
 /** What a monitoring system reads besides the cluster's status. All of it works without a majority. */
 
+import type { ClientId, NodeId } from "../../base/ids.ts";
+import type { NodeCounters } from "../../base/telemetry/node-counters.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { cappedReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
@@ -8,6 +10,7 @@ import type { Signers } from "../access/signers.ts";
 import { type WebhookFigures, webhookFigures } from "../events/webhook-metrics.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, Signer } from "../types.ts";
+import { askPeer } from "./ask-peer.ts";
 
 export interface Space {
   readonly totalBytes: number;
@@ -25,13 +28,28 @@ export interface Capacity {
 export type Monitoring = ReturnType<typeof monitoring>;
 
 export function monitoring(
-  { replication, limits, defaultReplicas }: Pick<ServiceOptions, "replication" | "limits" | "defaultReplicas">,
+  { replication, limits, defaultReplicas, self, gossip, peers, clock }: ServiceOptions,
   signers: Pick<Signers, "observer">,
 ) {
   return {
     /** Like `Service.signer`. Without a majority, when metrics are needed most, it trusts this node's catalog. */
     signer: (accessKey: string): Promise<Signer | undefined> => signers.observer(accessKey),
     webhooks: (): readonly WebhookFigures[] => webhookFigures({ replication }),
+    /** Omits a node that does not answer, or is too old to. A zero in its place would look like a restart. */
+    async counters(
+      nodes: readonly NodeId[],
+      client: ClientId | undefined,
+      local: () => NodeCounters,
+    ): Promise<ReadonlyMap<NodeId, NodeCounters>> {
+      const answers = await Promise.all(
+        nodes.map(async (node) => {
+          const answer =
+            node === self ? local() : await askPeer({ gossip, clock }, node, () => peers.counters(node, client));
+          return answer === undefined ? [] : [[node, answer] as const];
+        }),
+      );
+      return new Map(answers.flat());
+    },
     capacity({ nodes }: Pick<ClusterStatus, "nodes">): Capacity {
       const members = nodes.map(({ member }) => member);
       const disks = nodes.flatMap(({ member, state, status }) =>

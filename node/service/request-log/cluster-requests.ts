@@ -1,7 +1,6 @@
 /** Reads the request logs of all nodes, and merges them. Needs no majority. */
 
-import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import { unlessAborted } from "../../base/flow/abort.ts";
+import { DepositoError } from "../../base/errors.ts";
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import type {
   FailedRequest,
@@ -13,14 +12,12 @@ import type {
   RequestScope,
   RequestTotals,
 } from "../../base/telemetry/request-record.ts";
+import { askPeer } from "../cluster/ask-peer.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { activityMinutes, minuteMs } from "./activity.ts";
 import { RequestLog } from "./request-log.ts";
-
-/** Well below the ten seconds for which the other nodes wait for a listener's next poll. */
-const deadlineMs = 2000;
 
 type Options = Pick<ServiceOptions, "self" | "replication" | "gossip" | "peers" | "clock">;
 type Gathered<Fields> = Promise<Fields & { silentNodes: string[] }>;
@@ -111,17 +108,9 @@ export class ClusterRequests {
   }
 
   async #ask(node: NodeId, query: RequestLogQuery): Promise<RequestLogResponse | undefined> {
-    const { self, gossip, peers, clock } = this.#options;
+    const { self, peers } = this.#options;
     if (node === self) return this.local.read(query);
-    if (gossip.isSilent(node)) return undefined;
-    const deadline = new AbortController();
-    const cancel = clock.after(deadlineMs, () =>
-      deadline.abort(new DepositoError("peer-unreachable", `node ${node} did not respond in time`)),
-    );
-    // The call heeds the signal only once it has a connection.
-    return await unlessAborted(deadline.signal, peers.requests(node, query, deadline.signal))
-      .catch((error: unknown) => void asExpectedError(error))
-      .finally(cancel);
+    return await askPeer(this.#options, node, (signal) => peers.requests(node, query, signal));
   }
 }
 

@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { formatBucketMetrics, maxBucketsInMetrics } from "../../../node/api/observability/bucket-metrics.ts";
+import { HttpMetrics } from "../../../node/api/observability/http-metrics.ts";
+import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { InProcessCluster, minFreeBytes } from "../../support/in-process-cluster.ts";
+import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 const clusterSecret = "the secret of the cluster";
@@ -67,6 +70,48 @@ test("Scrapes: each of MinIO's paths has deposito's metrics, and its own names",
   assert.doesNotMatch((await scrape("metrics/v3/cluster/health")).text, /minio_system|minio_cluster_usage/);
   for (const path of ["metrics/v3/clu", "metrics/v3/", "v2/metrics/other", "metrics/v3?list"])
     assert.equal((await scrape(path)).status, 400, path);
+});
+
+test("Scrapes: each node that answers has its own series of S3 requests, and the cluster's path has all servers", async (t) => {
+  const peer = new HttpMetrics(createMetrics());
+  for (const status of [200, 304, 403, 404, 503, 0])
+    peer.recordResponse("s3 GET /{bucket}/{key}", "GET", status, 0.07, 1, 10, undefined);
+  for (const route of ["s3 public GET /{bucket}/{key}", "s3 GET /minio/health", "s3 admin", "/v1/files"])
+    peer.recordResponse(route, "GET", 200, 0.01, 1, 10, undefined);
+  const seriesAt = async (path: string) => (await scrape(path)).text.split("\n");
+  assert.equal((await valuesAt("v2/metrics/cluster", "s3_traffic_sent_bytes")).length, 1, "the peers do not answer");
+  t.mock.method(InProcessPeers.prototype, "counters", async () => peer.counters(undefined));
+  const before = cluster.statusOverrides.get(cluster.node(2).id) ?? {};
+  t.after(() => cluster.statusOverrides.set(cluster.node(2).id, before));
+  cluster.statusOverrides.set(cluster.node(2).id, { s3: { host: "far", port: 9000 } });
+  const [v2, v3] = [await seriesAt("v2/metrics/cluster"), await seriesAt("metrics/v3/api/requests")];
+  const [near, far] = ['drive="n2",server="s:9000"', 'drive="n3",server="far:9000"'];
+  const counts = { total: 7, errors_total: 3, "4xx_errors_total": 2, "5xx_errors_total": 1, canceled_total: 1 };
+  for (const [name, count] of Object.entries(counts)) {
+    assert.ok(v2.includes(`minio_s3_requests_${name}{api="getobject",${far}} ${count}`), name);
+    assert.ok(v3.includes(`minio_api_requests_${name}{name="GetObject",type="s3",${near}} ${count}`), name);
+  }
+  for (const line of [
+    "# TYPE minio_s3_requests_total counter",
+    'minio_s3_requests_5xx_errors_total{api="putbucket",drive="n1",server="s:9000"} 0',
+    `minio_s3_requests_ttfb_seconds_distribution{api="getobject",le="0.050",${far}} 1`,
+    `minio_s3_requests_ttfb_seconds_distribution{api="getobject",le="+Inf",${far}} 7`,
+    `minio_s3_traffic_received_bytes{${near}} 7`,
+    `minio_s3_traffic_sent_bytes{${far}} 70`,
+  ])
+    assert.ok(v2.includes(line), line);
+  assert.equal((await valuesAt("v2/metrics/cluster", "node_process_resident_memory_bytes")).length, 3);
+  assert.doesNotMatch([...v3, ...(await seriesAt("v2/metrics/node"))].join(), /far:9000/);
+});
+
+test("Scrapes: public traffic does not reveal the size of another client's request", async () => {
+  const open = await S3Client.openMonitored(cluster, { publicMetrics: true });
+  const sentBytes = async () =>
+    Number(/^minio_s3_traffic_sent_bytes\S* (\d+)/m.exec((await open.send("GET", "/minio/v2/metrics/node")).text)?.[1]);
+  await open.request("GET", "/private");
+  assert.equal(await sentBytes(), 0);
+  await open.request("GET", "/photos/cat", { as: root });
+  assert.ok((await sentBytes()) >= "a cat".length);
 });
 
 test("Scrapes: a dead disk is an offline drive, a dead server an offline node, and neither needs a majority", async (t) => {

@@ -111,6 +111,7 @@ export interface NodeOverrides {
   readonly otherSecret?: string;
   readonly peerEncryption?: PeerEncryption;
   readonly directory?: PeerDirectory;
+  readonly counters?: PeerServices["counters"];
   readonly jobs?: PeerServices["jobs"];
   readonly requests?: PeerServices["requests"];
   readonly prune?: PeerServices["prune"];
@@ -153,6 +154,11 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
   const services = {
     holder: overrides.holder ?? holder,
     verify: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
+    counters:
+      overrides.counters ??
+      (() => {
+        throw new Error("unexpected call for counters");
+      }),
     jobs: overrides.jobs ?? (() => []),
     requests: overrides.requests ?? (() => ({})),
     prune: overrides.prune ?? (async () => undefined),

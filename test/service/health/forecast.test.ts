@@ -82,7 +82,14 @@ test("Forecast: MinIO's metrics call every file readable only once the files are
   const counted = await service.clusterStatus();
   const series = seriesOfPath("/minio/metrics/v3/cluster/erasure-set") ?? assert.fail();
   const space = { totalBytes: 1, freeBytes: 1 };
-  const figures = { self, capacity: { raw: space, usable: space }, buckets: [], webhooks: [], round: Number };
+  const figures = {
+    self,
+    capacity: { raw: space, usable: space },
+    buckets: [],
+    webhooks: [],
+    counters: new Map(),
+    round: Number,
+  };
   const readHealth = async (isExact: boolean, unreadable: number) => {
     const status = { ...counted, risk: { ...counted.risk, isExact, unreadable } };
     return /^minio\w+read_health\S* (\d)/m.exec(await formatSeries(series, { ...figures, status }))?.[1];

@@ -30,9 +30,14 @@ const irregularNames: Readonly<Record<string, string>> = {
 const copyNames: Readonly<Record<string, string>> = { PutObject: "CopyObject", UploadPart: "UploadPartCopy" };
 
 export function operationOf({ request, response }: Exchange): string {
-  const route = response.locals.route.replace(/^s3 (?:public |STS )?/, "");
-  const name = irregularNames[route] ?? regularName(route);
+  const name = operationOfRoute(response.locals.route);
   return "x-amz-copy-source" in request.headers ? (copyNames[name] ?? name) : name;
+}
+
+/** A route does not tell a copy from an upload. */
+export function operationOfRoute(label: string): string {
+  const route = label.replace(/^s3 (?:public |STS )?/, "");
+  return irregularNames[route] ?? regularName(route);
 }
 
 /** For example, `GET /{bucket}/{key}?legal-hold` is `GetObjectLegalHold`. */

@@ -3,9 +3,8 @@
  * metrics. A drive is a node, a node is a server with all its drives, and the one erasure set is the cluster.
  */
 
-import type { NodeId } from "../../../base/ids.ts";
 import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
-import { type Capacity, type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
+import { type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { forecastNow, readsEveryFile } from "../../../service/health/forecast.ts";
@@ -13,37 +12,8 @@ import { serverOf } from "../../../service/health/server-stop.ts";
 import type { ClusterStatus } from "../../../service/types.ts";
 import { largestBuckets } from "../../observability/bucket-metrics.ts";
 import { endpointOf } from "../minio-compat.ts";
-
-export interface Figures {
-  readonly self: NodeId;
-  readonly status: ClusterStatus;
-  readonly capacity: Capacity;
-  /** Undefined while their totals are unknown. */
-  readonly buckets: readonly BucketUsage[] | undefined;
-  readonly webhooks: readonly WebhookFigures[];
-  /** Rounds free space for a reader who must not learn the size of other clients' deposits. */
-  readonly round: (freeBytes: number) => number;
-}
-
-type Node = ClusterStatus["nodes"][number];
-type Labels = Readonly<Record<string, string>>;
-type Sample = readonly [Labels, number];
-
-interface View extends Figures {
-  /** The nodes of the server that responds. */
-  readonly own: readonly Node[];
-}
-
-/** One figure, with its name in each version that has it. */
-interface Figure {
-  readonly help: string;
-  readonly read: (view: View) => number | undefined | readonly Sample[];
-  readonly v1?: string;
-  /** With the last segments of the paths that have it. */
-  readonly v2?: readonly [name: string, ...paths: string[]];
-  /** The name without `minio_` and the group, which is also the path. */
-  readonly v3?: readonly [group: string, name: string];
-}
+import type { Figure, Figures, Labels, Node, Sample } from "./figure.ts";
+import { nodeFigures } from "./node-figures.ts";
 
 const [health, erasureSet, drive] = ["cluster/health", "cluster/erasure-set", "system/drive"];
 const [objectUsage, bucketUsage] = ["cluster/usage/objects", "cluster/usage/buckets"];
@@ -211,11 +181,12 @@ const serverFigures: readonly Figure[] = [
     v3: [drive, "used_bytes"],
   },
   {
-    help: "When the oldest of this server's running nodes started, as Unix time",
-    read({ own }) {
-      const starts = own.flatMap(({ state, status }) => (state === "up" ? (status?.startedAtMs ?? []) : []));
-      return starts.length === 0 ? undefined : Math.min(...starts) / 1000;
-    },
+    help: "When the oldest of the server's running nodes started, as Unix time",
+    read: ({ shown }) =>
+      [...Map.groupBy(shown, endpointOf)].flatMap(([server, nodes]): readonly Sample[] => {
+        const starts = nodes.flatMap(({ state, status }) => (state === "up" ? (status?.startedAtMs ?? []) : []));
+        return starts.length === 0 ? [] : [[{ server }, Math.min(...starts) / 1000]];
+      }),
     v2: ["minio_node_process_starttime_seconds", "cluster"],
     v3: ["system/process", "start_time_seconds"],
   },
@@ -297,11 +268,17 @@ const eventFigures: readonly Figure[] = [
   },
 ];
 
-const figures = [...capacityFigures, ...clusterFigures, ...serverFigures, ...usageFigures, ...eventFigures];
+const figures = [
+  ...capacityFigures,
+  ...clusterFigures,
+  ...serverFigures,
+  ...usageFigures,
+  ...eventFigures,
+  ...nodeFigures,
+];
 
 /** The other groups of version 3. They have no figure, but a job that scrapes them must not fail. */
 const emptyGroups = [
-  "api/requests",
   "bucket/api",
   "bucket/replication",
   "cluster/config",
@@ -324,6 +301,7 @@ export interface Series {
   /** Labels that the version calls otherwise. */
   readonly renamed: Labels;
   readonly hasServer: boolean;
+  readonly showsAllServers?: boolean;
 }
 
 /** What a scrape path shows, which may be nothing. Undefined if it is no such path. */
@@ -335,7 +313,9 @@ export function seriesOfPath(path: string): readonly Series[] | undefined {
   const [, page] = /^\/minio\/v2\/metrics\/(cluster|node|bucket|resource)$/.exec(path) ?? [];
   if (page !== undefined)
     return figures.flatMap((figure) =>
-      figure.v2?.includes(page) ? { name: figure.v2[0], figure, renamed: {}, hasServer: true } : [],
+      figure.v2?.includes(page)
+        ? { name: figure.v2[0], figure, renamed: {}, hasServer: true, showsAllServers: page === "cluster" }
+        : [],
     );
   // The groups for a bucket's requests and replication are followed by its name.
   const [, chosen] = /^\/minio\/metrics\/v3((?:\/bucket\/\w+(?=\/[^/]+$))|(?:\/.*)?$)/.exec(path) ?? [];
@@ -353,19 +333,32 @@ export function showsBuckets(series: readonly Series[]): boolean {
   return series.some(({ figure }) => usageFigures.includes(figure));
 }
 
+/** The nodes whose counters these series need. */
+export function countedNodes(series: readonly Series[], given: Pick<Figures, "self" | "status">): readonly Node[] {
+  const counted = series.find(({ figure }) => nodeFigures.includes(figure));
+  if (counted === undefined) return [];
+  return counted.showsAllServers ? given.status.nodes : ownNodes(given);
+}
+
+function ownNodes({ self, status }: Pick<Figures, "self" | "status">): readonly Node[] {
+  return serversOf(status).find((nodes) => nodes.some(({ member }) => member.id === self)) ?? [];
+}
+
 /** Returns the Prometheus text format. Every node of a server returns the same series. */
 export function formatSeries(series: readonly Series[], given: Figures): Promise<string> {
   const { self, status } = given;
-  const own = serversOf(status).find((nodes) => nodes.some(({ member }) => member.id === self)) ?? [];
+  const own = ownNodes(given);
   const [server] = own.filter(({ member }) => member.id === self).map(endpointOf);
   const registry = createMetrics();
-  for (const { name, figure, renamed, hasServer } of series) {
-    const value = figure.read({ ...given, own }) ?? [];
+  const { labeledCounter, labeledGauge } = meterOf(registry);
+  for (const { name, figure, renamed, hasServer, showsAllServers } of series) {
+    const value = figure.read({ ...given, own, shown: showsAllServers ? status.nodes : own }) ?? [];
     const samples = (typeof value === "number" ? [[{}, value] as const] : value).map(([labels, sample]): Sample => {
       const named = Object.fromEntries(Object.entries(labels).map(([label, text]) => [renamed[label] ?? label, text]));
-      return [hasServer && server !== undefined ? { ...named, server } : named, sample];
+      return [hasServer && server !== undefined ? { ...named, server: named["server"] ?? server } : named, sample];
     });
-    meterOf(registry).labeledGauge(name, figure.help, Object.keys(samples[0]?.[0] ?? {}), () => samples);
+    const register = figure.isCounter ? labeledCounter : labeledGauge;
+    register(name, figure.help, Object.keys(samples[0]?.[0] ?? {}), () => samples);
   }
   return registry.metrics();
 }

@@ -14,7 +14,7 @@ import { verifySigner } from "../auth/verify-signer.ts";
 import type { S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { isUnsigned } from "../request/unsigned.ts";
-import { formatSeries, type Series, seriesOfPath, showsBuckets } from "./minio-metrics.ts";
+import { countedNodes, formatSeries, type Series, seriesOfPath, showsBuckets } from "./minio-metrics.ts";
 import { parseScrapeToken, tokenAdvice } from "./token.ts";
 
 interface Reader {
@@ -53,7 +53,7 @@ export class ScrapeApi {
 
   /** @throws {S3Error}, {DepositoError} */
   async serve(exchange: Exchange): Promise<void> {
-    const { service, metrics, self, settings } = this.#options;
+    const { service, metrics, httpMetrics, self, settings } = this.#options;
     const { request, response, target } = exchange;
     response.locals.route = "s3 GET /minio/metrics";
     const { clientId, isOperator } = settings.publicMetrics
@@ -68,10 +68,13 @@ export class ScrapeApi {
     const status = await service.clusterStatus();
     const capacity = service.monitoring.capacity(status);
     const round = isOperator ? (bytes: number) => bytes : roundToStep;
+    const counted = countedNodes(series, { self, status }).map(({ member }) => member.id);
+    const counters = await service.monitoring.counters(counted, clientId, () => httpMetrics.counters(clientId));
+    const webhooks = service.monitoring.webhooks();
     const own = await metrics.metrics();
     const pages = [
       isOperator ? own : publicMetrics(own),
-      await formatSeries(series, { self, status, capacity, buckets, round, webhooks: service.monitoring.webhooks() }),
+      await formatSeries(series, { self, status, capacity, buckets, round, webhooks, counters }),
     ];
     const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
     send(exchange, { status: 200, headers, body: pages.join("\n") });
