@@ -21,6 +21,7 @@ import { addNode } from "./commands/cluster/node.ts";
 import { addRemote } from "./commands/cluster/remote.ts";
 import { addSettings } from "./commands/cluster/settings.ts";
 import { addStatus } from "./commands/cluster/status.ts";
+import { addTrace } from "./commands/cluster/trace.ts";
 import { addWebhook } from "./commands/cluster/webhook.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
 import { addBucket, addMb, addRb } from "./commands/files/buckets.ts";
@@ -75,6 +76,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
   ],
   "Access:": [addProfile, addUser, addGroup, addPolicy, addKey],
   "Cluster:": [
+    addTrace,
     addWhatIf,
     addInvite,
     addNode,

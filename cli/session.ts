@@ -175,7 +175,7 @@ export class Session {
   }
 
   /** The client for reading cluster state: the operator's if there is an admin token, because operators see more. */
-  clusterView(): Pick<OperatorClient, "cluster" | "events" | "whatIf"> {
+  clusterView(): Pick<OperatorClient, "cluster" | "events" | "whatIf" | "recentFailures" | "liveRequests"> {
     return this.#resolveProfile().adminToken === undefined ? this.client() : this.operator();
   }
 

@@ -76,7 +76,7 @@ export class Output {
     this.#print(process.stderr, this.isJson ? JSON.stringify({ ...json, message }) : (lines ?? `${label} ${message}`));
   }
 
-  /** Prints `error:` (what failed), `hint:` (what to do) and `request-id:` (what to search for in the nodes' logs). */
+  /** Prints `error:` (what failed), `hint:` (what to do) and `request-id:` (for `deposito trace --request-id`). */
   failure({ message, hint, requestId, ...fields }: Failure): void {
     if (this.isJson) {
       const { exitReason: error, slug, status, endpoint } = fields;

@@ -15,6 +15,7 @@ import { englishLocal } from "./local.ts";
 import { englishPlainFiles } from "./plain-files.ts";
 import { englishPolicies } from "./policies.ts";
 import { englishRemotes } from "./remotes.ts";
+import { englishTrace } from "./trace.ts";
 import { englishUsers } from "./users.ts";
 import { englishWebhooks } from "./webhooks.ts";
 
@@ -568,6 +569,7 @@ export const english = {
   lending: englishLending,
   local: englishLocal,
   remotes: englishRemotes,
+  trace: englishTrace,
   webhooks: englishWebhooks,
   menu: {
     role: "Run as",

@@ -12,6 +12,7 @@ import { portugueseLocal } from "./local.ts";
 import { portuguesePlainFiles } from "./plain-files.ts";
 import { portuguesePolicies } from "./policies.ts";
 import { portugueseRemotes } from "./remotes.ts";
+import { portugueseTrace } from "./trace.ts";
 import { portugueseUsers } from "./users.ts";
 import { portugueseWebhooks } from "./webhooks.ts";
 
@@ -564,6 +565,7 @@ export const portuguese: Texts = {
   lending: portugueseLending,
   local: portugueseLocal,
   remotes: portugueseRemotes,
+  trace: portugueseTrace,
   webhooks: portugueseWebhooks,
   menu: {
     role: "Executar como",

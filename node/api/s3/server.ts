@@ -90,7 +90,7 @@ class S3Protocol implements Protocol {
     this.#streams = streams;
     this.#access = new ClientAccess({ ...options, admission });
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
-    this.#adminApi = new AdminApi(options);
+    this.#adminApi = new AdminApi(options, streams);
     this.#scrapeApi = new ScrapeApi(options, (grant, response) => this.#admit(grant, response));
     const perMinute = options.limits.failedAuthenticationsPerMinute;
     this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });

@@ -16,6 +16,7 @@ import type { Exchange } from "../../exchange.ts";
 import { connectionStateOf } from "../../request-context.ts";
 import { parseQuery } from "../../request-target.ts";
 import { send } from "../../response.ts";
+import type { EventStreams } from "../../transfer/event-streams.ts";
 import { documentBody } from "../../transfer/file-body.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
@@ -23,13 +24,14 @@ import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseAddress } from "../request/address.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { accessKeyCalls, temporaryKeysAdvice } from "./access-keys.ts";
-import type { AdminCall } from "./call.ts";
+import type { AdminCall, AdminRequest } from "./call.ts";
 import { groupCalls } from "./groups.ts";
 import { policyCalls } from "./policies.ts";
 import { entityCalls } from "./policy-entities.ts";
 import { quotaCalls } from "./quotas.ts";
 import { infoCalls } from "./server-info.ts";
 import { serviceAccountCalls } from "./service-accounts.ts";
+import { traceCalls } from "./trace.ts";
 import { userCalls } from "./users.ts";
 
 const callPath = /^\/minio\/(admin|kms)\/v(\d+)\/(.*)$/s;
@@ -46,15 +48,18 @@ const calls: ReadonlyMap<string, AdminCall> = new Map(
     ...entityCalls,
     ...quotaCalls,
     ...infoCalls,
+    ...traceCalls,
   }),
 );
 
 /** A temporary key may make no other, or it could leave behind access that outlasts it. */
-const callsWithoutAccounts: ReadonlySet<AdminCall> = new Set(Object.values({ ...quotaCalls, ...infoCalls }));
+const callsWithoutAccounts: ReadonlySet<AdminCall> = new Set(
+  Object.values({ ...quotaCalls, ...infoCalls, ...traceCalls }),
+);
 
 const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
   [/^temporary-account-info$/, temporaryKeysAdvice],
-  [/^(?:trace|log)$/, "read the server's log, or set auditLog"],
+  [/^log$/, "read the server's log, or use deposito trace"],
   [/^metrics$/, "use deposito status --jobs, or mc admin prometheus generate"],
   [/heal/, "deposito repairs files by itself, and deposito status shows how far it is"],
   [
@@ -66,7 +71,7 @@ const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
   [/^pools/, "use deposito node"],
 ];
 const generalAdvice =
-  "mc admin works for users, groups, policies, service accounts, quotas and info. For the rest, use deposito status, deposito client and deposito node";
+  "mc admin works for users, groups, policies, service accounts, quotas, info and trace. For the rest, use deposito status, deposito client and deposito node";
 
 /** A request whose signature was verified with `secret`. */
 type SignedCall = Exchange & Pick<S3Exchange, "grant" | "query" | "signing" | "payload"> & { readonly secret: string };
@@ -74,8 +79,10 @@ type SignedCall = Exchange & Pick<S3Exchange, "grant" | "query" | "signing" | "p
 export class AdminApi {
   readonly #options: S3Options;
   readonly #envelopes: Envelopes;
+  readonly #streams: EventStreams;
 
-  constructor(options: S3Options) {
+  constructor(options: S3Options, streams: EventStreams) {
+    this.#streams = streams;
     this.#options = options;
     this.#envelopes = new Envelopes(options);
   }
@@ -121,7 +128,9 @@ export class AdminApi {
     const body = decodeText(call.body === "encrypted" ? await this.#envelopes.open(received, caller) : received);
     // The key may have been removed while the request was queued.
     await response.locals.access?.confirm();
-    const json = await run({ options: this.#options, grant, context, body });
+    const serveStream: AdminRequest["serveStream"] = (...stream) => this.#streams.serve(exchange, ...stream);
+    const json = await run({ options: this.#options, grant, context, body, serveStream });
+    if (call.isStream) return;
     if (json === undefined) return sendEmpty(exchange, call.status ?? 200);
     const plain = Buffer.from(JSON.stringify(json));
     const type = call.encryptsResponse ? "application/octet-stream" : "application/json";

@@ -7,6 +7,7 @@ import { invalidArgument } from "../../../s3-format/admin/errors.ts";
 import { parseStrictJson } from "../../../s3-format/strict-json.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { RequestContext } from "../../../service/types.ts";
+import type { EventStream, StreamOptions } from "../../transfer/event-streams.ts";
 import type { S3Options } from "../exchange.ts";
 
 /** A request that was signed with a full-access key, or by a user if the call is for users. */
@@ -16,6 +17,7 @@ export interface AdminRequest {
   readonly context: Pick<RequestContext, "isAborted" | "onAbort">;
   /** Decrypted if the call says so. Empty if it has no body. */
   readonly body: string;
+  readonly serveStream: (options: StreamOptions, subscribe: (stream: EventStream) => () => void) => void;
 }
 
 export interface CallForm {
@@ -24,6 +26,10 @@ export interface CallForm {
   readonly encryptsResponse?: true;
   /** A user may make the call too. The service then confines it to the user's own keys. */
   readonly isForUsers?: true;
+  /** The call responds with `serveStream`. */
+  readonly isStream?: true;
+  /** Unknown query fields are not refused. */
+  readonly ignoresOtherFields?: true;
   /** Defaults to 200. */
   readonly status?: 204;
 }
@@ -41,7 +47,7 @@ export interface AdminCall extends CallForm {
 /** Calls keyed by `<method> <name>`. */
 export type AdminCalls = Readonly<Record<string, AdminCall>>;
 
-/** Defines a call that refuses every query field that is not in `query`. */
+/** Defines a call that by default refuses every query field that is not in `query`. */
 export function adminCall<Shape extends z.ZodRawShape>(
   { query, ...form }: CallForm & { readonly query: Shape },
   run: (request: AdminRequest, query: z.output<z.ZodObject<Shape>>) => Promise<unknown>,
@@ -53,7 +59,8 @@ export function adminCall<Shape extends z.ZodRawShape>(
     withQuery: (given) => {
       // zod skips this name.
       if (given.has("__proto__")) throw invalidArgument('the query must not contain "__proto__"');
-      const fields = parseFields(schema, Object.fromEntries(given), "the query");
+      const entries = [...given].filter(([name]) => !form.ignoresOtherFields || Object.hasOwn(query, name));
+      const fields = parseFields(schema, Object.fromEntries(entries), "the query");
       return (request) => run(request, fields);
     },
   };

@@ -137,8 +137,8 @@ test("mc admin: the real mc scrapes with its own token, and prints why a call is
 
   assert.match(await mc("admin prometheus metrics s"), /^minio_cluster_capacity_raw_total_bytes\{.*\} [1-9]/m);
   assert.match(await mc("ping --distributed --count 1 s"), /status=ok/);
-  for (const line of ["admin trace s", "admin logs s"])
-    await assert.rejects(mc(line), { code: 1, stderr: /the admin call GET \w+ is not supported/ });
+  await assert.rejects(mc("admin trace --call storage s"), { code: 1, stderr: /only requests are traced/ });
+  await assert.rejects(mc("admin logs s"), { code: 1, stderr: /the admin call GET \w+ is not supported/ });
   await assert.rejects(mc("admin scanner status --json s"), { code: 1, stdout: /GET metrics is not supported/ });
 });
 
