@@ -98,7 +98,7 @@ export function asNoncurrent(
   return {
     ...current,
     name: noncurrentName(current.name, originOf(current).version),
-    ended: { how, at: endTimeOf(current, time, draft.cluster.level) },
+    ended: { how, at: endTimeOf(current, time) },
     namedAt: namedAtOf(current),
     s3Version,
   };
@@ -151,7 +151,17 @@ export function retireVersion(
   const second = noncurrent?.s3Version === "null" ? readNoncurrentNull(draft, change.clientId, change.name) : undefined;
   if (second !== undefined) draft.changeFile(second, { ...second, s3Version: "own" });
   const isDated = noncurrent !== undefined && hasFeature(draft.cluster.level, "guardedPeriods");
-  draft.changeFile(current, isDated ? { ...noncurrent, endedBy: change.index } : noncurrent);
+  draft.changeFile(
+    current,
+    isDated ? { ...withKeptAge(noncurrent, draft.cluster.level), endedBy: change.index } : noncurrent,
+  );
+}
+
+/** A period does not begin before the version's age does, which outlasts a clock that is behind. */
+function withKeptAge(file: FileRecord, level: number): FileRecord {
+  if (file.ended === undefined) return file;
+  const { renewedAt } = keptAge(file, file.ended.at, level);
+  return renewedAt === undefined ? file : { ...file, ended: { ...file.ended, at: renewedAt } };
 }
 
 /**
@@ -256,6 +266,6 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
 }
 
 /** A version's period counts from its end. Either time may be the wrong one, and the later one deletes nothing early. */
-function endTimeOf(file: FileRecord, { at }: CommandTime, level: number): WallMs {
-  return Math.max(keptAge(file, at, level).renewedAt ?? at, file.updatedAt, originOf(file).at);
+function endTimeOf(file: FileRecord, { at }: CommandTime): WallMs {
+  return Math.max(at, file.updatedAt, originOf(file).at);
 }
