@@ -93,3 +93,22 @@ export function taggingHeader(headers: IncomingHttpHeaders, { tags }: FileAttrib
 function canonicalHeaderName(name: string): string {
   return name.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
 }
+
+/** The operations that MinIO does not call by Amazon's names. */
+const minioNames: Readonly<Record<string, string>> = {
+  CreateBucket: "PutBucket",
+  ListObjects: "ListObjectsV1",
+  DeleteObjects: "DeleteMultipleObjects",
+  PostObject: "PostPolicyBucket",
+  CreateMultipartUpload: "NewMultipartUpload",
+  UploadPart: "PutObjectPart",
+  UploadPartCopy: "CopyObjectPart",
+  ListParts: "ListObjectParts",
+  GetObjectLockConfiguration: "GetBucketObjectLockConfig",
+  PutObjectLockConfiguration: "PutBucketObjectLockConfig",
+  ListenBucketNotification: "ListenNotification",
+};
+
+export function minioNameOf(operation: string): string {
+  return minioNames[operation] ?? operation;
+}

@@ -7,6 +7,7 @@ import type { LiveRequestsJson, RequestFilter, RequestRecordJson } from "../../.
 import { DepositoError } from "../../../base/errors.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { isoTime } from "../../iso-time.ts";
+import { minioNameOf } from "../minio-compat.ts";
 import { type AdminCalls, type AdminRequest, adminCall } from "./call.ts";
 
 /** Bits of MinIO's trace types. mc prints the message of a `bootstrap` entry, and expects no request in it. */
@@ -104,7 +105,7 @@ function requestEntry(record: RequestRecordJson): object {
   return {
     type: traceTypes.s3,
     nodename: record.node,
-    funcname: `${api}.${record.operation}`,
+    funcname: `${api}.${minioNameOf(record.operation)}`,
     time,
     path,
     dur,

@@ -4,29 +4,14 @@
  */
 
 import type { NodeCounters, ProcessFigure } from "../../../base/telemetry/node-counters.ts";
-import { endpointOf } from "../minio-compat.ts";
+import { endpointOf, minioNameOf } from "../minio-compat.ts";
 import { operationOfRoute } from "../request/describe.ts";
 import type { Figure, Figures, Labels, Sample } from "./figure.ts";
 
 const requestGroup = "api/requests";
 
-/** The operations that MinIO does not call by Amazon's names. */
-const minioNames: Readonly<Record<string, string>> = {
-  CreateBucket: "PutBucket",
-  ListObjects: "ListObjectsV1",
-  DeleteObjects: "DeleteMultipleObjects",
-  PostObject: "PostPolicyBucket",
-  CreateMultipartUpload: "NewMultipartUpload",
-  UploadPart: "PutObjectPart",
-  ListParts: "ListObjectParts",
-  GetObjectLockConfiguration: "GetBucketObjectLockConfig",
-  PutObjectLockConfiguration: "PutBucketObjectLockConfig",
-  ListenBucketNotification: "ListenNotification",
-};
-
 function apiOf(route: string): string {
-  const operation = operationOfRoute(route);
-  return minioNames[operation] ?? operation;
+  return minioNameOf(operationOfRoute(route));
 }
 
 /** MinIO writes three decimals. A finer bound keeps its fourth. */

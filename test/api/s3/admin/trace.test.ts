@@ -41,6 +41,8 @@ test("mc admin trace: a failure has MinIO's fields and its reason, and its name 
   assert.deepEqual(http.response.headers, { "X-Amz-Request-Id": [headers["x-amz-request-id"]] });
   assert.match(error, /^AccessDenied: .*nothing allows it/);
   assert.equal(atob(http.response.body), error);
+  await user("PUT /other");
+  assert.equal((await stream.next()).funcname, "s3.PutBucket");
 });
 
 test("mc admin trace: the threshold is passed on, and gaps are entries of the stream", async (t) => {
