@@ -11,14 +11,14 @@
 
 import type { Request } from "express";
 import { z } from "zod";
-import { maxSessionSeconds } from "../../../../../client/session-wire.ts";
 import {
+  maxSessionSeconds,
   signInFinish,
   signInFinishRequest,
   signInOptions,
   signInStart,
   signInStartRequest,
-} from "../../../../../client/sign-in-wire.ts";
+} from "../../../../../client/session-wire.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { LogRateLimiter } from "../../../../base/telemetry/log-rate-limiter.ts";
 import { AttemptLimit } from "../../../admission/attempt-limit.ts";
