@@ -12,6 +12,7 @@ import "./style/files.css";
 import "./style/history.css";
 import "./style/grid.css";
 import "./style/access.css";
+import "./style/activity.css";
 import "./style/rules.css";
 import "./style/actions.css";
 import { render } from "preact";

@@ -13,6 +13,7 @@ import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
 import { hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
+import { lastRefusals } from "../state/activity.ts";
 import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { account, client, operator, owner, refreshAccount } from "../state/session.ts";
@@ -40,16 +41,20 @@ export function AccessView() {
 function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
   const [changes, setChanges] = useState(0);
   const { error } = useQuery(owner.value ?? "", refreshAccount);
+  // The lists are of use without the refusals, so only the Activity page reports that they cannot be read.
+  const { data: refusals } = useQuery(`${owner.value} ${hasFullAccess.value} ${changes}`, async (signal) =>
+    hasFullAccess.value ? lastRefusals((await api.recentFailures({}, { signal })).failures) : undefined,
+  );
   if (account.value === undefined) return <ErrorMessage error={error} />;
   const isUser = account.value.user !== undefined;
   const lists = { client: api, changes, onChange: () => setChanges((previous) => previous + 1) };
   return (
     <>
-      {hasFullAccess.value && <Users {...lists} />}
+      {hasFullAccess.value && <Users {...lists} refusals={refusals} />}
       {hasFullAccess.value && <Groups {...lists} />}
       {hasFullAccess.value && <Policies {...lists} />}
       {isUser && !hasFullAccess.value && <OwnRights />}
-      <Keys {...lists} />
+      <Keys {...lists} refusals={refusals} />
       {mayAnywhere("configure") && <PublicFolders changes={changes} />}
     </>
   );

@@ -1,4 +1,4 @@
-/** The Access page's dialog that asks the server whether a user may do something. */
+/** The Access page's dialog that asks the server whether a user or a key may do something. */
 
 import { useState } from "preact/hooks";
 import { actions } from "../../client/base/rights.ts";
@@ -14,13 +14,16 @@ import { text } from "../text/text.ts";
 
 interface CheckAccessProps {
   readonly client: DepositoClient;
+  /** A user's name, or a key's id. */
   readonly name: string;
+  /** Shown in place of `name`. */
+  readonly label?: string | null;
   readonly onClose: () => void;
 }
 
 const plainField = { required: true, autocomplete: "off", spellcheck: false, autocapitalize: "none" } as const;
 
-export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
+export function CheckAccessDialog({ client, name, label, onClose }: CheckAccessProps) {
   const { check: strings, actions: actionNames } = text.value.access.users;
   const labels = new Map<string, string>(actions.map((each) => [each, actionNames[each]]));
   const [result, setResult] = useState<AccessAnswer>();
@@ -33,7 +36,7 @@ export function CheckAccessDialog({ client, name, onClose }: CheckAccessProps) {
     );
   };
   return (
-    <Dialog title={strings.title(escapeUnprintable(name))} isBusy={isBusy} onClose={onClose}>
+    <Dialog title={strings.title(escapeUnprintable(label ?? name))} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(check)}>
         <p>{strings.help}</p>
         <Select

@@ -1,8 +1,8 @@
-/** The table of a client's access keys on the Access page, with actions to create and remove keys. */
+/** The table of a client's access keys on the Access page, with actions to create, check and remove keys. */
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { ClientKey, CreatedKey, DepositoClient } from "../../client/index.ts";
+import type { ClientKey, CreatedKey, DepositoClient, FailedRequestJson } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
@@ -12,7 +12,9 @@ import { Time } from "../components/time.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
 import { account, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { CheckAccessDialog } from "./check-access-dialog.tsx";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
+import { LastRefusal } from "./last-refusal.tsx";
 import { lastUseText } from "./last-use.ts";
 import { RightsList } from "./rights-list.tsx";
 
@@ -20,14 +22,17 @@ interface KeysProps {
   readonly client: DepositoClient;
   /** Counts the changes to users and keys. */
   readonly changes: number;
+  /** The last refusal of each caller. */
+  readonly refusals: ReadonlyMap<string, FailedRequestJson> | undefined;
   readonly onChange: () => void;
 }
 
 /** A user manages their own keys. A restricted key gets no create or remove buttons. */
-export function Keys({ client, changes, onChange }: KeysProps) {
+export function Keys({ client, changes, refusals, onChange }: KeysProps) {
   const { access: strings } = text.value;
   const [isCreating, setCreating] = useState(false);
   const [created, setCreated] = useState<CreatedKey>();
+  const [toCheck, setToCheck] = useState<ClientKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
   const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
   const isUser = account.value?.user !== undefined && !hasFullAccess.value;
@@ -54,6 +59,8 @@ export function Keys({ client, changes, onChange }: KeysProps) {
             <KeyRow
               key={key.keyId}
               accessKey={key}
+              refusal={refusals?.get(key.keyId)}
+              onCheck={hasFullAccess.value && !key.root ? () => setToCheck(key) : undefined}
               onRemove={isLimited || key.root ? undefined : () => setToRemove(key)}
             />
           ))}
@@ -72,6 +79,14 @@ export function Keys({ client, changes, onChange }: KeysProps) {
       {created !== undefined && !isCreating && (
         <NewSecretDialog created={created} onClose={() => setCreated(undefined)} />
       )}
+      {toCheck !== undefined && (
+        <CheckAccessDialog
+          client={client}
+          name={toCheck.keyId}
+          label={toCheck.label}
+          onClose={() => setToCheck(undefined)}
+        />
+      )}
       {toRemove !== undefined && (
         <Confirm
           title={strings.removeKey(nameOf(toRemove))}
@@ -89,13 +104,14 @@ export function Keys({ client, changes, onChange }: KeysProps) {
   );
 }
 
-function KeyRow({
-  accessKey: key,
-  onRemove,
-}: {
+interface KeyRowProps {
   readonly accessKey: ClientKey;
+  readonly refusal: FailedRequestJson | undefined;
+  readonly onCheck: (() => void) | undefined;
   readonly onRemove: (() => void) | undefined;
-}) {
+}
+
+function KeyRow({ accessKey: key, refusal, onCheck, onRemove }: KeyRowProps) {
   const { access: strings } = text.value;
   const { keyId, label, can, folder, endsAt, lastUsedAt, user, userDisplayName, parentKey, admin, rights } = key;
   return (
@@ -130,8 +146,16 @@ function KeyRow({
         </td>
       )}
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>
-      <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
+      <td data-title={strings.lastUsed}>
+        {lastUseText(lastUsedAt)}
+        <LastRefusal refusal={refusal} />
+      </td>
       <td class="act">
+        {onCheck !== undefined && (
+          <Button class="quiet" aria-label={`${strings.users.check.open}: ${nameOf(key)}`} onClick={onCheck}>
+            {strings.users.check.open}
+          </Button>
+        )}
         {onRemove !== undefined && (
           <Button class="quiet" aria-label={strings.removeKey(nameOf(key))} onClick={onRemove}>
             {strings.remove}

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { DepositoClient, User } from "../../client/index.ts";
+import type { DepositoClient, FailedRequestJson, User } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
@@ -13,6 +13,7 @@ import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { AdministratorDialog, DisableDialog } from "./administrator-dialog.tsx";
 import { CheckAccessDialog } from "./check-access-dialog.tsx";
+import { LastRefusal } from "./last-refusal.tsx";
 import { lastUseText } from "./last-use.ts";
 import { keyChoiceIn, LastingKeys } from "./lasting-keys.tsx";
 import { UserRights } from "./rights-list.tsx";
@@ -34,10 +35,12 @@ interface UsersProps {
   readonly client: DepositoClient;
   /** Counts the changes. The keys depend on it too, because a user's service accounts follow their user. */
   readonly changes: number;
+  /** The last refusal of each caller. */
+  readonly refusals: ReadonlyMap<string, FailedRequestJson> | undefined;
   readonly onChange: () => void;
 }
 
-export function Users({ client, changes, onChange }: UsersProps) {
+export function Users({ client, changes, refusals, onChange }: UsersProps) {
   const { access } = text.value;
   const { users: strings } = access;
   const [task, setTask] = useState<Task>();
@@ -78,6 +81,7 @@ export function Users({ client, changes, onChange }: UsersProps) {
             <UserRow
               key={user.name}
               user={user}
+              refusal={refusals?.get(user.name)}
               onTask={(chosen) => void start(chosen)}
               onToggleDisabled={() => void toggleDisabled(user)}
             />
@@ -131,11 +135,12 @@ function nameOf({ name, person }: User): string {
 
 interface UserRowProps {
   readonly user: User;
+  readonly refusal: FailedRequestJson | undefined;
   readonly onTask: (task: UserTask) => void;
   readonly onToggleDisabled: () => void;
 }
 
-function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
+function UserRow({ user, refusal, onTask, onToggleDisabled }: UserRowProps) {
   const { access } = text.value;
   const { users: strings } = access;
   const { person } = user;
@@ -171,7 +176,10 @@ function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
           <small>{escapeUnprintable(strings.fromProvider(person.issuer, person.subject))}</small>
         )}
       </td>
-      <td data-title={access.lastUsed}>{lastUseText(user.lastUsedAt)}</td>
+      <td data-title={access.lastUsed}>
+        {lastUseText(user.lastUsedAt)}
+        <LastRefusal refusal={refusal} />
+      </td>
       <td>{user.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
         {person === undefined && (

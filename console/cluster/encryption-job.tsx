@@ -6,9 +6,9 @@ import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { usePolled } from "../components/use-polled.ts";
 import { bytes, percent } from "../format.ts";
 import { text } from "../text/text.ts";
-import { usePolled } from "./use-polled.ts";
 
 export function EncryptionJob({ operator }: { readonly operator: OperatorClient }) {
   const { encryption: strings } = text.value;

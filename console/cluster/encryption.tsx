@@ -11,10 +11,10 @@ import {
 import type { EncryptionKeysJson, OperatorClient } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { usePolled } from "../components/use-polled.ts";
 import { text } from "../text/text.ts";
 import { EncryptionJob } from "./encryption-job.tsx";
 import { Cell } from "./node-row.tsx";
-import { usePolled } from "./use-polled.ts";
 
 /** Loads nothing until it is unfolded, because counting the plain files reads the whole catalog. */
 export function Encryption({ operator }: { readonly operator: OperatorClient }) {

@@ -3,8 +3,9 @@
  */
 
 import { useEffect } from "preact/hooks";
+import { AreaChart } from "../components/area-chart.tsx";
 import { clockTime, milliseconds } from "../format.ts";
-import { followTraffic, type Sample, samples } from "../state/traffic.ts";
+import { followTraffic, samples } from "../state/traffic.ts";
 import { text } from "../text/text.ts";
 
 type Kind = "deposits" | "retrievals";
@@ -38,33 +39,6 @@ function RateChart({ kind }: { readonly kind: Kind }) {
     ...(peak >= 2 ? [strings.peak(Math.round(peak))] : []),
     ...(medianMs === null ? [] : [strings.latency(milliseconds(medianMs))]),
   ];
-  return (
-    <div class="strip">
-      <div class="strip-head">
-        <h3>{strings[kind]}</h3>
-        {figures.map((value) => (
-          <p key={value}>{value}</p>
-        ))}
-      </div>
-      <svg viewBox="0 0 1000 100" preserveAspectRatio="none" aria-hidden="true">
-        <polygon points={polygonPoints(samples.value, kind, peak)} vector-effect="non-scaling-stroke" />
-      </svg>
-    </div>
-  );
-}
-
-/** The minimum time span of a chart, so that the first few samples are not stretched over its whole width. */
-const minSpanMs = 60_000;
-
-/** Returns the SVG points of the area under the rate curve, in a 1000 by 100 view box. */
-function polygonPoints(shown: readonly Sample[], kind: Kind, peak: number): string {
-  const times = shown.map(({ at }) => Date.parse(at));
-  const to = times.at(-1) ?? 0;
-  const widthMs = Math.max(to - (times[0] ?? 0), minSpanMs);
-  const toX = (time: number) => Math.round(1000 - (1000 * (to - time)) / widthMs);
-  const points = shown.map(
-    (sample, index) =>
-      `${toX(times[index] ?? to)},${Math.round(100 - (98 * sample[kind].perSecond) / Math.max(peak, 1))}`,
-  );
-  return [`${toX(times[0] ?? to)},100`, ...points, "1000,100"].join(" ");
+  const points = samples.value.map((sample) => ({ at: sample.at, value: sample[kind].perSecond }));
+  return <AreaChart title={strings[kind]} figures={figures} points={points} />;
 }

@@ -5,6 +5,7 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { RegisteredClient } from "../../client/index.ts";
 import { AccessView } from "../access/access-view.tsx";
 import { NoRights } from "../access/rights-note.tsx";
+import { ActivityView } from "../activity/activity-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ProblemBanner } from "../cluster/problems.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -89,6 +90,7 @@ export function App() {
           </ClientOnly>
         )}
         {view === "access" && <AccessView />}
+        {view === "activity" && <ActivityView />}
       </main>
       {isHelpOpen.value && <ShortcutsDialog />}
     </>

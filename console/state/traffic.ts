@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { ClusterTrafficJson } from "../../client/index.ts";
 import { statusClient } from "./session.ts";
 
-export type Sample = ClusterTrafficJson["samples"][number];
+type Sample = ClusterTrafficJson["samples"][number];
 
 const windowMs = 15 * 60_000;
 

@@ -4,6 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
+import { activityPt } from "./cluster/activity-pt.ts";
 import { clusterPt } from "./cluster/cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
@@ -27,6 +28,7 @@ export const pt: Text = {
 
   ...shellPt,
   access: accessPt,
+  activity: activityPt,
   rules: rulesPt,
   actions: actionsPt,
   connection: {

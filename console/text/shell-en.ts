@@ -7,6 +7,7 @@ export const shellEn = {
     trash: "Trash",
     rules: "Rules",
     access: "Access",
+    activity: "Activity",
     cluster: "Cluster",
     api: "API",
   },

@@ -9,6 +9,7 @@ export const shellPt: typeof shellEn = {
     trash: "Lixeira",
     rules: "Regras",
     access: "Acesso",
+    activity: "Atividade",
     cluster: "Cluster",
     api: "API",
   },

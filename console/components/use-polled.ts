@@ -1,7 +1,7 @@
 /** A Preact hook for data that the cluster status does not hold, and that changes while the user watches. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useQuery } from "../components/async-hooks.ts";
+import { useQuery } from "./async-hooks.ts";
 
 const minPauseMs = 2000;
 /** Keeps a costly request, such as a count of all files, to a tenth of the time. */

@@ -1,0 +1,88 @@
+/** The console's Activity page: charts of the last hour's requests, and the recent failures. */
+
+import { useEffect, useState } from "preact/hooks";
+import type { DepositoClient, OperatorClient, RequestActivityJson } from "../../client/index.ts";
+import { AreaChart } from "../components/area-chart.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { SearchField } from "../components/search-field.tsx";
+import { usePolled } from "../components/use-polled.ts";
+import { bytes, count, list } from "../format.ts";
+import { activityClient, searchFailures } from "../state/activity.ts";
+import { account } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { FailureTable } from "./failure-table.tsx";
+
+export function ActivityView() {
+  const { nav, activity: strings, loading } = text.value;
+  useEffect(() => {
+    document.title = `${nav.activity} · deposito`;
+  }, [nav]);
+  const api = activityClient.value;
+  return (
+    <div class="activity">
+      <div class="toolbar">
+        <h1>{nav.activity}</h1>
+      </div>
+      {api !== undefined && <Activity api={api} />}
+      {api === undefined && <p>{account.value === undefined ? loading : strings.forbidden}</p>}
+    </div>
+  );
+}
+
+function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
+  const { activity: strings, loading } = text.value;
+  const [search, setSearch] = useState("");
+  const { data, error } = usePolled((signal) =>
+    Promise.all([api.requestActivity({ signal }), api.recentFailures({}, { signal })]),
+  );
+  if (data === undefined) return error === undefined ? <p>{loading}</p> : <ErrorMessage error={error} />;
+  const [{ minutes }, { failures }] = data;
+  const silentNodes = [...new Set(data.flatMap((answer) => answer.silentNodes))];
+  const found = searchFailures(failures, search);
+  return (
+    <>
+      <ErrorMessage error={error} />
+      {silentNodes.length > 0 && (
+        <p class="problem" role="status">
+          {strings.silent(list(silentNodes))}
+        </p>
+      )}
+      <h2>{strings.lastHour}</h2>
+      <div class="activity-charts">
+        <MinuteChart minutes={minutes} field="requests" format={count} />
+        <MinuteChart minutes={minutes} field="errors" format={count} />
+        <MinuteChart minutes={minutes} field="receivedBytes" format={bytes} />
+        <MinuteChart minutes={minutes} field="sentBytes" format={bytes} />
+      </div>
+      <div class="section-head">
+        <h2>{strings.failures}</h2>
+        <SearchField label={strings.search} value={search} onInput={setSearch} />
+      </div>
+      <p class="dim">{strings.help}</p>
+      {found.length > 0 && <FailureTable failures={found} />}
+      {found.length === 0 && <p class="more">{failures.length === 0 ? strings.none : strings.noMatch}</p>}
+    </>
+  );
+}
+
+interface MinuteChartProps {
+  readonly minutes: RequestActivityJson["minutes"];
+  readonly field: "requests" | "errors" | "receivedBytes" | "sentBytes";
+  readonly format: (value: number) => string;
+}
+
+function MinuteChart({ minutes, field, format }: MinuteChartProps) {
+  const { activity: strings } = text.value;
+  const points = minutes.map((minute) => ({ at: minute.at, value: minute[field] }));
+  const total = points.reduce((sum, { value }) => sum + value, 0);
+  const peak = Math.max(...points.map(({ value }) => value), 0);
+  const figures = [strings.total(format(total)), ...(peak === 0 ? [] : [strings.peak(format(peak))])];
+  return (
+    <AreaChart
+      title={strings.charts[field]}
+      figures={figures}
+      points={points}
+      isBad={field === "errors" && total > 0}
+    />
+  );
+}
