@@ -3,7 +3,8 @@
 import type { ClientId } from "../../base/ids.ts";
 import { DurationHistogram, type DurationSeries } from "../../base/telemetry/duration-histogram.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
-import { type NodeCounters, processUsage, type Traffic } from "../../base/telemetry/node-counters.ts";
+import type { NodeCounters, Traffic } from "../../base/telemetry/node-counters.ts";
+import { processUsage } from "../../storage/system/process-usage.ts";
 
 /** The routes of S3 itself, without probes, scrapes, STS and admin calls. */
 const s3Route = /^s3 (?:public )?[A-Z]+ \/(?!minio)/;
