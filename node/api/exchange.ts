@@ -97,6 +97,8 @@ export interface ResponseLocals {
   failure?: Failure;
   /** The client of the admitted sender, or of the public folder. */
   client?: ClientId;
+  /** The key that a genuine token was issued for, even if the request then fails to authenticate. */
+  tokenParent?: string;
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
   /** Set once the CORS headers of an S3 response are final. */

@@ -43,6 +43,7 @@ const quotesNoValues: ReadonlySet<string> = new Set([
     "MethodNotAllowed",
     "NoSuchBucket",
     "NoSuchKey",
+    "NoSuchUpload",
     "RequestTimeTooSkewed",
     "RequestTimeout",
     "ServiceUnavailable",

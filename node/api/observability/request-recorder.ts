@@ -116,7 +116,7 @@ export class RequestRecorder {
 
   /** The key that the request named, if it exists. An id that nobody has may be a secret in the wrong field. */
   #claimedKey(exchange: Exchange): { readonly client: ClientId; readonly key: string } | undefined {
-    const key = this.#options.protocol.claimedIdOf(exchange);
+    const key = exchange.response.locals.tokenParent ?? this.#options.protocol.claimedIdOf(exchange);
     if (key === undefined) return undefined;
     try {
       const client = this.#options.service?.clientOfId(key);

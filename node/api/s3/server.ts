@@ -165,7 +165,14 @@ class S3Protocol implements Protocol {
       await enforceCors(this.#options, exchange);
       return await serveSts(this.#options, exchange, async (stsBodySha256) => {
         const query = parseQuery(target.query);
-        const { grant } = await this.#authenticate({ request, target, query, ...address, stsBodySha256 });
+        const { grant } = await this.#authenticate({
+          request,
+          response: exchange.response,
+          target,
+          query,
+          ...address,
+          stsBodySha256,
+        });
         await this.#access.throttleAfterBarrier();
         await this.#admit(grant, response);
         return grant;
@@ -192,7 +199,13 @@ class S3Protocol implements Protocol {
     if (bucket !== "" && isUnsigned(exchange)) return await this.#publicHandler.serveChange(exchange, address);
     const operation = routeRequest({ request, query, bucket, key });
     response.locals.route = operation.route;
-    const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
+    const { grant, signing, payload } = await this.#authenticate({
+      request,
+      response: exchange.response,
+      target,
+      query,
+      ...address,
+    });
     await this.#access.throttleAfterBarrier();
     await this.#admit(grant, response);
     await enforceCors(this.#options, exchange, { grant, bucket });
@@ -226,7 +239,7 @@ class S3Protocol implements Protocol {
     response.locals.route = adminRoute;
     const address = parseAddress(target, request.headers, this.#options.settings.domains);
     const query = this.#adminApi.queryOf(exchange);
-    const signed = await this.#authenticate({ request, target, query, ...address });
+    const signed = await this.#authenticate({ request, response: exchange.response, target, query, ...address });
     if (await this.#adminApi.meansObject(exchange, signed.grant)) {
       response.locals.route = route;
       return false;
@@ -256,7 +269,7 @@ class S3Protocol implements Protocol {
    * writes, and a replaced secret is rejected.
    */
   async #authenticate(
-    signed: SignedRequest & Pick<Exchange, "request">,
+    signed: SignedRequest & Pick<Exchange, "request" | "response">,
   ): Promise<Pick<S3Exchange, "grant" | "signing" | "payload"> & { readonly secret: string }> {
     const nowMs = this.#options.clock.wallMs();
     const v2 = parseSignatureV2(signed, nowMs);
@@ -272,7 +285,7 @@ class S3Protocol implements Protocol {
       headerValue(request.headers["x-amz-security-token"]) ??
       query.get("X-Amz-Security-Token") ??
       query.get("x-amz-security-token");
-    const { grant, result } = await verifyAnySigner(this.#options, request, { accessKey, token }, (secret) => {
+    const { grant, result } = await verifyAnySigner(this.#options, signed, { accessKey, token }, (secret) => {
       if ("scope" in parsed) return { secret, signing: verifySignatureV4(parsed, signed, secret) };
       verifySignatureV2(parsed, signed, secret);
       return { secret, signing: undefined };

@@ -68,7 +68,7 @@ async function streamRequests({ options, grant, serveStream }: AdminRequest, fil
         if (isOpen)
           service.requests
             .live(scope, filter, page.cursor)
-            .then((next) => forward(next, page))
+            .then((later) => forward(later, page))
             .catch(fail);
       });
     };

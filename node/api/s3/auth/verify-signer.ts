@@ -7,6 +7,7 @@ import type { Grant } from "../../../service/request/grant.ts";
 import type { Service } from "../../../service/service.ts";
 import { senderOf } from "../../admission/sender.ts";
 import { isTemporaryKey } from "../../admission/session-tokens.ts";
+import type { Exchange } from "../../exchange.ts";
 import type { ApiOptions } from "../../options.ts";
 import { AlteredRequest } from "./signature-mismatch.ts";
 
@@ -22,7 +23,7 @@ export interface NamedKey {
  */
 export async function verifyAnySigner<Result>(
   { service, sessions, clock }: Pick<ApiOptions, "service" | "sessions" | "clock">,
-  request: Request,
+  { request, response }: Pick<Exchange, "request" | "response">,
   { accessKey, token }: NamedKey,
   verify: (secret: string) => Result,
 ): Promise<{ readonly grant: Grant; readonly result: Result }> {
@@ -38,6 +39,7 @@ export async function verifyAnySigner<Result>(
       },
     );
   const { id, fingerprint, expiresAtMs, limits, secret } = opened;
+  response.locals.tokenParent = id;
   const result = verify(secret);
   if (expiresAtMs <= clock.wallMs()) throw new S3Error("ExpiredToken", "the temporary key has expired: get a new one");
   const temporaryKey = { accessKeyId: accessKey, expiresAtMs };

@@ -65,7 +65,7 @@ export async function postObject(
   const encoded = form.fields.get("policy");
   const grant = await (encoded === undefined
     ? admit.anonymous()
-    : authenticateForm(options, request, form.fields, encoded));
+    : authenticateForm(options, exchange, form.fields, encoded));
   if (encoded !== undefined) await admit.signed(grant);
   const bucket = grant.anonymous?.folder.slice(0, -1) ?? addressed;
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
@@ -136,7 +136,7 @@ const formHeaderNames = {
 /** Verifies the policy's signature and returns the signer's grant. Accepts version 4, and version 2 for older pages. */
 async function authenticateForm(
   options: S3Options,
-  request: Exchange["request"],
+  exchange: Exchange,
   fields: ReadonlyMap<string, string>,
   policy: string,
 ): Promise<Grant> {
@@ -147,7 +147,7 @@ async function authenticateForm(
   const signature = fields.get(parsed === undefined ? "signature" : "x-amz-signature");
   if (accessKey === undefined || signature === undefined) throw refuse("is missing");
   const token = fields.get("x-amz-security-token");
-  const { grant } = await verifyAnySigner(options, request, { accessKey, token }, (secret) => {
+  const { grant } = await verifyAnySigner(options, exchange, { accessKey, token }, (secret) => {
     const expected =
       parsed === undefined
         ? createHmac("sha1", secret).update(policy).digest("base64")

@@ -8,6 +8,7 @@ import { localSessionTokens } from "../../../../node/api/admission/session-token
 import type { AuditLog } from "../../../../node/api/observability/audit-log.ts";
 import { sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
 import { signChunk, signingKey, signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
+import { until } from "../../../support/until.ts";
 import { documents, openBuckets } from "../support/buckets.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client, type S3RequestOptions, type S3Response } from "../support/s3-client.ts";
@@ -56,6 +57,12 @@ async function attempt(as: Key, line = "GET /photos/a/cat", options: S3RequestOp
 }
 
 const compactNow = () => new Date(cluster.clock.wallMs()).toISOString().replace(/[-:]|\.\d{3}/g, "");
+
+test("Temporary keys: a failed sign-in is listed under the key's parent", async () => {
+  assert.equal(await attempt({ ...(await assume(alice)), secret: "wrong" }), "403 SignatureDoesNotMatch");
+  const listed = () => service.requests.failures(cluster.client, { caller: alice.clientId });
+  await until("the failure is listed", async () => (await listed()).failures.length === 1);
+});
 
 test("Temporary keys: one works on another node, in both kinds of link, in a form and in a chunked upload", async () => {
   const as = await assume(alice, {}, await S3Client.open(cluster, 1));
