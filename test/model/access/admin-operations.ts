@@ -108,6 +108,7 @@ const attachment = ({ credentials }: Context) => ({ user: credentials.clientId, 
 
 export const adminOperations = {
   adminInfo: plain("GET", "info"),
+  adminTrace: plain("GET", "trace?s3=true"),
   adminUsage: plain("GET", "datausageinfo"),
   adminQuota: refused(({ bucket }) => admin("GET", `get-bucket-quota?bucket=${bucket}`)),
   adminSetQuota: refused(({ bucket }) => admin("PUT", `set-bucket-quota?bucket=${bucket}`, { size: 1e9 })),
