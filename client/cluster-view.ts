@@ -3,12 +3,13 @@
  * and events.
  */
 
+import type { RequestFilter } from "./base/request-filter.ts";
 import type { Abortable, Connection } from "./connection/connection.ts";
 import { queryOf } from "./connection/paging.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
 import { type ClusterEvent, type FollowOptions, followCluster } from "./operations/cluster-events.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
-import type { LiveRequestsJson, RecentFailuresJson, RequestActivityJson, RequestFilter } from "./requests-wire.ts";
+import type { LiveRequestsJson, RecentFailuresJson, RequestActivityJson } from "./requests-wire.ts";
 import type { SessionJson, SessionRequest } from "./session-wire.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson } from "./wire.ts";

@@ -8,6 +8,7 @@ import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJs
 
 export type { AccessAnswer, AccessQuestion } from "./access-check-wire.ts";
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
+export type { RequestFilter } from "./base/request-filter.ts";
 export type { Right } from "./base/rights.ts";
 export { type Action, allows, presetActions } from "./base/rights.ts";
 export type { Bytes, Source } from "./base/source.ts";
@@ -90,7 +91,6 @@ export type {
   LiveRequestsJson,
   RecentFailuresJson,
   RequestActivityJson,
-  RequestFilter,
   RequestRecordJson,
 } from "./requests-wire.ts";
 export type { RightExceptions } from "./right-wire.ts";

@@ -36,15 +36,6 @@ export const failedRequest = z
   .meta({ id: "FailedRequest" });
 export type FailedRequestJson = z.infer<typeof failedRequest>;
 
-/** A request must meet every condition that is given. */
-export interface RequestFilter {
-  readonly errors?: boolean | undefined;
-  readonly bucket?: string | undefined;
-  readonly caller?: string | undefined;
-  readonly requestId?: string | undefined;
-  readonly minDurationMs?: number | undefined;
-}
-
 const silentNodes = z.array(z.string()).meta({ description: "The nodes that did not answer, or are too old to" });
 
 /** The response to `GET /v1/requests/failures`. */

@@ -3,9 +3,10 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { sleep } from "../../../client/base/abortable.ts";
 import { parseGoDurationMs } from "../../../client/base/go-duration.ts";
+import type { RequestFilter } from "../../../client/base/request-filter.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { LiveRequestsJson, RequestFilter, RequestRecordJson } from "../../../client/requests-wire.ts";
+import type { LiveRequestsJson, RequestRecordJson } from "../../../client/requests-wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
