@@ -8,11 +8,13 @@ import { resolve } from "node:path";
 import { after, suite } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { reportStalls } from "./test-stalls.ts";
 import { recordTime } from "./test-times.ts";
 
 /** To select tests by title, the runner must know all titles before it starts. */
 const loadsAllFirst = process.execArgv.some((option) => option.startsWith("--test-name-pattern"));
 
+reportStalls();
 const allDeclared = Promise.withResolvers<void>();
 let previous: Promise<unknown> = allDeclared.promise;
 for (const file of process.argv.slice(2)) {

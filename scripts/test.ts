@@ -86,7 +86,7 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
   // A file without a selected test reports nothing.
   const unfinished = new Set(values.name.length > 0 ? [] : files);
   for await (const event of stream as AsyncIterable<TestEvent>) {
-    timer.refresh();
+    if (event.type !== "test:stderr") timer.refresh();
     if (event.type === "test:dequeue") last = event.data.name;
     if (event.type === "test:summary" && event.data.file === undefined) {
       succeeded = event.data.success;
