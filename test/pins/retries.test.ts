@@ -244,3 +244,8 @@ test("Pins: the ids of changes to policies, administrators and a bucket's config
     ],
   ]);
 });
+
+test("Pins: the id of a multipart upload's completion", () =>
+  pinAll([
+    ["POST /bucket/c?uploadId=u", xml("CompleteMultipartUpload/Part", xml("PartNumber", "1"), xml("ETag", "t"))],
+  ]));
