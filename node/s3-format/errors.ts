@@ -3,6 +3,7 @@
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
 import { BucketQuotaError, ConditionError } from "../catalog/commands/refusal-error.ts";
 import { NoSuchUploadError } from "../service/multipart/no-such-upload.ts";
+import { ReplacedPartError } from "../service/multipart/replaced-part.ts";
 
 /** The HTTP status of each S3 error code that this API returns. SDKs retry on a status of 500 or above. */
 const statusByCode = {
@@ -162,6 +163,7 @@ export function toS3Error(error: unknown): S3Error | undefined {
   if (error instanceof BucketQuotaError) return new S3Error("XMinioAdminBucketQuotaExceeded", error.message);
   if (error instanceof NoSuchUploadError)
     return new S3Error("NoSuchUpload", error.message, { UploadId: error.uploadId });
+  if (error instanceof ReplacedPartError) return new S3Error("InvalidPart", error.message);
   const code = s3CodeByErrorCode[error.code];
   // The service's message quotes the ETag of the HTTP API, which differs from the S3 ETag.
   const isAddOnly = error instanceof ConditionError && error.condition === "add-only";

@@ -36,6 +36,7 @@ import type { Checksum, FileRecord, Seal } from "../../catalog/model/types.ts";
 import { type ObjectName, prefixOf } from "../folders/object-names.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
+import { requireDeposit } from "../request/permissions.ts";
 import type { Service } from "../service.ts";
 import type { RequestContext, Retrieval } from "../types.ts";
 import type { UploadEntry, UploadListRequest, UploadPage } from "./list-uploads.ts";
@@ -159,14 +160,17 @@ async function readUpload(file: Retrieval): Promise<StoredUpload | undefined> {
 }
 
 /**
- * Returns the upload `id`, which must belong to the requested object.
+ * Returns the upload, unless it was aborted or has another target.
  * @throws {NoSuchUploadError} also if the upload's file is lost, so that the program starts a new upload
+ * @throws {DepositoError} `forbidden` if the key has lost its right since it started the upload
  */
-export async function readUploadOf(uploads: ClientUploads, object: ObjectName, id: string): Promise<StoredUpload> {
-  const file = await findUploadFile(uploads, { id, target: fullNameOf(object) });
+export async function readUploadToWrite(uploads: ClientUploads, ref: UploadRef): Promise<Upload> {
+  const file = await findUploadFile(uploads, ref);
   const upload = file && (await readUpload(file));
-  if (upload !== undefined && fullNameOf(upload) === fullNameOf(object)) return upload;
-  throw new NoSuchUploadError(id);
+  if (upload === undefined || fullNameOf(upload) !== ref.target || uploadOutcomeOf(upload.record) === "aborted")
+    throw new NoSuchUploadError(ref.id);
+  requireDeposit(uploads.context.grant, parseFileName(ref.target));
+  return upload;
 }
 
 /** If the upload's target is unknown, its id alone identifies it. @throws {NoSuchUploadError} */

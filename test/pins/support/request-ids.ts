@@ -29,6 +29,7 @@ import { addRemote } from "../../catalog/support/remote-fixture.ts";
 import { grantOf } from "../../support/grants.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { testKeys } from "../../support/test-keys.ts";
+import { fixedRandom } from "./fixed-crypto.ts";
 
 class LookedUp extends Error {}
 
@@ -112,6 +113,7 @@ const service = {
 const options = {
   service,
   clock: systemClock,
+  random: fixedRandom,
   limits: defaultApiLimits,
   config: { limits: { uploadIdleMs: 600_000 } },
   settings: { domains: [], storageClasses: {} },

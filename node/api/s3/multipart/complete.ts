@@ -1,19 +1,17 @@
 /**
- * The S3 operation CompleteMultipartUpload. Validates the listed parts, assembles them into one object with a single
- * deposit, and then removes the upload.
+ * The S3 operation CompleteMultipartUpload. Checks the listed parts and the checksum headers, and derives the ETag and
+ * the checksum of the object. `service/multipart/complete.ts` stores it.
+ *
+ * `InvalidPart` and `BadDigest` are thrown as service errors, after which the service looks for a rival completion.
  */
 
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
-import type { BlobId } from "../../../base/ids.ts";
-import type { CompletedUpload } from "../../../catalog/commands/command-types.ts";
-import { pickMetadata } from "../../../catalog/model/file-metadata.ts";
 import { maxFileParts } from "../../../catalog/model/limits.ts";
 import { firstBlobId, sizeOf } from "../../../catalog/model/seal.ts";
 import type { Checksum, FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
-import { hideDigests } from "../../../encryption/digests.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
-import { type S3Code, S3Error, toS3Error } from "../../../s3-format/errors.ts";
+import { S3Error } from "../../../s3-format/errors.ts";
 import {
   checksumElement,
   checksumElements,
@@ -25,36 +23,21 @@ import {
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
 import type { XmlFields } from "../../../s3-format/xml/writer.ts";
+import { type CompletionPlan, completeAndRemove } from "../../../service/multipart/complete.ts";
 import { NoSuchUploadError } from "../../../service/multipart/no-such-upload.ts";
-import {
-  type ClientUploads,
-  completedUpload,
-  listParts,
-  partNumberOf,
-  removeUpload,
-  type Upload,
-  uploadFileOf,
-} from "../../../service/multipart/upload-store.ts";
-import { RequestIdempotency } from "../../../service/request/idempotency.ts";
+import { type ClientUploads, partNumberOf, type Upload } from "../../../service/multipart/upload-store.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import { declaredAlgorithm, declaredType, requireType } from "../body/declared-checksum.ts";
 import { badDigest } from "../body/object-body.ts";
 import { refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { attributesOf, etagOf, objectUrl } from "../object/info.ts";
-import { createVersion, ignoreNotFound, setVersionIdHeader } from "../object/versions.ts";
+import { createVersion, ignoreNotFound } from "../object/versions.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { readDocument } from "../request/read-document.ts";
 import { sendXmlWithKeepAlive } from "../response/send.ts";
 import { combinedCrc } from "./combined-crc.ts";
-import { joinParts } from "./joined-parts.ts";
-import {
-  clientUploads,
-  encryptionOfUpload,
-  requireProtections,
-  requireUpload,
-  requireUploadKey,
-} from "./requested-upload.ts";
+import { clientUploads, encryptionOfUpload, requireProtections, requireUploadKey } from "./requested-upload.ts";
 
 const minPartBytes = 5 * 1024 * 1024;
 
@@ -91,15 +74,6 @@ interface Part extends Pick<FileRecord, "name" | "blob"> {
   readonly attributes: FileAttributes;
 }
 
-/** The error codes with which a completion fails when another request has completed the upload. */
-const overtakenCodes: readonly S3Code[] = [
-  "NoSuchUpload",
-  "InvalidPart",
-  "NoSuchKey",
-  "BadDigest",
-  "PreconditionFailed",
-];
-
 /** CompleteMultipartUpload. Idempotent: a retry with the same parts gets the same response. */
 export async function completeUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { Part = [] } = await readDocument(options, exchange, completeDocument, requireAddObject);
@@ -116,58 +90,30 @@ async function complete(
   if (requestedParts.length === 0) throw new S3Error("MalformedXML", "the request must list at least one part");
   const requested = requestedEncryption(options, exchange.request);
   const name = fileNameOf(exchange);
-  const uploadFile = uploadFileOf(exchange, id);
-  const { grant } = exchange;
-  const request = { grant, name, operation: "deposit", retriesRefusals: true } as const;
-  const idempotency = new RequestIdempotency({ ...request, key: `upload ${id}`, impliesSameBytes: true });
-  const storedResult = async () => (await options.service.storedDeposit({ ...request, idempotency }))?.record;
-  let record = await storedResult();
-  let isRetry = true;
-  try {
-    if (record === undefined) {
-      const upload = withDeclaredChecksum(await requireUpload(uploads, exchange, id), exchange.request.headers);
-      const encryption = encryptionOfUpload(uploads, upload, requested);
-      // As at Amazon, only checksums need the customer's key here.
-      if (upload.checksum !== undefined || requestedParts.some((part) => checksumNames.some((each) => part[each])))
-        requireUploadKey(upload, encryption);
-      reportEncryption(options, exchange, upload.encryption);
-      const storedParts = await listParts(uploads, uploadFile);
-      const parts = resolveParts(
-        requestedParts,
-        storedParts.map((part) => describePart(options, part, encryption)),
-      );
-      const completion = {
-        id,
-        uploads,
-        upload,
-        parts,
-        encryption,
-        completes: completedUpload(uploadFile, storedParts),
-        idempotency,
-      };
-      record = await options.service.multipart.keepActive(grant, uploadFile, () =>
-        createVersion(options, exchange, (blobId) => assembleObject(options, exchange, completion, blobId)),
-      );
-      isRetry = false;
-    }
-  } catch (error) {
-    const { code } = toS3Error(error) ?? {};
-    if (code !== undefined && overtakenCodes.includes(code))
-      record = (await storedResult()) ?? (await findCompletedObject(options, exchange, id));
-    if (record === undefined)
-      throw code === "NoSuchKey" ? new NoSuchUploadError(id) : await refineIfMatchError(options, exchange, error);
-  }
-  // The upload was completed with a different list of parts, so this request is not a retry.
-  if (etagOf(options, record) !== multipartEtag(requestedParts.map(etagOfElement))) throw new NoSuchUploadError(id);
-  const { checksum } = attributesOf(options, record, requested?.key);
-  if (isRetry) {
-    encryptionOfUpload(uploads, { encryption: record.blob.seal }, requested);
-    await requireSameVersion(options, exchange, record, checksum);
-  }
-  await removeUpload(uploads, uploadFile);
-  setVersionIdHeader(options, exchange, record);
-  reportEncryption(options, exchange, record.blob.seal);
-  return resultOf(exchange, etagOf(options, record), checksum);
+  const checksumOf = (record: FileRecord) => attributesOf(options, record, requested?.key).checksum;
+  const startMs = options.clock.monotonicMs();
+  const object = await createVersion(options, exchange, (blobId) =>
+    completeAndRemove(uploads, {
+      name,
+      id,
+      blobId,
+      plan: (upload, storedParts) =>
+        planObject(options, exchange, { uploads, upload, storedParts, requestedParts, requested }),
+      async confirm({ record, isRetry }) {
+        // The upload was completed with a different list of parts, so this request is not a retry.
+        if (etagOf(options, record) !== multipartEtag(requestedParts.map(etagOfElement)))
+          throw new NoSuchUploadError(id);
+        if (!isRetry) return options.latencies.recordDeposit(options.clock.monotonicMs() - startMs);
+        const checksum = checksumOf(record);
+        encryptionOfUpload(uploads, { encryption: record.blob.seal }, requested);
+        await requireSameVersion(options, exchange, record, checksum);
+      },
+    }),
+  ).catch(async (error: unknown) => {
+    throw await refineIfMatchError(options, exchange, error);
+  });
+  reportEncryption(options, exchange, object.blob.seal);
+  return resultOf(exchange, etagOf(options, object), checksumOf(object));
 }
 
 function describePart(options: S3Options, record: FileRecord, encryption: FileEncryption | undefined): Part {
@@ -223,7 +169,7 @@ function requireDeclaredChecksum(headers: IncomingHttpHeaders, checksum: Checksu
   const declared = headers[field];
   // Some clients omit the `-<part count>` suffix of a composite checksum.
   if (declared !== undefined && declared !== checksum.value && declared !== checksum.value.replace(/-\d+$/, ""))
-    throw badDigest(field);
+    throw badDigest(field).toServiceError();
 }
 
 /** Checks a retry's headers. A stored response has neither the lock nor the ACL, so they are read from the version. */
@@ -246,74 +192,43 @@ async function requireSameVersion(
   requireProtections(found !== undefined && "record" in found ? found.record : {}, request.headers);
 }
 
-/** The current object, if this upload made it. The log forgets its stored responses, and has them by access key. */
-async function findCompletedObject(
-  { service }: S3Options,
-  exchange: S3Exchange,
-  id: string,
-): Promise<FileRecord | undefined> {
-  const record = await ignoreNotFound(() => service.record(exchange.grant, fileNameOf(exchange), "add"));
-  return record?.attributes?.uploadId === id ? record : undefined;
-}
-
 interface Completion {
-  readonly id: string;
   readonly uploads: ClientUploads;
   readonly upload: Upload;
-  readonly parts: readonly Part[];
-  /** Undefined also if the request lacks the customer's key. */
-  readonly encryption: FileEncryption | undefined;
-  readonly completes: CompletedUpload;
-  readonly idempotency: RequestIdempotency;
+  readonly storedParts: readonly FileRecord[];
+  readonly requestedParts: readonly PartElement[];
+  readonly requested: FileEncryption | undefined;
 }
 
-async function assembleObject(
-  options: S3Options,
-  exchange: S3Exchange,
-  completion: Completion,
-  blobId: BlobId,
-): Promise<FileRecord> {
-  const { id, uploads, upload, parts, encryption, completes, idempotency } = completion;
+/** Programs see which of two refusals comes first, so the order of the checks must not change. */
+async function planObject(options: S3Options, exchange: S3Exchange, completion: Completion): Promise<CompletionPlan> {
+  const { uploads, storedParts, requestedParts, requested } = completion;
+  const { headers } = exchange.request;
+  requireProtections(completion.upload, headers);
+  const upload = withDeclaredChecksum(completion.upload, headers);
+  const encryption = encryptionOfUpload(uploads, upload, requested);
+  // As at Amazon, only checksums need the customer's key here.
+  if (upload.checksum !== undefined || requestedParts.some((part) => checksumNames.some((each) => part[each])))
+    requireUploadKey(upload, encryption);
+  reportEncryption(options, exchange, upload.encryption);
+  const parts = resolveParts(
+    requestedParts,
+    storedParts.map((part) => describePart(options, part, encryption)),
+  );
   const sizeBytes = parts.reduce((sum, part) => sum + sizeOf(part), 0);
-  requireDeclaredSize(exchange.request.headers, sizeBytes);
+  requireDeclaredSize(headers, sizeBytes);
   const derived = checksumFromParts(upload, parts);
   const full = upload.checksum && derived === undefined ? createChecksum(upload.checksum.algorithm) : undefined;
   const checksum = () => (upload.checksum && full ? fullObjectChecksum(upload.checksum.algorithm, full) : derived);
-  const verifyChecksum = () => requireDeclaredChecksum(exchange.request.headers, checksum());
+  const verifyChecksum = () => requireDeclaredChecksum(headers, checksum());
   if (full === undefined) verifyChecksum();
-  const { ifMatch, ifNoneMatch } = await writeConditions(options, exchange);
-  const { preconditions: initial } = upload;
-  const startMs = options.clock.monotonicMs();
-  const bytes = await joinParts({
-    uploads,
+  return {
     parts: parts.map(({ record }) => record),
-    sha256: await options.service.multipart.runningHashes.take(completes.name, parts),
-    key: encryption?.key,
     inspector: full && { update: (chunk) => full.update(chunk), end: verifyChecksum },
-  });
-  const { record } = await options.service.deposit({
-    name: fileNameOf(exchange),
-    ...bytes,
-    declaredSha256: undefined,
-    metadata: pickMetadata(upload),
-    computedAttributes: () => {
-      const shown = { ...computedAttributes(upload, parts, checksum()), uploadId: id };
-      return encryption === undefined ? shown : hideDigests(encryption, shown);
-    },
-    preconditions: { ifMatch: ifMatch ?? initial?.ifMatch, ifNoneMatch: ifNoneMatch ?? initial?.ifNoneMatch },
-    version: { isNew: true },
-    blobId,
-    completes,
-    expectsContinue: false,
-    ...uploads.context,
-    idempotency,
-    // A disconnect does not abort the completion: the client will retry and expects to find the object.
-    isAborted: () => !options.service.isValid(uploads.context.grant),
-    onAbort: undefined,
-    sendContinue: () => undefined,
-  });
-  options.latencies.recordDeposit(options.clock.monotonicMs() - startMs);
-  return record;
+    encryption,
+    preconditions: await writeConditions(options, exchange),
+    attributes: () => computedAttributes(upload, parts, checksum()),
+  };
 }
 
 function computedAttributes(upload: Upload, parts: readonly Part[], checksum: Checksum | undefined): FileAttributes {
@@ -377,7 +292,7 @@ function resolveParts(requestedParts: readonly PartElement[], parts: readonly Pa
         "InvalidPart",
         "One or more of the specified parts could not be found. The part may not have been uploaded, or the specified entity tag may not match the part's entity tag.",
         { PartNumber: String(number), ETag: tag },
-      );
+      ).toServiceError();
     verifyPartChecksums(element, part);
     if (index < requestedParts.length - 1 && sizeOf(part) < minPartBytes)
       throw new S3Error("EntityTooSmall", "Your proposed upload is smaller than the minimum allowed size", {
@@ -401,7 +316,7 @@ function verifyPartChecksums(part: PartElement, { attributes }: Part): void {
   const stored = attributes.checksum;
   for (const name of checksumNames)
     if (part[name] && (name !== (stored && checksumElement(stored.algorithm)) || part[name] !== stored?.value))
-      throw badDigest(name);
+      throw badDigest(name).toServiceError();
 }
 
 function resultOf(

@@ -1,14 +1,11 @@
 /** Finds the upload that a request names, and checks that the request agrees with how the upload was created. */
 
 import type { IncomingHttpHeaders } from "node:http";
-import { uploadOutcomeOf } from "../../../catalog/model/multipart-names.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
-import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
-import { NoSuchUploadError } from "../../../service/multipart/no-such-upload.ts";
-import { type ClientUploads, readUploadOf, type Upload } from "../../../service/multipart/upload-store.ts";
-import { requireDeposit } from "../../../service/request/permissions.ts";
+import { prefixOf } from "../../../service/folders/object-names.ts";
+import { type ClientUploads, readUploadToWrite, type Upload } from "../../../service/multipart/upload-store.ts";
 import { requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
 
 export function clientUploads({ service }: S3Options, exchange: S3Exchange): ClientUploads {
@@ -20,10 +17,7 @@ export function clientUploads({ service }: S3Options, exchange: S3Exchange): Cli
  * @throws {NoSuchUploadError}; {S3Error} `InvalidRequest` if the request asks for a protection that the upload lacks
  */
 export async function requireUpload(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<Upload> {
-  const upload = await readUploadOf(uploads, exchange, id);
-  if (uploadOutcomeOf(upload.record) === "aborted") throw new NoSuchUploadError(id);
-  // The key may have lost its right since it started the upload.
-  requireDeposit(exchange.grant, fileNameOf(exchange));
+  const upload = await readUploadToWrite(uploads, { id, target: prefixOf(exchange.bucket) + exchange.key });
   requireProtections(upload, exchange.request.headers);
   return upload;
 }

@@ -1,18 +1,19 @@
 /** Turns the stored parts of an upload into the bytes of the deposit that completes it. */
 
 import { hash } from "node:crypto";
-import { type BodyHash, hashInline, hashInWorker } from "../../../base/hash/body-hash.ts";
-import type { Sha256 } from "../../../base/ids.ts";
-import { copyTransient } from "../../../base/transient-buffers.ts";
-import { s3Tag } from "../../../catalog/model/preconditions.ts";
-import { contentOf, hasSameContent, joinSeals, sizeOf } from "../../../catalog/model/seal.ts";
-import type { FileRecord, Seal } from "../../../catalog/model/types.ts";
-import type { FileKey } from "../../../encryption/file-key.ts";
-import { S3Error } from "../../../s3-format/errors.ts";
-import { minWorkerHashBytes } from "../../../service/deposit/body-reader.ts";
-import { type ClientUploads, partNumberOf } from "../../../service/multipart/upload-store.ts";
-import type { DepositRequest } from "../../../service/request/file-requests.ts";
-import type { Retrieval } from "../../../service/types.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
+import type { Sha256 } from "../../base/ids.ts";
+import { copyTransient } from "../../base/transient-buffers.ts";
+import { s3Tag } from "../../catalog/model/preconditions.ts";
+import { contentOf, hasSameContent, joinSeals, sizeOf } from "../../catalog/model/seal.ts";
+import type { FileRecord, Seal } from "../../catalog/model/types.ts";
+import type { FileKey } from "../../encryption/file-key.ts";
+import { minWorkerHashBytes } from "../deposit/body-reader.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
+import type { Retrieval } from "../types.ts";
+import { ReplacedPartError } from "./replaced-part.ts";
+import { type ClientUploads, partNumberOf } from "./upload-store.ts";
 
 /** A smaller object is rewritten, which costs less than the directory and the syncs of a linked blob. */
 const minLinkedBytes = 1024 * 1024;
@@ -25,7 +26,7 @@ export interface Joining {
   readonly key: FileKey | undefined;
   /** The SHA-256 of the object's content, if it was computed while the parts arrived. */
   readonly sha256: Sha256 | undefined;
-  /** Gets all bytes of the object before it is stored. `end` may refuse them with an `S3Error`. */
+  /** Gets all bytes of the object before it is stored. `end` may refuse them with a `DepositoError`. */
   readonly inspector: { update(chunk: Uint8Array): void; end(): void } | undefined;
 }
 
@@ -76,18 +77,14 @@ async function readContent({ uploads, parts, key, inspector }: Joining, contentH
 
 async function* concatBlobs({ uploads, parts, inspector }: Joining): AsyncGenerator<Uint8Array> {
   const signal = new AbortController().signal;
-  try {
-    for (const part of parts) {
-      const retrieval = await retrievePart(uploads, part);
-      for await (const chunk of retrieval.readBlob({ start: 0, end: part.blob.sizeBytes }, signal)) {
-        inspector?.update(chunk);
-        yield copyTransient(chunk);
-      }
+  for (const part of parts) {
+    const retrieval = await retrievePart(uploads, part);
+    for await (const chunk of retrieval.readBlob({ start: 0, end: part.blob.sizeBytes }, signal)) {
+      inspector?.update(chunk);
+      yield copyTransient(chunk);
     }
-    inspector?.end();
-  } catch (error) {
-    throw error instanceof S3Error ? error.toServiceError() : error;
   }
+  inspector?.end();
 }
 
 /**
@@ -99,10 +96,8 @@ async function retrievePart({ service, context }: ClientUploads, part: FileRecor
   const { blob } = retrieval.record;
   const isResent = isSamePart(retrieval.record, part);
   if (blob.sha256 === part.blob.sha256 || (isResent && blob.seal === undefined)) return retrieval;
-  throw new S3Error(
-    isResent ? "ServiceUnavailable" : "InvalidPart",
-    `part ${partNumberOf(part)} was replaced while the upload was being completed`,
-  );
+  const message = `part ${partNumberOf(part)} was replaced while the upload was being completed`;
+  throw isResent ? new DepositoError("upload-conflict", message) : new ReplacedPartError(message);
 }
 
 /** A CRC digest differs with each write. Such a part is compared by what the completion names: its ETag and checksum. */
