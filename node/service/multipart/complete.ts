@@ -6,11 +6,12 @@
  *          │                                 ▼                                              │
  *          └───────────────────► has another request completed it? ── yes ──────────────────┘
  *
- * The deposit's log entry also ends the upload, so at most one completion or abort succeeds.
+ * The deposit's log entry also ends the upload, so at most one completion or abort succeeds. A retry that arrives
+ * during the deposit waits for it, and then starts over (`running-completions.ts`).
  */
 
+import { hash } from "node:crypto";
 import { type ErrorCode, hasCode } from "../../base/errors.ts";
-import type { BlobId } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import { pickMetadata } from "../../catalog/model/file-metadata.ts";
 import { uploadName } from "../../catalog/model/multipart-names.ts";
@@ -18,9 +19,11 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { hideDigests } from "../../encryption/digests.ts";
 import type { FileEncryption } from "../../encryption/types.ts";
+import { unauthenticated } from "../access/authentication.ts";
 import { RequestIdempotency } from "../request/idempotency.ts";
 import { type Joining, joinParts } from "./joined-parts.ts";
 import { NoSuchUploadError } from "./no-such-upload.ts";
+import type { Attempt } from "./running-completions.ts";
 import {
   type ClientUploads,
   completedUpload,
@@ -30,12 +33,10 @@ import {
   type Upload,
 } from "./upload-store.ts";
 
-export interface CompletionRequest {
+export interface CompletionRequest extends Pick<Attempt, "blobId" | "onAttempt"> {
   /** The file that the upload creates. */
   readonly name: FileName;
   readonly id: string;
-  /** The id for the file's blob, which must never be reused. */
-  readonly blobId: BlobId;
   /**
    * Checks the request against the upload, and picks the listed parts.
    * @throws {DepositoError} `digest-mismatch` if the stored parts are not the listed ones; any other refusal
@@ -99,13 +100,17 @@ async function complete(completion: Completion): Promise<Completed> {
   const stored = await storedResult(completion);
   if (stored !== undefined) return { record: stored, isRetry: true };
   try {
-    return { record: await attempt(completion), isRetry: false };
+    const record = await attempt(completion);
+    if (record !== undefined) return { record, isRetry: false };
   } catch (error) {
     if (!overtakenCodes.some((code) => hasCode(error, code))) throw error;
     const record = (await storedResult(completion)) ?? (await findCompletedFile(completion));
     if (record !== undefined) return { record, isRetry: true };
     throw hasCode(error, "file-not-found") ? new NoSuchUploadError(completion.id) : error;
   }
+  const { service, context } = completion.uploads;
+  if (!service.isValid(context.grant)) throw unauthenticated();
+  return await complete(completion);
 }
 
 async function storedResult({ uploads, name, idempotency }: Completion): Promise<FileRecord | undefined> {
@@ -123,13 +128,23 @@ async function findCompletedFile({ uploads, name, id }: Completion): Promise<Fil
   }
 }
 
-async function attempt(completion: Completion): Promise<FileRecord> {
-  const { uploads, uploadFile, name, id } = completion;
+/** Returns undefined if it has only waited for an equal attempt. */
+async function attempt(completion: Completion): Promise<FileRecord | undefined> {
+  const { uploads, uploadFile, name, id, blobId, onAttempt } = completion;
   const upload = await readUploadToWrite(uploads, { id, target: name });
   const storedParts = await listParts(uploads, uploadFile);
   const plan = await completion.plan(upload, storedParts);
-  return await uploads.service.multipart.keepActive(uploads.context.grant, uploadFile, () =>
-    depositParts(completion, upload, plan, completedUpload(uploadFile, storedParts)),
+  const { grant, onAbort } = uploads.context;
+  const { multipart } = uploads.service;
+  const blobs = plan.parts.map(({ blob }) => blob.blobId);
+  const identity = hash(
+    "sha256",
+    JSON.stringify([grant.keyId, uploadFile, blobs, plan.preconditions, plan.encryption?.key.id]),
+  );
+  return await multipart.completions.runOrWait({ identity, blobId, onAttempt, onAbort }, () =>
+    multipart.keepActive(grant, uploadFile, () =>
+      depositParts(completion, upload, plan, completedUpload(uploadFile, storedParts)),
+    ),
   );
 }
 

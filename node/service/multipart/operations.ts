@@ -12,6 +12,7 @@ import { maskTags } from "../request/masked-tags.ts";
 import { uploadsTo } from "./find-uploads.ts";
 import { type KeepActiveOptions, keepActive } from "./keep-active.ts";
 import { listUploads, type UploadListRequest } from "./list-uploads.ts";
+import { RunningCompletions } from "./running-completions.ts";
 import { RunningHashes } from "./running-hashes.ts";
 
 export type MultipartOperations = ReturnType<typeof multipartOperations>;
@@ -24,6 +25,7 @@ export function multipartOperations(
   return {
     /** Whether a new upload gets the sorted names of `multipart-names.ts`. */
     sortsUploads: (): boolean => hasFeature(readLevel(replication.catalog), "uploadsByBucket"),
+    completions: new RunningCompletions(),
     list: (request: UploadListRequest) => listUploads({ catalog: replication.catalog, ticks }, request),
     /** Whether any key of the grant's client has an open upload to the folder. */
     async hasOpenUpload({ clientId }: Grant, folder: string): Promise<boolean> {

@@ -32,7 +32,7 @@ import { badDigest } from "../body/object-body.ts";
 import { refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
 import { reportEncryption, requestedEncryption } from "../object/encryption.ts";
 import { attributesOf, etagOf, objectUrl } from "../object/info.ts";
-import { createVersion, ignoreNotFound } from "../object/versions.ts";
+import { announceVersion, createVersion, ignoreNotFound } from "../object/versions.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { readDocument } from "../request/read-document.ts";
 import { sendXmlWithKeepAlive } from "../response/send.ts";
@@ -97,6 +97,7 @@ async function complete(
       name,
       id,
       blobId,
+      onAttempt: (expected) => announceVersion(options, exchange, expected),
       plan: (upload, storedParts) =>
         planObject(options, exchange, { uploads, upload, storedParts, requestedParts, requested }),
       async confirm({ record, isRetry }) {

@@ -133,10 +133,9 @@ export async function createVersion(
   exchange: S3Exchange,
   create: (blobId: BlobId) => Promise<FileRecord>,
 ): Promise<FileRecord> {
-  const { response, grant, bucket, key } = exchange;
+  const { response } = exchange;
   const blobId = newBlobId(options.random);
-  const setting = options.service.versions.s3.versioning(grant, prefixOf(bucket) + key);
-  if (setting !== undefined) response.setHeader(versionIdHeader, setting === "enabled" ? blobId : "null");
+  announceVersion(options, exchange, blobId);
   try {
     const record = await create(blobId);
     setVersionIdHeader(options, exchange, record);
@@ -145,6 +144,14 @@ export async function createVersion(
     if (!response.headersSent) response.removeHeader(versionIdHeader);
     throw error;
   }
+}
+
+/** Sets `x-amz-version-id` to the version that this blob will be, unless the response has started. */
+export function announceVersion({ service }: S3Options, exchange: S3Exchange, blobId: BlobId): void {
+  const { response, grant, bucket, key } = exchange;
+  const setting = service.versions.s3.versioning(grant, prefixOf(bucket) + key);
+  if (setting !== undefined && !response.headersSent)
+    response.setHeader(versionIdHeader, setting === "enabled" ? blobId : "null");
 }
 
 /**

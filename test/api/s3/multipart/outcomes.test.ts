@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import type { Attempt } from "../../../../node/service/multipart/running-completions.ts";
 import { openBuckets, publicRead } from "../support/buckets.ts";
 import { codeOf, uploadIdOf } from "../support/responses.ts";
 
@@ -60,6 +62,56 @@ test("Uploads: of two concurrent completions with different parts, one succeeds,
     );
     assert.equal((await context.s3.request("GET", "/vault/file")).text, statuses[0] === 200 ? "one" : "two");
   }
+});
+
+/** Sends a completion, and holds its deposit until `second` has passed its checks. Then it goes on, or fails. */
+async function overlap(
+  t: TestContext,
+  second: { readonly headers?: object; readonly hasOtherKey?: true },
+  failure?: Error,
+) {
+  const context = await openBuckets();
+  const { service } = context;
+  const { complete } = await begin(context, ["one"]);
+  const options = { headers: second.headers, as: second.hasOtherKey && (await context.key("write", "")) };
+  const [started, arrived] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const deposit = service.deposit.bind(service);
+  const deposits = t.mock.method(service, "deposit");
+  deposits.mock.mockImplementationOnce(async (request) => {
+    started.resolve();
+    await arrived.promise;
+    if (failure !== undefined) throw failure;
+    return await deposit(request);
+  });
+  const first = complete();
+  await started.promise;
+  const { completions } = service.multipart;
+  const runOrWait = completions.runOrWait.bind(completions);
+  completions.runOrWait = <T>(attempt: Attempt, work: () => Promise<T>) => {
+    arrived.resolve();
+    return runOrWait(attempt, work);
+  };
+  const responses = await Promise.all([first, complete([1], options)]);
+  return {
+    statuses: responses.map(({ status }) => status),
+    versions: new Set(responses.flatMap(({ headers }) => headers["x-amz-version-id"] ?? [])).size,
+    deposits: deposits.mock.callCount(),
+  };
+}
+
+test("Uploads: a retry waits for the running completion, and runs by itself only if that fails", async (t) => {
+  assert.deepEqual(await overlap(t, {}), { statuses: [200, 200], versions: 1, deposits: 1 });
+  const failure = new DepositoError("not-enough-nodes", "a holder is away");
+  assert.deepEqual(await overlap(t, {}, failure), { statuses: [503, 200], versions: 1, deposits: 2 });
+});
+
+test("Uploads: a completion with another key or other conditions does not wait for the running one", async (t) => {
+  assert.equal((await overlap(t, { hasOtherKey: true })).deposits, 2);
+  assert.equal((await overlap(t, { headers: { "if-none-match": "*" } })).deposits, 2);
+});
+
+test("Uploads: a retry that has waited is refused if it declares a checksum that the object lacks", async (t) => {
+  assert.deepEqual((await overlap(t, { headers: { "x-amz-checksum-crc32": "AAAAAA==" } })).statuses, [200, 400]);
 });
 
 test("Uploads: of an abort and a completion that race, only the first to commit succeeds", async () => {
