@@ -8,6 +8,7 @@ export function pathStyleHost(host: string, domains: readonly string[] = []): st
 
 /** Returns the bucket that `host` names, if any. */
 export function bucketFromHost(host: string, domains: readonly string[]): string | undefined {
+  if (domains.length === 0) return undefined;
   const name = host.replace(/:\d+$/, "").toLowerCase();
   // One domain may be a subdomain of another, so the longest match wins.
   const [domain] = domains

@@ -92,7 +92,7 @@ export interface ResponseLocals {
   /** When the request's session or temporary key expires. */
   expiresAtMs?: number;
   /** The request slots that it holds. */
-  slots?: (readonly [pool: FairSharePool, owner: string, size: number])[];
+  slots?: { readonly pool: FairSharePool; readonly owner: string; readonly size: number }[];
   /** Set by whatever reports an error to the sender, also inside a response with status 200. */
   failure?: Failure;
   /** The client of the admitted sender, or of the public folder. */

@@ -26,7 +26,7 @@ export type HeaderList = readonly OutgoingHttpHeader[];
 export function startResponse(response: ApiResponse, status: number, headers: OutgoingHttpHeaders | HeaderList): void {
   const { requestId, vary } = response.locals;
   if (isList(headers))
-    response.writeHead(status, [...headers, ...(vary === undefined ? [] : ["Vary", vary]), "X-Request-Id", requestId]);
+    response.writeHead(status, headers.concat(vary === undefined ? [] : ["Vary", vary], "X-Request-Id", requestId));
   else response.writeHead(status, { ...headers, ...(vary !== undefined && { Vary: vary }), "X-Request-Id": requestId });
 }
 

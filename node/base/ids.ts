@@ -3,7 +3,7 @@
  * kind of id where another is expected.
  */
 
-import { invariant } from "./invariant.ts";
+import { InvariantError } from "./invariant.ts";
 import { type RandomSource, systemRandom } from "./random-source.ts";
 
 /** A node's name in the configuration: 1 to 32 of `a-z`, `0-9` and `-`, not starting with `-`. */
@@ -75,8 +75,8 @@ export const version = brandedInteger<Version>;
 export const writeSequence = brandedInteger<WriteSequence>;
 
 function brandedInteger<Branded extends number>(value: number): Branded {
-  invariant(Number.isSafeInteger(value) && value >= 0, () => `expected a non-negative integer, got ${value}`);
-  return value as Branded;
+  if (Number.isSafeInteger(value) && value >= 0) return value as Branded;
+  throw new InvariantError(`expected a non-negative integer, got ${value}`);
 }
 
 export const newClientId = newUuid<ClientId>;

@@ -2,7 +2,8 @@
 
 /** The number of items for which `isBefore` holds. They must all come before the others. */
 export function partitionPoint<Item>(sorted: readonly Item[], isBefore: (item: Item) => boolean): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (isBefore(sorted[middle] as Item)) low = middle + 1;

@@ -81,9 +81,9 @@ export class RequestQueue {
   #hold(owner: string, response: ApiResponse, size: number): void {
     if (response.locals.slots === undefined) {
       response.locals.slots = [];
-      response.once("close", () => releaseSlots(response));
+      response.on("close", () => releaseSlots(response));
     }
-    response.locals.slots.push([this.#slots, owner, size]);
+    response.locals.slots.push({ pool: this.#slots, owner, size });
   }
 
   #wait(owner: string, response: ApiResponse, size: number, laneName: string): Promise<void> {
@@ -155,7 +155,7 @@ export class RequestQueue {
 
 /** Gives back the slots that a request holds, in every queue. */
 export function releaseSlots(response: ApiResponse): void {
-  for (const [slots, owner, size] of response.locals.slots?.splice(0) ?? []) slots.release(owner, size);
+  for (const { pool, owner, size } of response.locals.slots?.splice(0) ?? []) pool.release(owner, size);
 }
 
 function waitingBytesOf({ headers }: IncomingMessage): number {

@@ -25,11 +25,10 @@ export function fileHeadersOf(keys: ClusterKeys, record: FileRecord): Record<str
 }
 
 export function storedHeadersOf({ attributes = {} }: Pick<FileRecord, "attributes">): Record<string, string> {
-  const entries = storedHeaderKeys.flatMap((name) => {
-    const value = attributes[name];
-    return value === undefined ? [] : [[storedHeaders[name], value] as const];
-  });
-  return Object.fromEntries(entries);
+  const headers: Record<string, string> = {};
+  for (const name of storedHeaderKeys)
+    if (attributes[name] !== undefined) headers[storedHeaders[name]] = attributes[name];
+  return headers;
 }
 
 /** Whether the file has stored caching headers. */

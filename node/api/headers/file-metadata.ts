@@ -90,12 +90,18 @@ export function metadataFromHeaders(headers: IncomingHttpHeaders, contentType?: 
 }
 
 /** Formats a record's metadata as response headers. */
-export function metadataHeadersOf(record: FileRecord): Record<string, string | number> {
-  const entries = Object.entries(metadataJson(record)) as [MetadataField, string | number][];
+export function metadataHeadersOf({ contentType, replicas, attributes }: FileRecord): Record<string, string | number> {
   // The content type is already stored as raw header bytes.
-  const headerValueOf = (name: MetadataField, value: string | number) =>
-    typeof value === "string" && name !== "contentType" ? encodeHeaderValue(value) : value;
-  return Object.fromEntries(entries.map(([name, value]) => [metadataHeaderNames[name], headerValueOf(name, value)]));
+  const headers: Record<string, string | number> = {
+    [metadataHeaderNames.contentType]: contentType,
+    [metadataHeaderNames.replicas]: replicas,
+  };
+  for (const name of recordAttributes) {
+    const value = attributes?.[name];
+    if (value !== undefined)
+      headers[metadataHeaderNames[name]] = typeof value === "string" ? encodeHeaderValue(value) : value;
+  }
+  return headers;
 }
 
 function encodeHeaderValue(text: string): string {

@@ -108,18 +108,14 @@ const sampleFileCache = new Map<string, FileName>();
 const maxCachedBuckets = 1000;
 
 /** A bucket exists as long as it has a folder row or a file. */
-export async function bucketExists(
-  { service }: Pick<S3Options, "service">,
-  { grant, bucket }: BucketRef,
-): Promise<boolean> {
-  if (bucket === allFilesBucket) return true;
+export function bucketExists(options: Pick<S3Options, "service">, { grant, bucket }: BucketRef): Promise<boolean> {
+  const prefix = prefixOf(bucket);
   // A bucket that an access key is restricted to always exists, even if it is empty.
-  if (grant.folders.some((folder) => folder.startsWith(prefixOf(bucket)))) return true;
+  if (bucket === allFilesBucket || grant.folders.some((folder) => folder.startsWith(prefix)))
+    return Promise.resolve(true);
   // Any action in the bucket shows that it exists.
-  return (
-    grant.access.reach("any", prefixOf(bucket)) !== "none" &&
-    (await isBucketStored({ service }, { grant: grant.ofClient(), bucket }))
-  );
+  if (grant.access.reach("any", prefix) === "none") return Promise.resolve(false);
+  return isBucketStored(options, { grant: grant.ofClient(), bucket });
 }
 
 /** Whether the bucket has a folder row or a file that the grant may list. */

@@ -185,9 +185,9 @@ function buildRoutes(
       const run = method === "DELETE" ? withoutBody(operation) : operation;
       const description = `${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
       const route = `s3 ${description}`;
-      const checked: Operation = async (options, exchange) => {
+      const checked: Operation = (options, exchange) => {
         refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
-        await run(options, exchange);
+        return run(options, exchange);
       };
       const declaration = declarations[routeKey];
       invariant(declaration !== undefined, () => `${route} declares no action`);
@@ -217,10 +217,10 @@ function withoutBody(operation: Operation): Operation {
 }
 
 function withLockAndAclChecks(operation: Operation): Operation {
-  return async (options, exchange) => {
+  return (options, exchange) => {
     checkLockHeaders(options, exchange, exchange.request.headers);
-    await prepareObjectAcl(options, exchange, exchange.request.headers);
-    await operation(options, exchange);
+    const run = () => operation(options, exchange);
+    return prepareObjectAcl(options, exchange, exchange.request.headers)?.then(run) ?? run();
   };
 }
 

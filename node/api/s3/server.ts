@@ -31,7 +31,7 @@ import { sendAdminError } from "./admin/errors.ts";
 import { AlteredRequest, signInFailureOf } from "./auth/signature-mismatch.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
-import { verifyAnySigner } from "./auth/verify-signer.ts";
+import { type Verified, verifyAnySigner } from "./auth/verify-signer.ts";
 import { enforceCors, setDefaultCors } from "./cors/apply.ts";
 import { isPreflight, servePreflight, setCorsOfEarlyError } from "./cors/unauthenticated.ts";
 import { requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
@@ -110,13 +110,11 @@ class S3Protocol implements Protocol {
   }
 
   serve(exchange: Exchange): void {
-    this.#serve(exchange)
-      .catch((error: unknown) => this.#countAuthFailure(error, exchange))
-      .catch(async (error: unknown) => {
-        await setCorsOfEarlyError(this.#options, exchange);
-        throw error;
-      })
-      .catch((error: unknown) => this.refuse(error, exchange));
+    this.#serve(exchange).catch((failure: unknown) =>
+      this.#countAuthFailure(failure, exchange)
+        .finally(() => setCorsOfEarlyError(this.#options, exchange))
+        .catch((error: unknown) => this.refuse(error, exchange)),
+    );
   }
 
   refuse(error: unknown, exchange: Exchange): void {
@@ -165,14 +163,7 @@ class S3Protocol implements Protocol {
       await enforceCors(this.#options, exchange);
       return await serveSts(this.#options, exchange, async (stsBodySha256) => {
         const query = parseQuery(target.query);
-        const { grant } = await this.#authenticate({
-          request,
-          response: exchange.response,
-          target,
-          query,
-          ...address,
-          stsBodySha256,
-        });
+        const { grant } = await this.#authenticate({ request, response, target, query, ...address, stsBodySha256 });
         await this.#access.throttleAfterBarrier();
         await this.#admit(grant, response);
         return grant;
@@ -199,16 +190,10 @@ class S3Protocol implements Protocol {
     if (bucket !== "" && isUnsigned(exchange)) return await this.#publicHandler.serveChange(exchange, address);
     const operation = routeRequest({ request, query, bucket, key });
     response.locals.route = operation.route;
-    const { grant, signing, payload } = await this.#authenticate({
-      request,
-      response: exchange.response,
-      target,
-      query,
-      ...address,
-    });
+    const { grant, result } = await this.#authenticate({ request, response, target, query, ...address });
     await this.#access.throttleAfterBarrier();
     await this.#admit(grant, response);
-    await enforceCors(this.#options, exchange, { grant, bucket });
+    if ("origin" in request.headers) await enforceCors(this.#options, exchange, { grant, bucket });
     Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
     const resolved = resolveKey(this.#options, { grant, bucket, key });
@@ -223,8 +208,8 @@ class S3Protocol implements Protocol {
       query,
       bucket,
       key: resolved,
-      signing,
-      payload,
+      signing: result.signing,
+      payload: result.payload,
       largeRequests: this.#admission.largeRequests,
       streams: this.#streams,
     };
@@ -239,15 +224,15 @@ class S3Protocol implements Protocol {
     response.locals.route = adminRoute;
     const address = parseAddress(target, request.headers, this.#options.settings.domains);
     const query = this.#adminApi.queryOf(exchange);
-    const signed = await this.#authenticate({ request, response: exchange.response, target, query, ...address });
-    if (await this.#adminApi.meansObject(exchange, signed.grant)) {
+    const { grant, result } = await this.#authenticate({ request, response, target, query, ...address });
+    if (await this.#adminApi.meansObject(exchange, grant)) {
       response.locals.route = route;
       return false;
     }
     await this.#access.throttleAfterBarrier();
-    await this.#admit(signed.grant, response);
+    await this.#admit(grant, response);
     await enforceCors(this.#options, exchange);
-    await this.#adminApi.serve({ ...exchange, ...signed, query });
+    await this.#adminApi.serve({ ...exchange, ...result, grant, query });
     return true;
   }
 
@@ -268,9 +253,9 @@ class S3Protocol implements Protocol {
    * Verifies the signature. Looking up the signer passes the read barrier, so the request sees all earlier acknowledged
    * writes, and a replaced secret is rejected.
    */
-  async #authenticate(
+  #authenticate(
     signed: SignedRequest & Pick<Exchange, "request" | "response">,
-  ): Promise<Pick<S3Exchange, "grant" | "signing" | "payload"> & { readonly secret: string }> {
+  ): Promise<Verified<Pick<S3Exchange, "signing" | "payload"> & { readonly secret: string }>> {
     const nowMs = this.#options.clock.wallMs();
     const v2 = parseSignatureV2(signed, nowMs);
     // Version 2 signs neither the body nor the query, so a link could be turned into a call.
@@ -285,12 +270,11 @@ class S3Protocol implements Protocol {
       headerValue(request.headers["x-amz-security-token"]) ??
       query.get("X-Amz-Security-Token") ??
       query.get("x-amz-security-token");
-    const { grant, result } = await verifyAnySigner(this.#options, signed, { accessKey, token }, (secret) => {
-      if ("scope" in parsed) return { secret, signing: verifySignatureV4(parsed, signed, secret) };
+    return verifyAnySigner(this.#options, signed, { accessKey, token }, (secret) => {
+      if ("scope" in parsed) return { secret, payload, signing: verifySignatureV4(parsed, signed, secret) };
       verifySignatureV2(parsed, signed, secret);
-      return { secret, signing: undefined };
+      return { secret, payload, signing: undefined };
     });
-    return { grant, payload, ...result };
   }
 }
 

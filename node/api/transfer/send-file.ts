@@ -64,23 +64,23 @@ export interface FileResponse {
 }
 
 /** @throws {DepositoError} if the file's bytes cannot be read */
-export async function sendFile(
+export function sendFile(
   options: ApiOptions & { readonly httpMetrics: HttpMetrics },
   exchange: Exchange,
   { retrieval, bytes, headers: fileHeaders, startMs }: FileResponse,
 ): Promise<void> {
   const { request, response } = exchange;
   const { status, start, end } = bytes;
-  const headers = [...fileHeaders, "Content-Length", end - start];
+  const headers = fileHeaders.concat("Content-Length", end - start);
   if (status === 206) headers.push("Content-Range", `bytes ${start}-${end - 1}/${sizeOf(retrieval.record)}`);
-  if (request.method === "HEAD") {
-    await requireReadable(options, exchange, retrieval);
-    startResponse(response, status, headers);
-    return void response.end();
-  }
+  if (request.method === "HEAD")
+    return requireReadable(options, exchange, retrieval).then(() => {
+      startResponse(response, status, headers);
+      response.end();
+    });
   const idleMs = options.limits.downloadIdleMs;
   const onFirstBytes = () => options.latencies.recordRetrieval(options.clock.monotonicMs() - startMs);
-  await sendBytes({
+  return sendBytes({
     exchange,
     retrieval,
     start,

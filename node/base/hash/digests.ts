@@ -15,19 +15,19 @@ export type Digests = Readonly<Partial<Record<DigestAlgorithm, string>>>;
 
 /** Computes several digests of the same bytes. An algorithm that is listed twice is computed once. */
 export class RunningDigests {
-  readonly #running: readonly (readonly [DigestAlgorithm, RunningChecksum])[];
+  readonly #running: readonly { readonly algorithm: DigestAlgorithm; readonly running: RunningChecksum }[];
 
   constructor(algorithms: readonly DigestAlgorithm[]) {
-    this.#running = [...new Set(algorithms)].map((algorithm) => [algorithm, createChecksum(algorithm)]);
+    this.#running = [...new Set(algorithms)].map((algorithm) => ({ algorithm, running: createChecksum(algorithm) }));
   }
 
   update(bytes: Uint8Array): void {
-    for (const [, running] of this.#running) running.update(bytes);
+    for (const { running } of this.#running) running.update(bytes);
   }
 
   digests(): Digests {
     const digests: Partial<Record<DigestAlgorithm, string>> = {};
-    for (const [algorithm, running] of this.#running) digests[algorithm] = running.digest().toString("hex");
+    for (const { algorithm, running } of this.#running) digests[algorithm] = running.digest().toString("hex");
     return digests;
   }
 }

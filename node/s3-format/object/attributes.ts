@@ -23,11 +23,9 @@ export function toHeaderValue(name: string, value: string): string {
 
 /** @throws {S3Error} `MetadataTooLarge`, `InvalidArgument` */
 export function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
-  const fields = Object.entries(headers).flatMap(([name, value]) =>
-    name.startsWith(metadataPrefix) && typeof value === "string"
-      ? [[name.slice(metadataPrefix.length), value] as const]
-      : [],
-  );
+  const fields = Object.keys(headers)
+    .filter((name) => name.startsWith(metadataPrefix) && typeof headers[name] === "string")
+    .map((name) => [name.slice(metadataPrefix.length), String(headers[name])] as const);
   const invalid = fields.find(([name]) => !headerNamePattern.test(name));
   if (invalid !== undefined)
     throw new S3Error(

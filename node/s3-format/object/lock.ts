@@ -26,8 +26,9 @@ export function parseIsoTime(text = ""): WallMs | undefined {
 
 /** Parses the lock headers of a new object. @throws {S3Error} `InvalidArgument` */
 export function parseLockHeaders(headers: IncomingHttpHeaders): Lock {
-  const text = (field: string) => (headers[field] === undefined ? undefined : String(headers[field]));
-  const [modeText, untilText, hold] = [text(modeHeader), text(untilHeader), text(holdHeader)?.toUpperCase()];
+  const modeText = headers[modeHeader]?.toString();
+  const untilText = headers[untilHeader]?.toString();
+  const hold = headers[holdHeader]?.toString().toUpperCase();
   if (hold !== undefined && hold !== "ON" && hold !== "OFF")
     throw new S3Error("InvalidArgument", "Legal Hold must be either of 'ON' or 'OFF'");
   const held = hold === "ON" ? { isHeld: true } : {};

@@ -71,27 +71,31 @@ export class Signers {
   }
 
   /** Implements `Service.signer`. */
-  async signer(accessKey: string): Promise<Signer | undefined> {
-    await this.#options.barrier.pass();
-    return await this.#read(accessKey);
+  signer(accessKey: string): Promise<Signer | undefined> {
+    return this.#readAfter(this.#options.barrier.pass(), accessKey);
   }
 
   /** Implements `Monitoring.signer`. */
-  async observer(accessKey: string): Promise<Signer | undefined> {
-    try {
-      await this.#options.barrier.pass();
-    } catch (error) {
+  observer(accessKey: string): Promise<Signer | undefined> {
+    const barrier = this.#options.barrier.pass().catch((error: unknown) => {
       if (!hasCode(error, "no-quorum")) throw error;
-    }
-    return await this.#read(accessKey);
+    });
+    return this.#readAfter(barrier, accessKey);
   }
 
-  async #read(accessKey: string): Promise<Signer | undefined> {
+  async #readAfter(barrier: Promise<void>, accessKey: string): Promise<Signer | undefined> {
+    await barrier;
     const { replication, sealedSecrets, clock, openid } = this.#options;
     const row = readSecretRow(replication.catalog, accessKey, clock.wallMs(), openid);
     if (row === undefined || row.key?.person !== undefined) return undefined;
     const clientId = row.key?.keyId ?? row.client.clientId;
-    const secret = await sealedSecrets?.open({ ...row, clientId, isSecretChosen: row.key?.isSecretChosen });
+    const { secretHash, sealedSecret } = row;
+    const secret = await sealedSecrets?.open({
+      clientId,
+      secretHash,
+      sealedSecret,
+      isSecretChosen: row.key?.isSecretChosen,
+    });
     if (secret !== undefined) return { grant: Grant.ofVerified(row), secret };
     this.#unopened.add(clientId);
     throw new DepositoError(

@@ -77,7 +77,8 @@ export function decide(sets: Concerned, question: Question): Decision {
     let allow: Statement | undefined;
     for (const each of set.allows) {
       const coverage = most(best, each.applies(question));
-      if (coverage !== best) [best, allow] = [coverage, each];
+      if (coverage !== best) allow = each;
+      best = coverage;
       if (best === "all") break;
     }
     if (best === "none") return { allows: "none", statement: undefined };

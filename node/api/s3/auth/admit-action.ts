@@ -36,14 +36,14 @@ type Request = Pick<S3Exchange, "grant" | "bucket" | "key" | "query">;
  */
 export function admitAction(
   { grant, bucket, key, query }: Request,
-  { actions: [first, ...others], or, continuesUpload, mayCopy, probe }: Declaration,
+  { actions, or, continuesUpload, mayCopy, probe }: Declaration,
   headers: IncomingHttpHeaders,
   { versionId, isCurrent }: VersionFacts = {},
 ): void {
-  const action = versionId === undefined ? first : versionActionOf(first);
+  const action = versionId === undefined ? actions[0] : versionActionOf(actions[0]);
   // A prefix in the bucket of all files is not one in the bucket that a condition is about.
   const isListed = bucket !== allFilesBucket && (isListing(action) || action === "s3:ListBucketMultipartUploads");
-  grant.access.declare([action, ...others]);
+  grant.access.declare(actions.with(0, action));
   grant.access.describe({
     versionId,
     copySource: mayCopy && "x-amz-copy-source" in headers ? "checked" : undefined,

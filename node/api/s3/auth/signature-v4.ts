@@ -109,13 +109,9 @@ function parseAuthorizationHeader(
   if (signedAt === undefined) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
   // curl before version 8 omits this header if there is no body, and MinIO accepts that.
   const payload = headerValue(headers["x-amz-content-sha256"]) ?? emptySha256;
-  const parsed = {
-    ...parseCredential(partOf("Credential"), refuse, service),
-    signedAt,
-    signedHeaders: partOf("SignedHeaders").toLowerCase().split(";"),
-    signature: partOf("Signature"),
-    payload,
-  };
+  const { accessKey, scope } = parseCredential(partOf("Credential"), refuse, service);
+  const signedHeaders = partOf("SignedHeaders").toLowerCase().split(";");
+  const parsed = { accessKey, scope, signedAt, signedHeaders, signature: partOf("Signature"), payload };
   checkValidity(parsed, nowMs, refuse, { lifetimeMs: maxSkewMs, isPresigned: false });
   return parsed;
 }
@@ -197,16 +193,17 @@ export function expandCompactTime(time: string): string {
   return time.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, "$1-$2-$3T$4:$5:$6Z");
 }
 
+const alwaysSigned = /^(?:host|x-amz-(?!(?:content-sha256|cf-id)$).*)$/;
+
 /**
  * Requires the signature to cover Host and the `x-amz-*` and metadata headers, which could otherwise be changed in
  * transit. Two are exempt: `x-amz-content-sha256` is always signed as the payload hash, and CloudFront adds
  * `x-amz-cf-id` after signing.
  */
 function requireSigned(signedHeaders: readonly string[], headers: IncomingMessage["headers"]): void {
-  const required = Object.keys(headers).filter(
-    (name) => /^(?:host|x-amz-(?!(?:content-sha256|cf-id)$).*)$/.test(name) || isMetadataHeader(name),
+  const unsigned = Object.keys(headers).filter(
+    (name) => (alwaysSigned.test(name) || isMetadataHeader(name)) && !signedHeaders.includes(name),
   );
-  const unsigned = required.filter((name) => !signedHeaders.includes(name));
   if (unsigned.length > 0) throw new S3Error("AccessDenied", `the signature does not cover ${unsigned.join(", ")}`);
 }
 
@@ -296,7 +293,8 @@ function mac(key: Uint8Array, text: string): string {
 
 /** Compares in constant time, so that timing does not reveal how much of a signature is correct. */
 export function signaturesMatch(provided: string, expected: string): boolean {
-  const [one, other] = [Buffer.from(provided), Buffer.from(expected)];
+  const one = Buffer.from(provided);
+  const other = Buffer.from(expected);
   return one.length === other.length && timingSafeEqual(one, other);
 }
 

@@ -17,18 +17,36 @@ export interface NamedKey {
   readonly token: string | undefined;
 }
 
+export interface Verified<Result> {
+  readonly grant: Grant;
+  /** What the check of the signature returned. */
+  readonly result: Result;
+}
+
+type Options = Pick<ApiOptions, "service" | "sessions" | "clock">;
+
 /**
- * Like `verifySigner`, for a key that may be a temporary one. Its secret is random, so guesses need no limit.
+ * Like `verifySigner`, for a key that may be a temporary one.
  * @throws {S3Error} also `InvalidToken`, `ExpiredToken`
  */
-export async function verifyAnySigner<Result>(
-  { service, sessions, clock }: Pick<ApiOptions, "service" | "sessions" | "clock">,
+export function verifyAnySigner<Result>(
+  options: Options,
   { request, response }: Pick<Exchange, "request" | "response">,
   { accessKey, token }: NamedKey,
   verify: (secret: string) => Result,
-): Promise<{ readonly grant: Grant; readonly result: Result }> {
-  if (token === undefined || !isTemporaryKey(accessKey, token))
-    return await verifySigner(service, request, accessKey, verify);
+): Promise<Verified<Result>> {
+  return token !== undefined && isTemporaryKey(accessKey, token)
+    ? verifyTemporaryKey(options, response, { accessKey, token }, verify)
+    : verifySigner(options.service, request, accessKey, verify);
+}
+
+/** The secret is random, so guesses need no limit. */
+async function verifyTemporaryKey<Result>(
+  { service, sessions, clock }: Options,
+  response: Exchange["response"],
+  { accessKey, token }: NamedKey & { readonly token: string },
+  verify: (secret: string) => Result,
+): Promise<Verified<Result>> {
   const opened = await sessions?.openKey(accessKey, token);
   if (opened === undefined)
     throw new S3Error(
@@ -65,7 +83,7 @@ export async function verifySigner<Result>(
   request: Request,
   accessKey: string,
   verify: (secret: string) => Result,
-): Promise<{ readonly grant: Grant; readonly result: Result }> {
+): Promise<Verified<Result>> {
   const signer = await service.signer(accessKey);
   const check = () => {
     if (signer !== undefined) return { grant: signer.grant, result: verify(signer.secret) };

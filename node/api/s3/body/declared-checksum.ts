@@ -18,7 +18,7 @@ const valueHeaderPattern = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
 export function declaredAlgorithm(headers: Headers): ChecksumAlgorithm | undefined {
   const sent = Object.keys(headers).flatMap((name) => valueHeaderPattern.exec(name)?.[1] ?? []);
   if (sent.length > 1) throw new S3Error("InvalidRequest", "Expecting a single x-amz-checksum- header.");
-  const [trailer] = headerValue(headers["x-amz-trailer"])?.toLowerCase().split(",") ?? [];
+  const trailer = headerValue(headers["x-amz-trailer"])?.toLowerCase().split(",")[0];
   const names = [
     sent[0],
     trailer?.trim().replace("x-amz-checksum-", ""),

@@ -23,7 +23,7 @@ import { checksumHeaders } from "../../../s3-format/object/checksums.ts";
 import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
 import { decodeHeaderValue, metadataFromHeaders } from "../../headers/file-metadata.ts";
 
-const stored = Object.entries(storedHeaders) as [keyof typeof storedHeaders, string][];
+const stored = Object.entries(storedHeaders).map(([name, field]) => ({ name, field, key: field.toLowerCase() }));
 
 /**
  * Converts the form fields or query parameters that match `names` to headers as Node would deliver them, with one
@@ -51,8 +51,8 @@ export function parseObjectMetadata(headers: IncomingHttpHeaders, settings: S3Se
 }
 
 function parseAttributes(headers: IncomingHttpHeaders): FileAttributes {
-  const fields = stored.flatMap(([name, field]) => {
-    const value = headers[field.toLowerCase()];
+  const fields = stored.flatMap(({ name, field, key }) => {
+    const value = headers[key];
     const text = name === "contentEncoding" ? stripAwsChunked(String(value ?? "")) : value;
     if (text === undefined) return [];
     requireMaxLength(field, String(text), maxAttributeLength);

@@ -91,7 +91,7 @@ export function keyToRead(
 }
 
 function hasCustomerHeaders(headers: IncomingHttpHeaders, prefix: string): boolean {
-  return customerSuffixes.some((suffix) => prefix + suffix in headers);
+  return encryptionHeaders.some((name) => name in headers && name.startsWith(prefix));
 }
 
 function parseCustomerKey(request: Request, prefix: string): FileKey | undefined {

@@ -177,15 +177,15 @@ export function deleteMarkerHeaders(id: string): Readonly<Record<string, string>
  * @throws {DepositoError} `file-not-found`; {S3Error} `NoSuchVersion`; `MethodNotAllowed` if the version is a delete
  * marker
  */
-export async function retrieveVersion(
+export function retrieveVersion(
   { service }: S3Options,
   { grant }: Pick<S3Exchange, "grant">,
   name: FileName,
   versionId: string | undefined,
 ): Promise<Retrieval> {
-  if (versionId === undefined) return await service.retrieve(grant, name);
+  if (versionId === undefined) return service.retrieve(grant, name);
   const { s3 } = service.versions;
-  return s3.retrieval(versionOf(await s3.find(grant, name, requireVersionId(versionId))));
+  return s3.find(grant, name, requireVersionId(versionId)).then((found) => s3.retrieval(versionOf(found)));
 }
 
 /**

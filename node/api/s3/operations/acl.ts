@@ -110,28 +110,32 @@ type AclTarget = Pick<S3Exchange, "grant" | "bucket" | "key" | "response">;
 
 /**
  * Checks the ACL headers before an object is written, and rewrites `headers` in place to the ACL that is to be stored:
- * `x-amz-acl: public-read`, or no ACL header.
+ * `x-amz-acl: public-read`, or no ACL header. Returns a promise only for a public ACL, which may publish the bucket.
  * @throws as `parseAclHeaders` and `preparePublicRead`
  */
-export async function prepareObjectAcl(
+export function prepareObjectAcl(
   options: S3Options,
   target: AclTarget,
   headers: IncomingHttpHeaders,
-): Promise<void> {
+): Promise<void> | undefined {
   if (bucketSettingsOf(options, target).blocks?.includes("IgnorePublicAcls") === true) {
     if (hasPublicCannedAcl(headers) || parseAclHeaders(headers, target.grant) === "public-read")
       requirePublicAcls(options, target);
     // Programs send `public-read` out of habit. If the ACL were stored, removing the block would publish their objects.
-    return removeAclHeaders(headers);
+    removeAclHeaders(headers);
+    return undefined;
   }
   refuseBlocked(options, target, headers);
   const acl = parseAclHeaders(headers, target.grant);
   removeAclHeaders(headers);
-  if (acl === "public-read" && (await preparePublicRead(options, target)) === "store-acl") headers["x-amz-acl"] = acl;
+  if (acl !== "public-read") return undefined;
+  return preparePublicRead(options, target).then((verdict) => {
+    if (verdict === "store-acl") headers["x-amz-acl"] = acl;
+  });
 }
 
 function removeAclHeaders(headers: IncomingHttpHeaders): void {
-  for (const field of Object.keys(headers)) if (field.startsWith("x-amz-grant-")) delete headers[field];
+  for (const field in headers) if (field.startsWith("x-amz-grant-")) delete headers[field];
   delete headers["x-amz-acl"];
 }
 
@@ -194,9 +198,9 @@ function requirePublicAcls(options: S3Options, target: Parameters<typeof require
  */
 export function parseAclHeaders(headers: IncomingHttpHeaders, grant: S3Exchange["grant"]): Acl | undefined {
   const canned = headers["x-amz-acl"];
-  const grants = Object.entries(headers).flatMap(([field, value]) => {
-    const [, permission] = /^x-amz-grant-(.+)$/.exec(field) ?? [];
-    return permission === undefined ? [] : parseGrantHeader(permission.replace("-", "_").toUpperCase(), String(value));
+  const grants = Object.keys(headers).flatMap((field) => {
+    const permission = /^x-amz-grant-(.+)$/.exec(field)?.[1]?.replace("-", "_").toUpperCase();
+    return permission === undefined ? [] : parseGrantHeader(permission, String(headers[field]));
   });
   if (grants.length === 0) return canned === undefined ? undefined : parseCannedAcl(String(canned));
   if (canned !== undefined) throw conflictingAclError();

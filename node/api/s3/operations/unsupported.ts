@@ -85,10 +85,10 @@ export function refuseUnsupportedHeaders(
   headers: NodeJS.Dict<string | readonly string[]>,
   supported: readonly string[] = [],
 ): void {
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name in headers) {
     if (!name.startsWith("x-") || supported.includes(name)) continue;
     const unsupported = unsupportedHeaders.find(({ field }) => field.test(name));
-    if (unsupported !== undefined && String(value).toLowerCase() !== unsupported.defaultValue)
+    if (unsupported !== undefined && String(headers[name]).toLowerCase() !== unsupported.defaultValue)
       throw new S3Error("NotImplemented", `${name} is not supported: ${unsupported.reason}`);
   }
 }

@@ -338,7 +338,7 @@ async function sendPublicFile(options: S3Options, exchange: S3Exchange, file: Pu
     ? { status: 404, start: 0, end: sizeOf(record), checksum: undefined }
     : selectBytes(options, exchange, record, attributes);
   const parts = { "x-amz-mp-parts-count": bytes.partsCount };
-  const headers = flattenHeaders({ ...publicHeaders(options, record, file), ...parts, ...requestIdHeader(exchange) });
+  const headers = flattenHeaders(publicHeaders(options, record, file), parts, requestIdHeader(exchange));
   await sendFile(options, exchange, { retrieval, bytes, headers, startMs });
 }
 

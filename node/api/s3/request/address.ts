@@ -32,23 +32,24 @@ export function parseAddress(
   { isPathStyle = false }: { readonly isPathStyle?: boolean } = {},
 ): Address {
   const { host = "", "x-forwarded-host": forwardedHost = "", "x-forwarded-port": forwardedPort = "" } = headers;
-  const [firstForwarded = ""] = String(forwardedHost).split(",");
-  const forwarded = firstForwarded.trim();
-  const usesForwardedHost =
-    bucketFromHost(host, domains) === undefined && bucketFromHost(forwarded, domains) !== undefined;
-  const bucketOfHost = isPathStyle ? undefined : bucketFromHost(usesForwardedHost ? forwarded : host, domains);
-  const ports = [/:\d+$/.exec(host)?.[0], /:\d+$/.exec(forwarded)?.[0], `:${String(forwardedPort)}`].filter((port) =>
-    /^:\d+$/.test(port ?? ""),
-  );
-  const domainHosts = domains.flatMap((domain) => ["", ...ports].map((port) => `${domain}${port ?? ""}`));
+  const forwarded = String(forwardedHost).replace(/,.*/s, "").trim();
+  const bucketOfHost = isPathStyle ? undefined : (bucketFromHost(host, domains) ?? bucketFromHost(forwarded, domains));
+  const domainHosts = domains.flatMap((domain) => {
+    const ports = [/:\d+$/.exec(host), /:\d+$/.exec(forwarded), /^:\d+$/.exec(`:${String(forwardedPort)}`)];
+    return [domain, ...ports.flatMap((port) => (port === null ? [] : domain + port[0]))];
+  });
   // Accept a different host in the signature only if it addresses the same object.
-  const others = [forwarded, ...domainHosts].filter((candidate) => candidate !== "" && candidate !== host);
-  const hosts = [host, ...others].filter((candidate) => bucketFromHost(candidate, domains) === bucketOfHost);
+  const hosts = [host, forwarded]
+    .concat(domainHosts)
+    .filter(
+      (each, index) =>
+        (index === 0 || (each !== "" && each !== host)) && bucketFromHost(each, domains) === bucketOfHost,
+    );
   const decoded = percentDecode(path.slice(1), "invalid-name");
   if (bucketOfHost !== undefined) return { bucket: bucketOfHost, key: decoded, bucketOfHost, hosts };
   const slash = decoded.indexOf("/");
-  const [bucket, key] = slash === -1 ? [decoded, ""] : [decoded.slice(0, slash), decoded.slice(slash + 1)];
-  return { bucket, key, bucketOfHost, hosts };
+  if (slash === -1) return { bucket: decoded, key: "", bucketOfHost, hosts };
+  return { bucket: decoded.slice(0, slash), key: decoded.slice(slash + 1), bucketOfHost, hosts };
 }
 
 /**

@@ -25,9 +25,14 @@ function quoted(value: string | undefined): string | undefined {
     .join(",");
 }
 
-/** Returns the headers with the ETags in `If-Match` and `If-None-Match` quoted. */
+/** Returns the conditional headers, with the ETags in `If-Match` and `If-None-Match` quoted. */
 function withQuotes(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  return { ...headers, "if-match": quoted(headers["if-match"]), "if-none-match": quoted(headers["if-none-match"]) };
+  return {
+    "if-match": quoted(headers["if-match"]),
+    "if-none-match": quoted(headers["if-none-match"]),
+    "if-modified-since": headers["if-modified-since"],
+    "if-unmodified-since": headers["if-unmodified-since"],
+  };
 }
 
 /**
@@ -62,19 +67,18 @@ export function etagsOf(options: S3Options, record: FileRecord): readonly string
  * Returns the preconditions of a write. They are evaluated when its log entry is applied.
  * @throws {DepositoError} `invalid-header`, `precondition-failed`
  */
-export async function writeConditions(
+export function writeConditions(
   options: S3Options,
   exchange: S3Exchange,
   headers = exchange.request.headers,
 ): Promise<Preconditions> {
-  const pinned = await resolveUnmodifiedSince(options, withQuotes(headers), {
+  return resolveUnmodifiedSince(options, withQuotes(headers), {
     grant: exchange.grant,
     name: fileNameOf(exchange),
     tagOf: contentTag,
     changedMs: modifiedAtOf,
     mayBeRetry: isSdkRetry(exchange),
-  });
-  return parsePreconditions(pinned);
+  }).then(parsePreconditions);
 }
 
 /**

@@ -89,9 +89,9 @@ const stableHeaderPattern =
 const signatureParameter = /^(?:x-amz-.*|AWSAccessKeyId|Signature|Expires)$/i;
 
 function stableRequestParts({ request, query }: Pick<S3Exchange, "request" | "query">): readonly (readonly string[])[] {
-  const fields = Object.entries(request.headers).filter(
-    ([name]) => (stableHeaderPattern.test(name) && !isCustomerKeyHeader(name)) || isMetadataHeader(name),
-  );
-  const parameters = [...query].filter(([name]) => !signatureParameter.test(name));
-  return [fields, parameters].map((pairs) => pairs.map(([name, value]) => `${name}=${String(value)}`).sort());
+  const fields = Object.keys(request.headers)
+    .filter((name) => (stableHeaderPattern.test(name) && !isCustomerKeyHeader(name)) || isMetadataHeader(name))
+    .map((name) => `${name}=${String(request.headers[name])}`);
+  const parameters = [...query].filter(([name]) => !signatureParameter.test(name)).map((pair) => pair.join("="));
+  return [fields.sort(), parameters.sort()];
 }

@@ -29,28 +29,35 @@ import { requestIdHeader, sendEmpty } from "../../response/send.ts";
 import { expirationHeaders } from "../bucket/lifecycle.ts";
 
 /** The `response-*` query parameters, each with the response header that it overrides. Presigned URLs use them. */
-const responseOverrides = ["Content-Type", ...Object.values(storedHeaders)].map(
-  (field) => [`response-${field.toLowerCase()}`, field] as const,
+const responseOverrides: ReadonlyMap<string, string> = new Map(
+  ["Content-Type", ...Object.values(storedHeaders)].map((field) => [`response-${field.toLowerCase()}`, field]),
 );
 
 /** Whether the query parameter `name` overrides a response header. */
 export function isResponseOverride(name: string): boolean {
-  return responseOverrides.some(([parameter]) => parameter === name);
+  return responseOverrides.has(name);
 }
 
 /** GetObject and HeadObject. */
 export async function getObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const startMs = options.clock.monotonicMs();
-  const { retrieval, attributes } = openObject(options, exchange, await retrieve(options, exchange));
+  let found: Retrieval;
+  try {
+    found = await retrieveVersion(options, exchange, lookupNameOf(exchange), exchange.query.get("versionId"));
+  } catch (error) {
+    if (!hasCode(error, "forbidden")) await explainMissing(options, exchange, error);
+    throw error;
+  }
+  const { retrieval, attributes } = openObject(options, exchange, found);
   const { record } = retrieval;
   if (sendIfNotModified(options, exchange, record)) return;
-  const { checksum, partsCount, ...bytes } = selectBytes(options, exchange, record, attributes);
-  const headerMap = {
-    ...objectHeaders(options, exchange, record, checksum),
-    ...versionIdHeaders(options, exchange, record),
-  };
-  if (partsCount !== undefined) headerMap["x-amz-mp-parts-count"] = partsCount;
-  const headers = flattenHeaders({ ...headerMap, ...requestIdHeader(exchange) });
+  const bytes = selectBytes(options, exchange, record, attributes);
+  const headers = flattenHeaders(
+    objectHeaders(options, exchange, record, bytes.checksum),
+    versionIdHeaders(options, exchange, record),
+    { "x-amz-mp-parts-count": bytes.partsCount },
+    requestIdHeader(exchange),
+  );
   await sendFile(options, exchange, { retrieval, bytes, headers, startMs });
 }
 
@@ -95,24 +102,15 @@ export function validatorHeaders(
   return { ETag: `"${etagOf(options, record)}"`, "Last-Modified": modifiedAt.toUTCString() };
 }
 
-async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
+/** Sets the headers that report a delete marker. @throws {S3Error} `NoSuchBucket` */
+async function explainMissing(options: S3Options, exchange: S3Exchange, error: unknown): Promise<void> {
   const versionId = exchange.query.get("versionId");
-  try {
-    return await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId);
-  } catch (error) {
-    if (hasCode(error, "forbidden")) throw error;
-    // Distinguish `NoSuchBucket` from `NoSuchKey`: some tools create a missing bucket automatically.
-    if (exchange.request.method === "GET") await requireBucket(options, exchange);
-    const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";
-    const marker = isMarker
-      ? versionId
-      : versionId === undefined
-        ? await findDeleteMarker(options, exchange)
-        : undefined;
-    if (marker !== undefined) exchange.response.setHeaders(new Map(Object.entries(deleteMarkerHeaders(marker))));
-    if (isMarker) exchange.response.setHeader("Allow", "DELETE");
-    throw error;
-  }
+  // Distinguish `NoSuchBucket` from `NoSuchKey`: some tools create a missing bucket automatically.
+  if (exchange.request.method === "GET") await requireBucket(options, exchange);
+  const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";
+  const marker = isMarker ? versionId : versionId === undefined ? await findDeleteMarker(options, exchange) : undefined;
+  if (marker !== undefined) exchange.response.setHeaders(new Map(Object.entries(deleteMarkerHeaders(marker))));
+  if (isMarker) exchange.response.setHeader("Allow", "DELETE");
 }
 
 /** Returns the response headers that describe the object. */
@@ -128,21 +126,18 @@ function objectHeaders(
     record.remote && options.service.remotes.names(),
   );
   const wantsChecksum = String(request.headers["x-amz-checksum-mode"]).toUpperCase() === "ENABLED";
-  const headers: OutgoingHttpHeaders = {
-    ...fileHeadersOf(options.service.clusterKeys, record),
-    ...validatorHeaders(options, record),
-    ...expirationHeaders(options, record),
-    // A presigned URL is its own authorization, and any page may embed it.
-    "Cross-Origin-Resource-Policy": "cross-origin",
-  };
+  const headers: OutgoingHttpHeaders = fileHeadersOf(options.service.clusterKeys, record);
+  Object.assign(headers, validatorHeaders(options, record), expirationHeaders(options, record));
+  // A presigned URL is its own authorization, and any page may embed it.
+  headers["Cross-Origin-Resource-Policy"] = "cross-origin";
   if (storageClass !== "STANDARD") headers["x-amz-storage-class"] = storageClass;
   if (record.attributes !== undefined) {
     addAttributeHeaders(headers, record.attributes, wantsChecksum ? checksum : undefined);
     Object.assign(headers, taggingHeader(request.headers, record.attributes), lockHeaders(record.attributes));
   }
-  for (const [parameter, field] of responseOverrides) {
-    const value = query.get(parameter);
-    if (value !== undefined) headers[field] = toHeaderValue(parameter, value);
+  for (const [parameter, value] of query) {
+    const field = responseOverrides.get(parameter);
+    if (field !== undefined) headers[field] = toHeaderValue(parameter, value);
   }
   headers["Content-Security-Policy"] = linkSecurityPolicyOf(String(headers["Content-Type"]));
   return headers;
@@ -198,9 +193,10 @@ function selectPart(objectBytes: number, attributes: FileAttributes, text: strin
   return { ...bytes, checksum, partsCount: sizes.length };
 }
 
-/** Converts headers to the flat `[name, value, name, value, …]` array that `startResponse` expects. */
-export function flattenHeaders(headers: OutgoingHttpHeaders): OutgoingHttpHeader[] {
+/** Joins headers with distinct names into the flat `[name, value, name, value, …]` array that `startResponse` expects. */
+export function flattenHeaders(...groups: readonly OutgoingHttpHeaders[]): OutgoingHttpHeader[] {
   const list: OutgoingHttpHeader[] = [];
-  for (const name in headers) if (headers[name] !== undefined) list.push(name, headers[name]);
+  for (const headers of groups)
+    for (const name in headers) if (headers[name] !== undefined) list.push(name, headers[name]);
   return list;
 }

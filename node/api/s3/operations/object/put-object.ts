@@ -24,10 +24,12 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
   const name = fileNameOf(exchange);
   const encryption = requestedEncryption(options, request);
   const context = idempotentContext(exchange, { name, operation: "deposit", isIdentifiedByBytes: true });
-  await requireBucket(options, exchange).catch(async (missing: unknown) => {
+  try {
+    await requireBucket(options, exchange);
+  } catch (missing) {
     // A retry must succeed even if the object from the first attempt has since been deleted, and its bucket with it.
     if ((await options.service.storedDeposit({ name, ...context })) === undefined) throw missing;
-  });
+  }
   const startMs = options.clock.monotonicMs();
   const requestBody = fileBody(options, exchange, extraDigests(headers));
   const body = new ObjectBody({ headers, payload, signing, bytes: requestBody });
