@@ -78,7 +78,7 @@ export interface PeerClient {
    */
   openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink>;
   /**
-   * Reads the verified bytes `[start, end)` of a blob on the peer.
+   * Reads the verified bytes `[start, end)` of a blob on the peer. A chunk is valid only until the iterator is advanced.
    * @throws `blob-not-found`, `blob-damaged`, `peer-unreachable`, either at once or during iteration.
    */
   readBlob(

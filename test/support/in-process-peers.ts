@@ -80,7 +80,7 @@ export class InProcessPeers implements PeerClient {
 
   async readBlob(from: NodeId, blobId: BlobId, range: { readonly start: number; readonly end: number }) {
     await this.#intercept("read", from);
-    return withReadFailure(this.#read(from, blobId, range), range.start, from, this.#network);
+    return lendEach(withReadFailure(this.#read(from, blobId, range), range.start, from, this.#network));
   }
 
   async *readBlobs(from: NodeId, blobs: readonly BlobInfo[]): AsyncGenerator<BlobRead> {
@@ -285,5 +285,14 @@ async function* withReadFailure(
     }
     yield chunk;
     at += chunk.length;
+  }
+}
+
+/** Takes each chunk back as a real peer's read does, so that a consumer that keeps one fails its tests. */
+async function* lendEach(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    const lent = new Uint8Array(chunk);
+    yield Buffer.from(lent.buffer);
+    lent.buffer.transfer(0);
   }
 }

@@ -7,11 +7,13 @@ import { hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { ConnectionKind, ConnectionPool } from "../rpc/connection-pool.ts";
 import type { Exchange } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall, reportLoss } from "../rpc/serve-calls.ts";
+import { frameHeaderBytes } from "../transport/frames.ts";
 import { unreachableError } from "../transport/handshake.ts";
 import type { BlobRead } from "../types.ts";
 import { decodeBlobId, isNonNegativeInteger, malformedResponse } from "./arguments.ts";
@@ -97,6 +99,8 @@ async function* readAsStream(
     for (; piece.done !== true && remainingBytes >= 0; piece = await next(exchange)) {
       remainingBytes -= piece.value.length;
       if (remainingBytes >= 0) yield piece.value;
+      // Not in `finally`: a reader that stops early may have left its piece in a socket's queue.
+      freeBuffer(piece.value, frameHeaderBytes);
     }
     if (remainingBytes !== 0)
       throw new Error(`expected ${end - start} bytes, received ${end - start - remainingBytes}`);

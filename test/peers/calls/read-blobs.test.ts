@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Socket } from "node:net";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { DepositoError } from "../../../node/base/errors.ts";
@@ -6,6 +7,7 @@ import { newBlobId } from "../../../node/base/ids.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import type { BlobRead } from "../../../node/peers/types.ts";
+import { until } from "../../support/until.ts";
 import { blobInfoOf } from "../support/nodes.ts";
 import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
 
@@ -101,6 +103,35 @@ test("readBlob: a well-formed response with too few or too many bytes is rejecte
   for (const end of [99_999, 100_001]) await assert.rejects(read(end), failsWith("peer-unreachable"));
   assert.ok((await read(100_000)).equals(Buffer.alloc(100_000, 7)));
 });
+
+for (const how of ["stops", "aborts"])
+  test(`readBlob: a reader that ${how} has returned each piece but its last, and releases its connection`, async () => {
+    const { coordinator, holder } = await pair();
+    const bytes = Buffer.alloc(20_000_000, 6);
+    const info = blobInfoOf(bytes);
+    holder.holder.put(info, bytes);
+    const reader = new AbortController();
+    const whole = { start: 0, end: bytes.length };
+    const sockets: Socket[] = [];
+    holder.server.on("connection", (socket) => sockets.push(socket));
+    const untilDisconnected = () =>
+      until("the read's connection is closed", () =>
+        sockets.some((each) => each.destroyed && each.bytesWritten > 65_536),
+      );
+    const pieces: Uint8Array[] = [];
+    for await (const piece of await coordinator.client().readBlob(holder.id, info.blobId, whole, reader.signal)) {
+      if (pieces.push(piece) < 3) continue;
+      if (how === "stops") break;
+      reader.abort(new Error("the client went away"));
+      await untilDisconnected();
+      break;
+    }
+    await untilDisconnected();
+    assert.deepEqual(
+      pieces.map((piece) => piece[0]),
+      [undefined, undefined, 6],
+    );
+  });
 
 test("readBlob: a reader that stops early or aborts leaves both nodes healthy", async () => {
   const { coordinator, holder } = await pair();

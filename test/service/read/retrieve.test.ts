@@ -109,7 +109,7 @@ test("Retrieve: if every holder fails mid-stream, the iteration throws after yie
   const got: Uint8Array[] = [];
   const reading = (async () => {
     for await (const chunk of retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal))
-      got.push(chunk);
+      got.push(Buffer.from(chunk));
   })();
   await assert.rejects(reading, { code: "not-enough-nodes" });
   assert.ok(Buffer.concat(got).equals(bytes.subarray(0, 1_000_000)));
