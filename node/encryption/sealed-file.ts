@@ -4,7 +4,7 @@
  */
 
 import type { KeyObject } from "node:crypto";
-import { ByteReader, type Chunks } from "../base/byte-reader.ts";
+import type { Chunks } from "../base/byte-reader.ts";
 import { totalLength } from "../base/chunks.ts";
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
@@ -103,32 +103,92 @@ export function sealedRange(parts: Parts, range: ByteRange): ByteRange {
   };
 }
 
-/**
- * Yields `range` of the file from `chunks`, which are its `sealedRange`. No byte is yielded before its block has been
- * authenticated, and the caller owns each chunk.
- * @throws {DepositoError} `blob-damaged`
- */
+/** Opens `range` of a file from the chunks of its `sealedRange`. It is synchronous, because a chunk has many blocks. */
+export class RangeOpener {
+  readonly #range: ByteRange;
+  readonly #blocks: Iterator<Block, undefined>;
+  #next: Block | undefined;
+  /** The start of the next block, if a chunk ended inside it. */
+  #pending: Buffer | undefined;
+  #pendingBytes = 0;
+
+  constructor(key: FileKey, parts: Parts, range: ByteRange) {
+    this.#range = range;
+    this.#blocks = blocksOf(key, parts, range);
+    this.#next = this.#blocks.next().value;
+  }
+
+  /**
+   * Yields the plain bytes of each block that `chunk` completes, once that block is authenticated. The caller owns
+   * them. Keeps no reference to `chunk`.
+   * @throws {DepositoError} `blob-damaged`
+   */
+  *update(chunk: Uint8Array): Generator<Uint8Array, void, undefined> {
+    const { start, end } = this.#range;
+    for (let at = 0; at < chunk.length && this.#next !== undefined; ) {
+      const { key, number, isLast, offset, sizeBytes } = this.#next;
+      const piece = chunk.subarray(at, at + sizeBytes + tagBytes - this.#pendingBytes);
+      at += piece.length;
+      const sealed = piece.length === sizeBytes + tagBytes ? piece : this.#keep(piece);
+      if (sealed.length < sizeBytes + tagBytes) return;
+      const plain = openBlock(key, number, isLast, sealed);
+      if (plain === undefined) throw damagedError(this.#next, "failed authentication");
+      this.#pendingBytes = 0;
+      this.#next = this.#blocks.next().value;
+      if (sizeBytes > 0) yield plain.subarray(Math.max(0, start - offset), end - offset);
+    }
+  }
+
+  /** @throws {DepositoError} `blob-damaged` if the chunks ended before the range did */
+  end(): void {
+    if (this.#next !== undefined) throw damagedError(this.#next, "is incomplete");
+  }
+
+  /** Returns all pending bytes. */
+  #keep(bytes: Uint8Array): Buffer {
+    this.#pending ??= Buffer.allocUnsafeSlow(sealedBlockBytes);
+    this.#pending.set(bytes, this.#pendingBytes);
+    this.#pendingBytes += bytes.length;
+    return this.#pending.subarray(0, this.#pendingBytes);
+  }
+}
+
+/** Passes `chunks` through a `RangeOpener`, block by block. @throws {DepositoError} `blob-damaged` */
 export async function* openRange(
   key: FileKey,
   parts: Parts,
   range: ByteRange,
   chunks: Chunks,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  await using reader = new ByteReader(chunks);
-  for (const { part, offset, sizeBytes, firstBlock, endBlock } of spansOf(parts, range)) {
-    const partKey = key.partKey(parts.salts.subarray(part * saltBytes, (part + 1) * saltBytes));
-    for (let number = firstBlock; number < endBlock; number++) {
-      const left = sizeBytes - number * blockBytes;
-      const length = Math.min(left, blockBytes);
-      const plain = openBlock(partKey, number, left <= blockBytes, await reader.take(length + tagBytes));
-      if (plain?.length !== length)
-        throw new DepositoError("blob-damaged", `block ${number} of part ${part + 1} failed authentication`);
-      const start = offset + number * blockBytes;
-      if (length > 0) yield plain.subarray(Math.max(0, range.start - start), range.end - start);
+  const opener = new RangeOpener(key, parts, range);
+  for await (const chunk of chunks) yield* opener.update(chunk);
+  opener.end();
+}
+
+interface Block {
+  readonly key: KeyObject;
+  readonly part: number;
+  readonly number: number;
+  readonly isLast: boolean;
+  /** Where the block's plain bytes start in the file. */
+  readonly offset: number;
+  readonly sizeBytes: number;
+}
+
+function* blocksOf(fileKey: FileKey, parts: Parts, range: ByteRange): Generator<Block, undefined> {
+  for (const span of spansOf(parts, range)) {
+    const { part } = span;
+    const key = fileKey.partKey(parts.salts.subarray(part * saltBytes, (part + 1) * saltBytes));
+    for (let number = span.firstBlock; number < span.endBlock; number++) {
+      const offset = span.offset + number * blockBytes;
+      const left = span.sizeBytes - number * blockBytes;
+      yield { key, part, number, isLast: left <= blockBytes, offset, sizeBytes: Math.min(left, blockBytes) };
     }
   }
-  // A source that is read to its end can reuse its buffers and its connection.
-  await reader.isAtEnd();
+}
+
+function damagedError({ number, part }: Block, what: string): DepositoError {
+  return new DepositoError("blob-damaged", `block ${number} of part ${part + 1} ${what}`);
 }
 
 /** The blocks `[firstBlock, endBlock)` of one part. */

@@ -11,7 +11,7 @@ import { hasCode } from "../base/errors.ts";
 import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { type CallerChecksum } from "./blobs/blob-format.ts";
-import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
+import type { BlobRange, FileExtent, SmallBlob, StoreResult } from "./types.ts";
 
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
 export interface BlobSink {
@@ -90,11 +90,7 @@ export interface LocalHolder {
    * Streams a byte range of a blob. With `buffers`, a chunk is valid only until the iterator is advanced.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`, either immediately or mid-stream.
    */
-  read(
-    blobId: BlobId,
-    range: { readonly start: number; readonly end: number },
-    buffers?: BufferAccount,
-  ): Promise<AsyncIterable<Uint8Array>>;
+  read(blobId: BlobId, range: BlobRange, buffers?: BufferAccount): Promise<AsyncIterable<Uint8Array>>;
   /**
    * Copies a blob from a peer, verifies it and syncs it. Returns immediately if the blob is already here and commands
    * may still refer to it. If `from` is this node, the existing blob gets a new staging number, so that commands may

@@ -390,6 +390,14 @@ export interface LinkingWriter extends BlobWriter {
   finish(): number;
 }
 
+/** Bytes `[start, end)` of a blob. */
+export interface BlobRange {
+  readonly start: number;
+  readonly end: number;
+  /** The caller authenticates each byte before it uses it, and reports damage. The blocks' CRCs are then not checked. */
+  readonly isAuthenticated?: boolean;
+}
+
 export interface BlobReader {
   readonly blob: StoredBlob;
   /**
@@ -398,6 +406,6 @@ export interface BlobReader {
    * chunk is valid only until the iterator is advanced.
    * @throws {DepositoError} `range-not-satisfiable`, immediately.
    */
-  read(range: { readonly start: number; readonly end: number }, buffers?: BufferAccount): AsyncIterable<Uint8Array>;
+  read(range: BlobRange, buffers?: BufferAccount): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }

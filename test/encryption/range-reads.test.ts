@@ -19,7 +19,7 @@ test("Encrypted read: a range asks its holder only for the blocks that contain i
       for (const read of reads) read.resetCalls();
       assert.ok((await cluster.retrieve(at, "large", { start, end })).equals(bytes.subarray(start, end)));
       assert.deepEqual(
-        reads.flatMap(({ calls }) => calls.map((call) => call.arguments[1])),
+        reads.flatMap(({ calls }) => calls.map(({ arguments: [, range] }) => ({ start: range.start, end: range.end }))),
         [{ start: firstBlock * sealedBlockBytes, end: endBlock * sealedBlockBytes }],
       );
     }

@@ -26,6 +26,16 @@ function sealFile(plains: Uint8Array[], cuts: number[] = []) {
   return { blob: Buffer.concat(parts.map(({ blob }) => blob)), seal: joinSeals(seals, seals[0].sha256) };
 }
 
+/** Overwrites each chunk when the next one is requested, as a source with pooled buffers does. */
+function* lentChunks(bytes: Buffer, cuts: number[]): Generator<Buffer> {
+  const ends = [...cuts.toSorted((a, b) => a - b), bytes.length];
+  for (const [at, end] of ends.entries()) {
+    const chunk = Buffer.from(bytes.subarray(ends[at - 1] ?? 0, end));
+    yield chunk;
+    chunk.fill(0);
+  }
+}
+
 const nearBlocks = fc
   .tuple(fc.nat(3), fc.constantFrom(-1, 0, 0, 1, 777))
   .map(([blocks, more]) => Math.max(0, blocks * blockBytes + more));
@@ -45,7 +55,9 @@ test("Sealed file: any range of any parts opens from its own blocks, however the
       );
       const needed = sealedRange(seal, range);
       assert.ok(needed.end - needed.start < range.end - range.start + 2 * sealedBlockBytes + 200);
-      const opened = await collect(openRange(testKey, seal, range, [blob.subarray(needed.start, needed.end)]));
+      const opened = await collect(
+        openRange(testKey, seal, range, lentChunks(blob.subarray(needed.start, needed.end), cuts)),
+      );
       assert.ok(opened.equals(whole.subarray(range.start, range.end)));
     }),
     { seed: 1, numRuns: 150 },

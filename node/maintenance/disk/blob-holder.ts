@@ -19,6 +19,7 @@ import type { PeerClient } from "../../peers/types.ts";
 import { type CallerChecksum, schemeToVerify } from "../../storage/blobs/blob-format.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
 import type {
+  BlobRange,
   BlobReader,
   BlobStore,
   BlobWriter,
@@ -138,11 +139,7 @@ export class BlobHolder implements LocalDisk {
   }
 
   /** The caller must iterate the result or call its `return`; until then it may hold a file open. */
-  async read(
-    blobId: BlobId,
-    range: { readonly start: number; readonly end: number },
-    buffers?: BufferAccount,
-  ): Promise<AsyncIterable<Uint8Array>> {
+  async read(blobId: BlobId, range: BlobRange, buffers?: BufferAccount): Promise<AsyncIterable<Uint8Array>> {
     const reader = await this.#options.blobs.open(blobId);
     try {
       return reader.read(range, buffers);

@@ -15,7 +15,7 @@ import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { readFile, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { requireKey } from "../../encryption/digests.ts";
 import type { FileKey } from "../../encryption/file-key.ts";
-import { openRange, sealedRange } from "../../encryption/sealed-file.ts";
+import { openRange, RangeOpener, sealedRange } from "../../encryption/sealed-file.ts";
 import type { ClientTraffic } from "../../maintenance/client-traffic.ts";
 import { reachabilityOf } from "../../maintenance/health/file-state.ts";
 import { presentSources, sourcesOf } from "../../maintenance/read-sources.ts";
@@ -120,7 +120,7 @@ async function* readReplicas(
         const inBlob = opening === undefined ? range : sealedRange(opening.seal, range);
         const chunks =
           typeof source === "string"
-            ? await open(options, source, record, inBlob, signal)
+            ? await open(options, source, record, inBlob, opening !== undefined, signal)
             : readFromRemote(options, record, source, inBlob, signal);
         for await (const chunk of opening === undefined ? chunks : decrypt(options, opening, range, chunks)) {
           onAnswer?.();
@@ -157,8 +157,10 @@ function decrypt(
   range: ByteRange,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
-  const blocks = openRange(key, seal, range, chunks);
-  return range.end - range.start > 2 * blockBytes ? joinChunks(blocks, buffers, clock) : blocks;
+  if (range.end - range.start <= 2 * blockBytes) return openRange(key, seal, range, chunks);
+  // `readReplicas` notices a source that ends early.
+  const opener = new RangeOpener(key, seal, range);
+  return joinChunks(chunks, buffers, clock, (chunk) => opener.update(chunk));
 }
 
 /** A remote comes after the reachable nodes with a replica, and before the nodes that are unlikely to help. */
@@ -206,11 +208,19 @@ function noteFailure(
   if (source === self) reportLoss({ reportLost }, blobId, error);
 }
 
-function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range: ByteRange, signal: AbortSignal) {
+/** A peer always checks the CRCs, because only the holder can report its replica as damaged. */
+function open(
+  options: RetrieveOptions,
+  node: NodeId,
+  record: FileRecord,
+  range: ByteRange,
+  isAuthenticated: boolean,
+  signal: AbortSignal,
+) {
   signal.throwIfAborted();
   const { blobId } = record.blob;
   return node === options.self
-    ? options.holder.read(blobId, range, options.buffers)
+    ? options.holder.read(blobId, { ...range, isAuthenticated }, options.buffers)
     : options.peers.readBlob(node, blobId, range, signal);
 }
 
@@ -296,13 +306,14 @@ export function withTrafficTracking(clients: ClientTraffic, retrieval: Retrieval
 const maxHoldMs = 50;
 
 /**
- * Yields the bytes of `blocks` in chunks that are valid until the next read, and frees each block. After a failure,
- * the bytes that were not yielded yet are dropped.
+ * Joins the blocks of `source` into chunks that are valid until the next read, and frees each block. `blocksOf` turns
+ * each item of `source` into blocks. After a failure, the bytes that were not yielded yet are dropped.
  */
 export async function* joinChunks(
-  blocks: AsyncIterable<Uint8Array>,
+  source: AsyncIterable<Uint8Array>,
   buffers: BufferAccount,
   clock: Pick<Clock, "monotonicMs">,
+  blocksOf: (item: Uint8Array) => Iterable<Uint8Array> = (block) => [block],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const loan = buffers.tryLend(largeChunkBytes) ?? borrow(blockBytes);
   const buffer = loan.bytes;
@@ -310,19 +321,20 @@ export async function* joinChunks(
   try {
     let filled = 0;
     let yieldedMs = Number.NEGATIVE_INFINITY;
-    for await (const block of blocks) {
-      for (let offset = 0; offset < block.length; ) {
-        const piece = block.subarray(offset, offset + buffer.length - filled);
-        buffer.set(piece, filled);
-        filled += piece.length;
-        offset += piece.length;
-        if (filled < buffer.length && clock.monotonicMs() - yieldedMs < maxHoldMs) continue;
-        yield buffer.subarray(0, filled);
-        filled = 0;
-        yieldedMs = clock.monotonicMs();
+    for await (const item of source)
+      for (const block of blocksOf(item)) {
+        for (let offset = 0; offset < block.length; ) {
+          const piece = block.subarray(offset, offset + buffer.length - filled);
+          buffer.set(piece, filled);
+          filled += piece.length;
+          offset += piece.length;
+          if (filled < buffer.length && clock.monotonicMs() - yieldedMs < maxHoldMs) continue;
+          yield buffer.subarray(0, filled);
+          filled = 0;
+          yieldedMs = clock.monotonicMs();
+        }
+        freeBuffer(block);
       }
-      freeBuffer(block);
-    }
     if (filled > 0) yield buffer.subarray(0, filled);
     isComplete = true;
   } finally {

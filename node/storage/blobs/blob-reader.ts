@@ -1,13 +1,13 @@
 /**
  * The read path of the blob store. Opens a blob's file or in-memory record and streams a range of it, verifying every
- * block against its CRC before returning any of its bytes.
+ * block against its CRC before returning any of its bytes, unless the caller authenticates them (`BlobRange`).
  */
 
 import { type BufferAccount, borrow, type Loan, largeChunkBytes, minPooledBytes } from "../../base/buffer-pool.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobReader } from "../types.ts";
+import type { BlobRange, BlobReader } from "../types.ts";
 import { type BlobFile, damagedError, fileLength, openBlobFile, readExactly } from "./blob-file.ts";
 import {
   type BlobContent,
@@ -73,7 +73,7 @@ export class VerifyingReader implements BlobReader {
   }
 
   /** @throws {DepositoError} `range-not-satisfiable` */
-  read(range: { readonly start: number; readonly end: number }, buffers?: BufferAccount): AsyncIterable<Uint8Array> {
+  read(range: BlobRange, buffers?: BufferAccount): AsyncIterable<Uint8Array> {
     const { start, end } = range;
     if (!(Number.isSafeInteger(start) && Number.isSafeInteger(end) && 0 <= start && start <= end))
       throw new DepositoError("range-not-satisfiable", `invalid range: [${start}, ${end})`);
@@ -81,7 +81,7 @@ export class VerifyingReader implements BlobReader {
       throw new DepositoError("range-not-satisfiable", `range [${start}, ${end}) exceeds ${this.blob.sizeBytes} bytes`);
     invariant(!this.#started, () => `blob ${this.blob.blobId}: a reader can read only one range`);
     this.#started = true;
-    const chunks = this.#chunks(start, end, buffers);
+    const chunks = this.#chunks(range, buffers);
     // `return()` and `throw()` skip the `finally` block of a generator that never started, so close explicitly.
     const thenClose = async <Result>(result: Promise<Result>): Promise<Result> => {
       try {
@@ -109,7 +109,10 @@ export class VerifyingReader implements BlobReader {
   /**
    * Yields verified chunks. With two buffers, it prefetches the next chunk into one while the caller uses the other.
    */
-  async *#chunks(start: number, end: number, buffers?: BufferAccount): AsyncGenerator<Uint8Array, void, void> {
+  async *#chunks(
+    { start, end, isAuthenticated }: BlobRange,
+    buffers?: BufferAccount,
+  ): AsyncGenerator<Uint8Array, void, void> {
     const { loan } = this.#content;
     const needsBuffers = buffers !== undefined && start < end && this.blob.sizeBytes > maxWholeBytes;
     const into = needsBuffers && loan === undefined ? borrowForRange(buffers, start, end) : [];
@@ -121,7 +124,7 @@ export class VerifyingReader implements BlobReader {
       for (let at = start, chunkIndex = 0; at < end; chunkIndex++) {
         const span = this.#spanAt(at, end);
         const chunk = await (prefetch ?? this.#load(span, into[chunkIndex % into.length]?.bytes));
-        await this.#verify(span.firstBlock, chunk);
+        if (isAuthenticated !== true) await this.#verify(span.firstBlock, chunk);
         const until = Math.min(end, span.end);
         prefetch =
           into.length === 2 && until < end

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { checkReplica } from "../../../node/maintenance/replica-check.ts";
+import { crcOffset } from "../../../node/storage/blobs/blob-format.ts";
 import { blockBytes, headerBytes } from "../../support/encoded-replica.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { deleteReplica, flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
+import { testKey } from "../../support/test-keys.ts";
 
 const sizesBytes = [1000, 400_000];
 
@@ -65,6 +68,33 @@ for (const sizeBytes of sizesBytes) {
     assert.ok((await cluster.retrieve(at, "headless")).equals(bytes));
   });
 }
+
+async function depositEncrypted(sizeBytes: number, replicas: number) {
+  const bytes = someBytes(sizeBytes);
+  const { record } = await cluster.deposit(0, "sealed", bytes, { replicas, encryption: { kind: "s3", key: testKey } });
+  const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
+  const { holder, dataDir } = cluster.node(at);
+  const check = () => checkReplica(holder, record.blob, async () => true);
+  return { bytes, at, check, blob: record.blob, place: await locateBlob(dataDir, record.blob.blobId) };
+}
+
+for (const sizeBytes of [1000, 3_000_000])
+  test(`Reconcile: an encrypted replica of ${sizeBytes} B that fails authentication is bypassed and repaired`, async () => {
+    const { bytes, at, check, place } = await depositEncrypted(sizeBytes, 2);
+    flipReplicaByte(place, headerBytes + sizeBytes / 2);
+    assert.ok((await cluster.retrieve(at, "sealed")).equals(bytes));
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    await cluster.untilReplicated("sealed", 2);
+    assert.equal(await check(), "sound");
+  });
+
+test("Reconcile: only a local read that decrypts skips the CRCs; the scrub's check and a peer's read do not", async () => {
+  const { bytes, at, check, blob, place } = await depositEncrypted(400_000, 1);
+  flipReplicaByte(place, crcOffset(blob.sizeBytes, 0));
+  assert.ok((await cluster.retrieve(at, "sealed")).equals(bytes));
+  assert.equal(await check(), "damaged");
+  await assert.rejects(cluster.retrieve((at + 1) % 3, "sealed"), /damaged/);
+});
 
 // A slow reader may report a damaged replica after an intact one has already replaced it.
 for (const how of ["gone", "damaged"] as const)
