@@ -84,8 +84,8 @@ export class LevelDbStore implements LevelDbReader {
    * Writes atomically. With `sync`, this write is durable, but earlier unsynced writes still need a call to `sync()`.
    * @throws {DepositoError} `storage-failed`, from this and every later call.
    */
-  async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
-    await this.#failStop.guard(`writing ${this.path}`, () => this.#handle.write(writes, options));
+  write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
+    return this.#failStop.guard(`writing ${this.path}`, () => this.#handle.write(writes, options));
   }
 
   /** Makes all earlier writes durable. @throws {DepositoError} `storage-failed`, from this and every later call. */

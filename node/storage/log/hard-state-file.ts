@@ -297,9 +297,9 @@ export class HardStateFile {
     const refused: StoredHardState["refused"] = [sequence - ackWrites, this.uncountedStarts + (start ? 0 : 1)];
     const hasCounts = !this.#keepsFirstFormat && state.outdated === undefined;
     const slot = encodeSlot(sequence, { ...state, refused: hasCounts ? refused : undefined });
-    await this.#failStop.guard("writing the hard-state file", async () => {
-      await this.#disk.writeSynced(this.#fd, [slot], (sequence % 2) * pageBytes);
-    });
+    await this.#failStop.guard("writing the hard-state file", () =>
+      this.#disk.writeSynced(this.#fd, [slot], (sequence % 2) * pageBytes),
+    );
     this.#sequence = sequence;
     return slot;
   }

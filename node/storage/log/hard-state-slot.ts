@@ -50,10 +50,10 @@ const magic = 0x44_50_48_31; // "DPH1"
  * and write zeros there.
  */
 export function encodeSlot(sequence: number, state: StoredHardState): Buffer {
-  const slot = Buffer.alloc(slotBytes);
-  const { commitIndex = 0, ...rest } = state;
+  const slot = Buffer.allocUnsafe(slotBytes).fill(0);
+  const { commitIndex = 0 } = state;
   const { index, chain, term = 0 } = state.promised;
-  const json = JSON.stringify({ ...rest, promised: { index, chain } });
+  const json = JSON.stringify({ ...state, commitIndex: undefined, promised: { index, chain } });
   invariant(headerBytes + json.length <= commitAt, () => `hard state of ${json.length} bytes does not fit its slot`);
   slot.writeUIntBE(commitIndex, commitAt, commitBytes);
   slot.writeBigUInt64BE(BigInt(term), termAt);

@@ -101,8 +101,8 @@ export class LogStoreOnDisk implements LogStore {
     this.#context.failStop.check();
     const first = change.append[0];
     const vote = change.hardState && { term: change.hardState.term, votedFor: change.hardState.votedFor };
+    const { commitIndex = this.#commitIndex } = change;
     if (first === undefined) {
-      const { commitIndex = this.#commitIndex } = change;
       if (vote !== undefined) await this.#hardState.updateBeforeAck({ ...vote, commitIndex });
       else if (commitIndex !== this.#commitIndex)
         await Promise.all([this.#hardState.update({ commitIndex }), this.#spare.sync()]);
@@ -132,7 +132,10 @@ export class LogStoreOnDisk implements LogStore {
     for (const value of values) this.#sizes.push(value.byteLength);
     this.#last = last;
     this.#rewriting = undefined;
-    await this.#advanceAcked(change.commitIndex);
+    // After entries were lost, the acknowledged position stays unchanged until the log reaches it again: see
+    // `raft/lost-acks.ts`.
+    if (this.hasAckedEntries)
+      await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
   }
 
   async read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
@@ -251,15 +254,6 @@ export class LogStoreOnDisk implements LogStore {
   /** Whether the log reaches the acknowledged position; false after the disk has lost entries. */
   get hasAckedEntries(): boolean {
     return isUpToDateWith(this.#last, ackedPosition(this.#hardState.state));
-  }
-
-  /**
-   * After entries were lost, the acknowledged position stays unchanged until the log reaches it again: see
-   * `raft/lost-acks.ts`.
-   */
-  async #advanceAcked(commitIndex = this.#commitIndex): Promise<void> {
-    if (this.hasAckedEntries)
-      await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
   }
 
   get #commitIndex(): LogIndex {

@@ -40,19 +40,8 @@ export const systemFiles: DiskFiles = {
     pageCache.recordOpen(fd);
     return fd;
   },
-  async write(fd, parts, position) {
-    let rest = parts.filter((part) => part.length > 0);
-    for (let at = position; rest.length > 0; ) {
-      const written = await call<number>((done) => fs.writev(fd, rest, at, done));
-      pageCache.recordAccess(fd, at, written);
-      at += written;
-      rest = skipBytes(rest, written);
-    }
-  },
-  async writeSynced(fd, parts, position) {
-    await systemFiles.write(fd, parts, position);
-    if (!writesThrough) await systemFiles.syncFile(fd);
-  },
+  write,
+  writeSynced: writesThrough ? write : (fd, parts, at) => write(fd, parts, at).then(() => systemFiles.syncFile(fd)),
   async read(fd, into, position) {
     let filled = pageCache.read(fd, into, position) ?? 0;
     while (filled < into.length) {
@@ -106,6 +95,18 @@ export function freeBytesOf(
   const lacksInodes = files > 0 && ffree < minFreeInodes;
   // Elastic file systems such as Amazon EFS report 8 EiB, which exceeds the safe integer range.
   return lacksInodes ? 0 : Math.min(bavail * frsize, Number.MAX_SAFE_INTEGER);
+}
+
+function write(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (sizeBytes === 0) return resolve();
+    fs.writev(fd, parts, position, (error, written) => {
+      if (error !== null) return reject(error);
+      pageCache.recordAccess(fd, position, written);
+      resolve(written < sizeBytes ? write(fd, skipBytes(parts, written), position + written) : undefined);
+    });
+  });
 }
 
 function call<T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T> {

@@ -165,7 +165,7 @@ export class SegmentAppender {
   async #commitBatch(requests: readonly AppendRequest[]): Promise<void> {
     const { failStop, index, usage, metrics, tuning } = this.#options;
     failStop.check();
-    await index.waitForCapacity();
+    if (index.isFull) await index.flush();
     const blobs = requests.reduce((sum, request) => sum + request.blobs, 0);
     if (blobs > 0 && (!this.#hasOpenSegment() || this.#current().end >= tuning.segmentBytes))
       await this.#startSegment();

@@ -188,9 +188,9 @@ export class SegmentIndex {
     if (this.#pending.size >= batchRows) this.#flushing ??= this.#flush();
   }
 
-  /** Resolves when LevelDB is not too far behind. */
-  async waitForCapacity(): Promise<void> {
-    if (this.#pending.size > maxPendingRows) await this.flush();
+  /** Whether LevelDB is so far behind that a writer must await `flush` first. */
+  get isFull(): boolean {
+    return this.#pending.size > maxPendingRows;
   }
 
   /** Resolves when all pending rows have been written to LevelDB. @throws {DepositoError} `storage-failed` */

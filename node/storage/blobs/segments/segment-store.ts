@@ -138,7 +138,9 @@ export class SegmentStore {
   async store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     const { nextWriteSequence } = this.#options;
     const checksums = blobs.map(verifiedChecksums);
-    let [at, count, recordBytes] = [0, 0, 0];
+    let at = 0;
+    let count = 0;
+    let recordBytes = 0;
     for (const { info } of blobs) {
       if (checksums[at++] === undefined) continue;
       count += 1;
