@@ -6,10 +6,10 @@ export class DecodeCache<T extends object> {
   readonly #decoded = new WeakMap<Uint8Array, T>();
 
   /** Returns the decoded `value`. For a given array, `decode` must always produce the same result. */
-  getOrDecode(value: Uint8Array, decode: () => T): T {
+  getOrDecode(value: Uint8Array, decode: (value: Uint8Array) => T): T {
     const cached = this.#decoded.get(value);
     if (cached !== undefined) return cached;
-    const decoded = decode();
+    const decoded = decode(value);
     this.#decoded.set(value, decoded);
     return decoded;
   }

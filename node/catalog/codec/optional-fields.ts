@@ -52,10 +52,11 @@ export class OptionalFields<T extends object> {
   /** The list of numbers and values by itself, for a value that has only optional fields. */
   list(values: T): Fields {
     const list: unknown[] = [];
-    for (const { name, number, write } of this.#inOrder) {
+    // Unlike `for…of`, `forEach` allocates nothing for each field, most of which are not set.
+    this.#inOrder.forEach(({ name, number, write }) => {
       const value = values[name];
       if (value !== undefined) list.push(number, write(value));
-    }
+    });
     return list;
   }
 
@@ -106,12 +107,10 @@ export class OptionalFields<T extends object> {
 
   /** The lowest cluster level that allows all fields set in `values`. */
   levelOf(values: T): number {
-    let lowest = firstLevel;
-    for (const { name, level } of this.#inOrder) {
+    return this.#inOrder.reduce<number>((lowest, { name, level }) => {
       const value = values[name];
-      if (value !== undefined) lowest = Math.max(lowest, typeof level === "function" ? level(value) : level);
-    }
-    return lowest;
+      return value === undefined ? lowest : Math.max(lowest, typeof level === "function" ? level(value) : level);
+    }, firstLevel);
   }
 }
 

@@ -3,7 +3,7 @@
  * values store.
  */
 
-import { invariant } from "../../base/invariant.ts";
+import { InvariantError } from "../../base/invariant.ts";
 
 /** The size of a UUID in keys and values. */
 export const uuidSizeBytes = 16;
@@ -14,7 +14,7 @@ const digitOffsets = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
 
 /** Writes the 16 bytes of `uuid` into `target` at `offset`. A parser in `base/ids.ts` must have validated `uuid`. */
 export function writeUuid(target: Buffer, offset: number, uuid: string): void {
-  invariant(uuid.length === uuidLength, () => `not a UUID: ${uuid}`);
+  if (uuid.length !== uuidLength) throw new InvariantError(`not a UUID: ${uuid}`);
   for (let index = 0; index < uuidSizeBytes; index += 1) {
     const at = digitOffsets[index] ?? 0;
     target[offset + index] = (hexDigitValue(uuid.charCodeAt(at)) << 4) | hexDigitValue(uuid.charCodeAt(at + 1));

@@ -62,7 +62,7 @@ export function checkedCommandBytes(command: Command, maxBytes: number): number 
 }
 
 function proposalFields({ id, basis, command }: Proposal): Fields {
-  return [uuidField(id), basis, commandTypes.indexOf(command.type), ...commandFields(command)];
+  return commandFields(command).toSpliced(0, 0, uuidField(id), basis, commandTypes.indexOf(command.type));
 }
 
 function requireDecodable(fields: Fields, bytes: Uint8Array, parse: (fields: Fields) => unknown): void {
@@ -93,8 +93,9 @@ export function decodeProposal(bytes: Uint8Array): Proposal {
 }
 
 /** Reads the fields of `encodeProposal`; throws `Malformed` on anything else. */
-export function proposalOf([id, basis, type, ...rest]: Fields): Proposal {
-  return { id: idOf(id), basis: logIndexOf(basis), command: commandOf(choiceOf(type, commandTypes), rest) };
+export function proposalOf(fields: Fields): Proposal {
+  const { 0: id, 1: basis, 2: type } = fields;
+  return { id: idOf(id), basis: logIndexOf(basis), command: commandOf(choiceOf(type, commandTypes), fields.slice(3)) };
 }
 
 /**

@@ -28,7 +28,7 @@ export function readFolderRow(view: CatalogView, clientId: ClientId, prefix: str
 /** The bucket's prefixes that have a folder row, in byte order. */
 export function readPrefixes(view: CatalogView, clientId: ClientId, bucket: string): readonly string[] {
   const value = view.get(folderIndexKey(clientId, bucket));
-  return value === undefined ? [] : indexes.getOrDecode(value, () => decodePrefixes(value));
+  return value === undefined ? [] : indexes.getOrDecode(value, decodePrefixes);
 }
 
 /** The bucket's configured folders that pass `isWanted`, starting with the bucket itself. */
@@ -81,11 +81,12 @@ export function enclosingRules(
   const { clientId } = client;
   const enclosing: FolderRules[] = [];
   const bucket = bucketOf(name);
-  for (const indexBucket of bucket === "" ? [""] : ["", bucket])
-    for (const prefix of readPrefixes(view, clientId, indexBucket)) {
-      const rules = name.startsWith(prefix) ? readFolderRow(view, clientId, prefix)?.rules : undefined;
-      if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
-    }
+  const add = (prefix: string): void => {
+    const rules = name.startsWith(prefix) ? readFolderRow(view, clientId, prefix)?.rules : undefined;
+    if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
+  };
+  readPrefixes(view, clientId, "").forEach(add);
+  if (bucket !== "") readPrefixes(view, clientId, bucket).forEach(add);
   return enclosing;
 }
 

@@ -87,6 +87,7 @@ export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileA
  * file can have yet, and the `source…` attributes, which older releases also ignore.
  */
 export function withoutUnsupported(changes: FileAttributes, level: number): FileAttributes {
+  if (fileAttributes.levelOf(changes) <= level) return changes;
   const isKept = ([name, value]: readonly [string, unknown]) =>
     fileAttributes.levelOf({ [name]: value }) <= level || !(isEmpty(value) || name.startsWith("source"));
   return Object.fromEntries(Object.entries(changes).filter(isKept));

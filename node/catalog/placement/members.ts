@@ -61,7 +61,11 @@ export function placementMembers(members: readonly MemberRecord[]): readonly Mem
  * are removed.
  */
 export function storingMembers(members: readonly MemberRecord[]): readonly MemberRecord[] {
-  return members.filter(({ state }) => state === "member");
+  return members.every(isStoring) ? members : members.filter(isStoring);
+}
+
+function isStoring({ state }: MemberRecord): boolean {
+  return state === "member";
 }
 
 /** Whether a member's replicas can be read, according to the catalog. */

@@ -40,6 +40,7 @@ export function rankNodes(options: {
   readonly taken?: readonly Domains[];
 }): readonly NodeId[] {
   const { key, candidates, taken = [] } = options;
+  if (candidates.length < 2) return candidates.map(({ node }) => node);
   const ranked: Candidate[] = [];
   for (const tier of [...new Set(candidates.map(tierOf))].sort((one, other) => one - other)) {
     const sameTier = candidates.filter((candidate) => tierOf(candidate) === tier);

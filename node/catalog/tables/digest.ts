@@ -37,15 +37,16 @@ const scratch = Buffer.allocUnsafeSlow(16 << 10);
 
 /** Updates a digest as rows are added and removed, starting from an empty or a given digest. */
 export class DigestAccumulator {
+  /** Signed, because V8 stores only signed 32-bit numbers without allocating. */
   readonly #lanes: [number, number, number, number];
 
   constructor(start: Digest = emptyDigest) {
-    this.#lanes = [start[0], start[1], start[2], start[3]];
+    this.#lanes = [start[0] | 0, start[1] | 0, start[2] | 0, start[3] | 0];
   }
 
   get value(): Digest {
     const lanes = this.#lanes;
-    return [lanes[0], lanes[1], lanes[2], lanes[3]];
+    return [lanes[0] >>> 0, lanes[1] >>> 0, lanes[2] >>> 0, lanes[3] >>> 0];
   }
 
   /** Adds a row. Returns false for the meta row, which holds the digest itself and is skipped. */
@@ -63,7 +64,7 @@ export class DigestAccumulator {
     const hashed = rowHash(key, value);
     // Each lane is a sum modulo 2^32.
     for (let lane = 0; lane < 4; lane++)
-      this.#lanes[lane] = ((this.#lanes[lane] ?? 0) + sign * laneOf(hashed, lane)) >>> 0;
+      this.#lanes[lane] = ((this.#lanes[lane] ?? 0) + sign * laneOf(hashed, lane)) | 0;
     return true;
   }
 }
@@ -81,7 +82,9 @@ function rowHash(key: Uint8Array, value: Uint8Array): string {
 function laneOf(hashed: string, lane: number): number {
   const at = lane * 4;
   return (
-    hashed.charCodeAt(at) * 2 ** 24 +
-    ((hashed.charCodeAt(at + 1) << 16) | (hashed.charCodeAt(at + 2) << 8) | hashed.charCodeAt(at + 3))
+    (hashed.charCodeAt(at) << 24) |
+    (hashed.charCodeAt(at + 1) << 16) |
+    (hashed.charCodeAt(at + 2) << 8) |
+    hashed.charCodeAt(at + 3)
   );
 }

@@ -86,9 +86,9 @@ export class FolderEntriesDelta {
   readonly #depths: Map<string, Map<number, InitialCount>>[] = [];
 
   countFile(name: string, sign: 1 | -1): void {
-    let [depth, end] = [0, 0];
-    for (let slash = name.indexOf("/"); slash !== -1 && depth < maxDepth; slash = name.indexOf("/", end))
-      [depth, end] = [depth + 1, slash + 1];
+    let depth = 0;
+    let end = 0;
+    for (; depth < maxDepth && name.includes("/", end); depth += 1) end = name.indexOf("/", end) + 1;
     this.#changeOf(depth, name, end).files += sign;
   }
 
@@ -106,7 +106,8 @@ export class FolderEntriesDelta {
   /** The change for the entry `name` of the folder that is its first `end` characters. */
   #changeOf(depth: number, name: string, end: number): InitialCount {
     const folders = (this.#depths[depth] ??= new Map());
-    const [folder, initial] = [name.slice(0, end), initialAt(name, end)];
+    const folder = name.slice(0, end);
+    const initial = initialAt(name, end);
     let changes = folders.get(folder);
     if (changes === undefined) folders.set(folder, (changes = new Map()));
     let change = changes.get(initial);

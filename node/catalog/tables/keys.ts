@@ -41,20 +41,25 @@ export function lastReportKey(node: NodeId): Uint8Array {
 }
 
 /**
- * Caches the last client key and file key, which a command uses several times. `Overlay` recognises the same array
- * without a lookup.
+ * Makes `build` remember its last two keys, because a request reads the same rows several times. `Overlay` recognises
+ * the same array without a lookup.
  */
-let lastClient: { readonly clientId: ClientId; readonly key: Uint8Array } | undefined;
-let lastFile: { readonly clientId: ClientId; readonly name: FileName; readonly key: Uint8Array } | undefined;
-
-export function clientKey(clientId: ClientId): Uint8Array {
-  if (lastClient?.clientId !== clientId) lastClient = { clientId, key: uuidKey(table.client, clientId) };
-  return lastClient.key;
+function withRecentKeys<Name>(
+  build: (id: ClientId, name: Name) => Uint8Array,
+): (id: ClientId, name: Name) => Uint8Array {
+  let newer: { readonly id: ClientId; readonly name: Name; readonly key: Uint8Array } | undefined;
+  let older: typeof newer;
+  return (id, name) => {
+    if (newer?.id === id && newer.name === name) return newer.key;
+    if (older?.id === id && older.name === name) return older.key;
+    older = newer;
+    newer = { id, name, key: build(id, name) };
+    return newer.key;
+  };
 }
 
-export function accessKeyKey(keyId: ClientId): Uint8Array {
-  return uuidKey(table.accessKey, keyId);
-}
+export const clientKey = withRecentKeys<void>((clientId) => uuidKey(table.client, clientId));
+export const accessKeyKey = withRecentKeys<void>((keyId) => uuidKey(table.accessKey, keyId));
 
 export function keyByNameKey(name: KeyName): Uint8Array {
   return Buffer.from(`${String.fromCharCode(table.keyByName)}${name}`, "latin1");
@@ -105,19 +110,11 @@ export function publicNameKey(name: PublicName): Uint8Array {
   return Buffer.from(`${String.fromCharCode(table.publicName)}${name}`, "latin1");
 }
 
-export function fileKey(clientId: ClientId, name: FileName): Uint8Array {
-  if (lastFile?.name !== name || lastFile.clientId !== clientId)
-    lastFile = { clientId, name, key: fileKeyOf(clientId, name) };
-  return lastFile.key;
-}
-
-export function folderKey(clientId: ClientId, prefix: string): Uint8Array {
-  return textKey(table.folder, clientId, prefix);
-}
-
-export function folderIndexKey(clientId: ClientId, bucket: string): Uint8Array {
-  return textKey(table.folderIndex, clientId, bucket);
-}
+export const fileKey = withRecentKeys<FileName>(fileKeyOf);
+export const folderKey = withRecentKeys<string>((clientId, prefix) => textKey(table.folder, clientId, prefix));
+export const folderIndexKey = withRecentKeys<string>((clientId, bucket) =>
+  textKey(table.folderIndex, clientId, bucket),
+);
 
 export function folderRange(clientId: ClientId): KeyRange {
   return prefixRange(uuidKey(table.folder, clientId));
@@ -130,9 +127,9 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
   );
 }
 
-export function bucketTotalsKey(clientId: ClientId, bucket: string): Uint8Array {
-  return textKey(table.bucketTotals, clientId, bucket);
-}
+export const bucketTotalsKey = withRecentKeys<string>((clientId, bucket) =>
+  textKey(table.bucketTotals, clientId, bucket),
+);
 
 /** The rows of the top-level folders that have files, and of those that have settings: of one client, or of all. */
 export function bucketRanges(clientId: ClientId | undefined): readonly KeyRange[] {
@@ -428,7 +425,7 @@ export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[]
 
 /** Converts a key to a string with one character per byte, for use in a `Map`. */
 export function keyText(key: Uint8Array): string {
-  return asBuffer(key).toString("latin1");
+  return key.length === 1 ? String.fromCharCode(key[0] as number) : asBuffer(key).toString("latin1");
 }
 
 function fileKeyOf(clientId: ClientId, name: string): Buffer {

@@ -124,7 +124,7 @@ export function readLastReport(view: CatalogView, node: NodeId): LastReport | un
 export function readMembers(view: CatalogView): readonly MemberRecord[] {
   const value = view.get(membersKey);
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no members");
-  return memberLists.getOrDecode(value, () => decodeMembers(value));
+  return memberLists.getOrDecode(value, decodeMembers);
 }
 
 export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefined {
@@ -134,9 +134,11 @@ export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefi
 /** Reads the cluster's level. @throws {DepositoError} `data-directory-foreign` if this build does not support it. */
 export function readLevel(view: CatalogView): number {
   const value = view.get(levelKey);
-  return value === undefined
-    ? firstLevel
-    : levels.getOrDecode(value, () => ({ level: requireKnownLevel(decodeLevel(value)) })).level;
+  return value === undefined ? firstLevel : levels.getOrDecode(value, decodeKnownLevel).level;
+}
+
+function decodeKnownLevel(value: Uint8Array): { readonly level: number } {
+  return { level: requireKnownLevel(decodeLevel(value)) };
 }
 
 export function readCluster(view: CatalogView): ClusterState {
