@@ -38,7 +38,8 @@ export function clusterClock(
   };
   let cachedMedian = { wallMs: 0, atMs: Number.NEGATIVE_INFINITY };
   const wallMs = () => {
-    const [localMs, nowMs] = [clock.wallMs(), clock.monotonicMs()];
+    const localMs = clock.wallMs();
+    const nowMs = clock.monotonicMs();
     if (nowMs - cachedMedian.atMs >= medianCacheMs) cachedMedian = { wallMs: medianWallMs(), atMs: nowMs };
     // Advance the cached median by the monotonic clock, because the local wall clock can be reset at any moment.
     const clusterMs = cachedMedian.wallMs + Math.floor(nowMs - cachedMedian.atMs);

@@ -8,12 +8,6 @@ export interface QueueDepth {
 }
 
 /** The number of entries and the total size of their payloads. */
-export function depthOf(entries: Iterable<Entry>): QueueDepth {
-  let count = 0;
-  let sizeBytes = 0;
-  for (const { data } of entries) {
-    count += 1;
-    sizeBytes += data.byteLength;
-  }
-  return { count, sizeBytes };
+export function depthOf(entries: readonly Entry[]): QueueDepth {
+  return { count: entries.length, sizeBytes: entries.reduce((sum, { data }) => sum + data.byteLength, 0) };
 }

@@ -38,9 +38,7 @@ export class ConfigurationHistory {
   }
 
   get #newest(): ConfigurationEntry {
-    const newest = this.#entries.at(-1);
-    invariant(newest !== undefined, () => "no configuration is left");
-    return newest;
+    return this.#entries.at(-1) as ConfigurationEntry; // `truncateFrom` asserts that one is left
   }
 
   /** Records the configuration entries among `entries`. */

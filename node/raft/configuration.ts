@@ -54,7 +54,8 @@ export function membersOf(configuration: Configuration): readonly NodeId[] {
 
 /** All incoming and outgoing voters, without duplicates. */
 export function votersOf(configuration: Configuration): readonly NodeId[] {
-  return [...new Set([...configuration.voters, ...configuration.outgoing])];
+  const { voters, outgoing } = configuration;
+  return outgoing.length === 0 ? voters : [...new Set([...voters, ...outgoing])];
 }
 
 /** Whether `node` is the only voter, in which case no other node has to persist its term. */

@@ -20,7 +20,8 @@ export class EffectsBuilder {
   contradicted: Effects["committedConflict"];
 
   append(entries: readonly Entry[]): void {
-    const [last, first] = [this.#append.at(-1), entries[0]];
+    const last = this.#append.at(-1);
+    const first = entries[0];
     if (last !== undefined && first !== undefined)
       invariant(first.index === last.index + 1, () => `${first.index} appended after ${last.index} in one step`);
     for (const entry of entries) this.#append.push(entry);

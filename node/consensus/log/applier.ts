@@ -104,7 +104,7 @@ export class Applier {
 
   enqueue(entries: readonly Entry[]): void {
     this.#queue.push(entries);
-    this.#run();
+    if (!this.#stopped) this.#running ??= this.#run();
   }
 
   /** Resolves when the current apply has finished. Nothing is applied afterwards. */
@@ -114,58 +114,55 @@ export class Applier {
     await this.#running;
   }
 
-  #run(): void {
-    if (this.#running !== undefined || this.#stopped) return;
+  async #run(): Promise<void> {
+    const { clock, checkpoints, syncEveryEntries, syncEveryBytes } = this.#options;
     // Deferred, because the step that emitted these entries is still running, and applying them can trigger another
     // step.
-    this.#running = Promise.resolve()
-      .then(() => this.#applyAll())
-      .then(
-        () => {
-          this.#running = undefined;
-          // Entries that were queued after the last check did not start a run, because this one was still active.
-          if (this.#queue.first !== undefined) this.#run();
-        },
-        (error: unknown) => {
-          this.#running = undefined;
-          this.#stopped = true;
-          this.#queue.release();
-          this.#options.onFatal(error);
-        },
-      );
+    await Promise.resolve();
+    try {
+      let tickStartedMs = clock.monotonicMs();
+      while (!this.#stopped && this.#queue.first !== undefined) {
+        const startedMs = clock.monotonicMs();
+        if (startedMs - tickStartedMs > maxTickMs) {
+          await new Promise<void>((resolve) => clock.defer(resolve));
+          tickStartedMs = clock.monotonicMs();
+          continue;
+        }
+        this.#applyBatch(startedMs);
+        // Flush only once per many entries, because some rows change with every file. The log can replay the others.
+        const { index } = this.#meta.applied;
+        const sync = index - this.#syncedIndex >= syncEveryEntries || this.#unsyncedBytes >= syncEveryBytes;
+        if (sync || checkpoints.isAt(index) || this.#unwrittenRows >= maxUnwrittenRows) await this.#flush(index, sync);
+      }
+    } catch (error) {
+      this.#stopped = true;
+      this.#queue.release();
+      this.#options.onFatal(error);
+    }
+    this.#running = undefined;
   }
 
-  async #applyAll(): Promise<void> {
+  #applyBatch(startedMs: number): void {
     const { catalog, clock, commandWindowEntries } = this.#options;
-    let tickStartedMs = clock.monotonicMs();
-    while (!this.#stopped && this.#queue.first !== undefined) {
-      const startedMs = clock.monotonicMs();
-      if (startedMs - tickStartedMs > maxTickMs) {
-        await new Promise<void>((resolve) => clock.defer(resolve));
-        tickStartedMs = clock.monotonicMs();
-        continue;
-      }
-      const entries = this.#nextEntries();
-      const applied = applyEntries(catalog, this.#meta, entries, commandWindowEntries);
-      catalog.put(applied.writes);
-      this.#unwrittenRows += applied.writes.length;
-      this.#options.onDecided(clock.monotonicMs() - startedMs, entries.length);
-      this.#meta = applied.meta;
-      this.#options.checkpoints.record(this.#meta);
-      this.#options.onApplied({
-        applied: this.#meta.applied.index,
-        results: applied.results,
-        tasks: applied.tasks,
-        fileRows: applied.fileRows,
-        decided: applied.decided,
-        rewrittenAt: applied.rewrittenAt,
-        members: applied.members,
-        configurationChanged: applied.configured,
-        jobsChanged: applied.jobsChanged,
-      });
-      this.#unsyncedBytes += depthOf(entries).sizeBytes;
-      await this.#flushIfDue(catalog);
-    }
+    const entries = this.#nextEntries();
+    const applied = applyEntries(catalog, this.#meta, entries, commandWindowEntries);
+    catalog.put(applied.writes);
+    this.#unwrittenRows += applied.writes.length;
+    this.#options.onDecided(clock.monotonicMs() - startedMs, entries.length);
+    this.#meta = applied.meta;
+    this.#options.checkpoints.record(this.#meta);
+    this.#options.onApplied({
+      applied: this.#meta.applied.index,
+      results: applied.results,
+      tasks: applied.tasks,
+      fileRows: applied.fileRows,
+      decided: applied.decided,
+      rewrittenAt: applied.rewrittenAt,
+      members: applied.members,
+      configurationChanged: applied.configured,
+      jobsChanged: applied.jobsChanged,
+    });
+    this.#unsyncedBytes += depthOf(entries).sizeBytes;
   }
 
   /** The next batch. It never crosses a checkpoint, so all nodes compute digests at the same indexes. */
@@ -177,15 +174,8 @@ export class Applier {
     return this.#queue.take(count);
   }
 
-  /**
-   * Flushes only once per many entries, because some rows change with every file. Unflushed rows can be replayed from
-   * the log.
-   */
-  async #flushIfDue(catalog: CatalogStore): Promise<void> {
-    const { checkpoints, retention, onTrimmable, syncEveryEntries, syncEveryBytes } = this.#options;
-    const { index } = this.#meta.applied;
-    const sync = index - this.#syncedIndex >= syncEveryEntries || this.#unsyncedBytes >= syncEveryBytes;
-    if (!sync && !checkpoints.isAt(index) && this.#unwrittenRows < maxUnwrittenRows) return;
+  async #flush(index: LogIndex, sync: boolean): Promise<void> {
+    const { catalog, retention, onTrimmable } = this.#options;
     this.#unwrittenRows = 0;
     await catalog.write([], { sync });
     if (!sync) return;
