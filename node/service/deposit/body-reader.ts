@@ -225,6 +225,7 @@ export class BodyReader {
   /** Stops reading. May not resolve until the body's next chunk arrives. */
   async close(): Promise<void> {
     this.#hash?.drop();
+    if (this.#ended && this.#sealed === undefined) return;
     await Promise.all([this.#sealed?.close(), this.#chunks.return?.()]);
   }
 

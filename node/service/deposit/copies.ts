@@ -62,17 +62,16 @@ export async function storeSmallCopies(
   for (const { plan, blob } of items)
     for (const node of plan.candidates.slice(0, plan.count))
       if (byNode.get(node)?.push(blob) === undefined) byNode.set(node, [blob]);
-  const calls = await tryEach([...byNode], ([node, blobs]) => storeOn(options, node, blobs));
-  const errors = new Map(calls.failed.map(({ target: [node], error }) => [node, error]));
-  const results = new Map(calls.succeeded.map(({ target: [node], result }) => [node, result.values()]));
-  for (const [node, error] of errors) logFailures(options, [{ node, error }]);
+  const calls = await tryEach([...byNode.keys()], (node) => storeOn(options, node, byNode.get(node) as SmallBlob[]));
+  for (const { target, error } of calls.failed) logFailures(options, [{ node: target, error }]);
+  const errorOf = (node: NodeId) => calls.failed.find(({ target }) => target === node)?.error;
   return items.map(({ plan, blob }) => {
     const copies: Copy[] = [];
     const failed: FailedCopy[] = [];
     for (const node of plan.candidates.slice(0, plan.count)) {
-      const writeSequence = results.get(node)?.next().value;
+      const writeSequence = calls.succeeded.find(({ target }) => target === node)?.result.next().value;
       if (writeSequence !== undefined) copies.push(copyOf(plan, { node, writeSequence }));
-      else failed.push({ node, error: errors.get(node) ?? arrivedDamaged(options, node, blob) });
+      else failed.push({ node, error: errorOf(node) ?? arrivedDamaged(options, node, blob) });
     }
     return { blob: blob.info, copies, failed };
   });
@@ -236,9 +235,11 @@ async function storeOn(
   { self, holder, peers }: ServiceOptions,
   node: NodeId,
   blobs: readonly SmallBlob[],
-): Promise<readonly (WriteSequence | undefined)[]> {
-  if (node !== self) return await peers.storeSmall(node, blobs);
-  return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.writeSequence));
+): Promise<ArrayIterator<WriteSequence | undefined>> {
+  if (node !== self) return (await peers.storeSmall(node, blobs)).values();
+  return (await holder.storeSmall(blobs))
+    .map((result) => ("failed" in result ? undefined : result.writeSequence))
+    .values();
 }
 
 function arrivedDamaged({ logger }: ServiceOptions, node: NodeId, { info }: SmallBlob): DepositoError {
@@ -298,11 +299,11 @@ export async function tryEach<T, R>(targets: readonly T[], action: (target: T) =
   const succeeded: { target: T; result: R }[] = [];
   const failed: { target: T; error: DepositoError }[] = [];
   const settled = await Promise.allSettled(targets.map(action));
-  for (const [index, target] of targets.entries()) {
-    const outcome = settled[index];
-    if (outcome?.status === "fulfilled") succeeded.push({ target, result: outcome.value });
-    else if (outcome?.reason instanceof DepositoError) failed.push({ target, error: outcome.reason });
-    else throw outcome?.reason;
-  }
+  settled.forEach((outcome, index) => {
+    const target = targets[index] as T;
+    if (outcome.status === "fulfilled") succeeded.push({ target, result: outcome.value });
+    else if (outcome.reason instanceof DepositoError) failed.push({ target, error: outcome.reason });
+    else throw outcome.reason;
+  });
   return { succeeded, failed };
 }

@@ -42,8 +42,10 @@ export class DepositBatcher {
   readonly #options: BatchOptions;
   readonly #coalescer: Coalescer;
   #queue: Write[] = [];
-  /** Resolves when the most recently started batches have stored their copies. Undefined once they have. */
-  #storing: Promise<unknown> | undefined;
+  /** Those of the most recently started batches that have not stored their copies yet. */
+  #storing = new Set<readonly Write[]>();
+  /** Set while the queue waits for them. */
+  #cancelHold: (() => void) | undefined;
 
   constructor(options: BatchOptions) {
     this.#options = options;
@@ -55,20 +57,16 @@ export class DepositBatcher {
     // Computed immediately, because holders verify this checksum instead of the SHA-256.
     const blob = { info, bytes, checksum: checksumsOf(info.blobId, bytes).tableCrc };
     return new Promise((respond) => {
-      if (this.#queue.push({ deposit, blob, respond }) === 1) void this.#scheduleFlush();
+      if (this.#queue.push({ deposit, blob, respond }) > 1) return;
+      // Messages and syncs cost the same for one deposit as for many, so the queue fills while batches are stored.
+      if (this.#storing.size === 0) this.#scheduleFlush();
+      else this.#cancelHold = this.#options.clock.after(maxHoldMs, () => this.#scheduleFlush());
     });
   }
 
-  /**
-   * Messages and syncs cost the same for one deposit as for many, so the queue fills while earlier batches are stored.
-   */
-  async #scheduleFlush(): Promise<void> {
-    if (this.#storing !== undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const cancel = this.#options.clock.after(maxHoldMs, resolve);
-      await Promise.race([this.#storing, promise]);
-      cancel();
-    }
+  #scheduleFlush(): void {
+    this.#cancelHold?.();
+    this.#cancelHold = undefined;
     this.#coalescer.schedule(() => this.#flush());
   }
 
@@ -78,14 +76,10 @@ export class DepositBatcher {
     this.#coalescer.recordBatchSize(writes.length);
     // Group the files of one archive upload (`request.batch`) together, and all other deposits by access key.
     const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
-    const batches = [...groups.values()].flatMap((group) => [...splitByLimits(group)]);
-    const storing = Promise.all(batches.map((batch) => this.#run(batch))).then(() => {
-      if (this.#storing === storing) this.#storing = undefined;
-    });
-    this.#storing = storing;
+    this.#storing = new Set([...groups.values()].flatMap(splitByLimits));
+    for (const batch of this.#storing) void this.#run(batch);
   }
 
-  /** Resolves when the batch has stored its copies or has failed. Does not wait for the commit. */
   async #run(batch: readonly Write[]): Promise<void> {
     const fail = (error: unknown): void => {
       const failure = Promise.reject(error);
@@ -97,21 +91,29 @@ export class DepositBatcher {
     } catch (error) {
       fail(error);
     }
+    // The next batch does not wait for the commit.
+    this.#storing.delete(batch);
+    if (this.#storing.size === 0 && this.#cancelHold !== undefined) this.#scheduleFlush();
   }
 }
 
 /** Stores the copies and returns the writes that have a quorum. The others continue individually on spare nodes. */
 async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
   const writes = placeBatch(options, batch);
-  const [first] = writes;
+  const first = writes[0];
   if (first === undefined) return [];
   const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);
   const release = await options.clients.transferMemory.acquire(first.plan.share, sizeBytes, {
     onAbort: onAllAborted(writes),
   });
-  const copies = await storeSmallCopies(options, writes).finally(release);
+  let copies: readonly DurableCopies[];
+  try {
+    copies = await storeSmallCopies(options, writes);
+  } finally {
+    release();
+  }
   const stored: BatchedDeposit[] = [];
-  for (const [at, write] of writes.entries()) {
+  writes.forEach((write, at) => {
     const { deposit, plan, blob, respond } = write;
     const durable = copies[at] as DurableCopies;
     const isLocal = durable.copies.some(({ node }) => node === options.self);
@@ -122,7 +124,7 @@ async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promi
       respond(
         storeOnSpares(options, write, durable).then((more) => commitDeposit(options, { deposit, plan, durable: more })),
       );
-  }
+  });
   return stored;
 }
 
@@ -144,16 +146,10 @@ function placeBatch(options: ServiceOptions, batch: readonly Write[]): readonly 
   return placed;
 }
 
-function* splitByLimits(writes: readonly Write[]): Generator<readonly Write[]> {
-  let [from, sizeBytes] = [0, 0];
-  for (const [at, { blob }] of writes.entries()) {
-    if (at - from === maxWrites || sizeBytes + blob.bytes.length > maxBytes) {
-      yield writes.slice(from, at);
-      [from, sizeBytes] = [at, 0];
-    }
-    sizeBytes += blob.bytes.length;
-  }
-  yield writes.slice(from);
+function splitByLimits(writes: readonly Write[]): (readonly Write[])[] {
+  let sizeBytes = 0;
+  const end = writes.findIndex(({ blob }, at) => at === maxWrites || (sizeBytes += blob.bytes.length) > maxBytes);
+  return end > 0 ? [writes.slice(0, end), ...splitByLimits(writes.slice(end))] : [writes];
 }
 
 /** A batch stops waiting for memory when the last of its clients has disconnected. */

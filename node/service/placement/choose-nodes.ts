@@ -8,7 +8,7 @@ import type { BlobId, LogIndex, NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { type Candidate, rankNodes } from "../../catalog/placement/rank-nodes.ts";
-import { domainsOf } from "../../catalog/placement/spread.ts";
+import { type Domains, domainsOf } from "../../catalog/placement/spread.ts";
 import { fitsInto, reserveNote, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -58,17 +58,23 @@ export function chooseNodes(
 ): ChosenNodes {
   const { self, replication, gossip } = options;
   const members = storingMembers(replication.members());
-  const scored = members.map((member) => scoreNode(options, member, sizeBytes, reservedBytes(member.id)));
-  const nonHolders = scored.filter(({ node }) => !holding.includes(node));
-  const isHolding = ({ id }: MemberRecord) => holding.includes(id);
-  // The domains of a holder that is away are not taken, because its replica is recreated elsewhere.
-  const taken = members.filter((member) => isHolding(member) && !member.away).map(domainsOf);
+  const nonHolders: ScoredNode[] = [];
+  const taken: Domains[] = [];
+  const epochs = new Map<NodeId, LogIndex>();
+  let liveCount = 0;
+  for (const member of members) {
+    const scored = scoreNode(options, member, sizeBytes, reservedBytes(member.id));
+    epochs.set(member.id, member.membershipEpoch);
+    if (scored.tier < tiers.silent) liveCount += 1;
+    if (!holding.includes(member.id)) nonHolders.push(scored);
+    // The domains of a holder that is away are not taken, because its replica is recreated elsewhere.
+    else if (!member.away) taken.push(scored);
+  }
   const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken });
-  const eligible = new Set(scored.filter(isCandidate).map(({ node }) => node));
-  const epochs = new Map(members.map(({ id, membershipEpoch }) => [id, membershipEpoch]));
-  const liveCount = scored.filter(({ tier }) => tier < tiers.silent).length;
   const last = holding.filter((node) => node === self || gossip.of(node)?.alive === true);
-  return { candidates: ranked.filter((node) => eligible.has(node)), ranking: [...ranked, ...last], epochs, liveCount };
+  // The candidates have the lowest tiers, and so rank first.
+  const candidates = ranked.slice(0, nonHolders.filter(isCandidate).length);
+  return { candidates, ranking: ranked.concat(last), epochs, liveCount };
 }
 
 /** The candidates that `chooseNodes` finds for the smallest file, unranked. */

@@ -144,8 +144,12 @@ export class RequestIdempotency {
 
   #findOccurrence(catalog: CatalogView): number {
     let occurrence = 0;
-    while (occurrence < maxOccurrences && indexOfCommand(catalog, this.#makeId(0, occurrence)) !== undefined)
-      occurrence++;
+    for (; occurrence < maxOccurrences; occurrence++) {
+      const id = this.#makeId(0, occurrence);
+      if (indexOfCommand(catalog, id) !== undefined) continue;
+      if (this.isFirstAttempt) this.#ids[0] ??= id; // saves `#idAt` the same hash
+      break;
+    }
     return this.isFirstAttempt ? occurrence : Math.max(0, occurrence - 1);
   }
 

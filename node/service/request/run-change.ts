@@ -231,9 +231,8 @@ function commandForLevel(level: number, command: ChangeCommand): ChangeCommand {
  * attribute that it clears, including ones that the cluster may not know yet.
  */
 export function metadataForLevel<Metadata extends FileMetadata>(level: number, metadata: Metadata): Metadata {
-  return metadata.attributes === undefined
-    ? metadata
-    : { ...metadata, attributes: withoutUnsupported(metadata.attributes, level) };
+  const attributes = metadata.attributes && withoutUnsupported(metadata.attributes, level);
+  return attributes === metadata.attributes ? metadata : { ...metadata, attributes };
 }
 
 /**
