@@ -157,7 +157,7 @@ class S3Protocol implements Protocol {
     const address = isPublic
       ? parseUnsignedAddress(exchange, domains)
       : parseAddress(target, request.headers, domains, { isPathStyle });
-    const { bucket, key } = address;
+    const { bucket, key, hosts, bucketOfHost } = address;
     if (bucket === "" && isStsCall(exchange)) {
       response.locals.route = stsRoute;
       await enforceCors(this.#options, exchange);
@@ -190,7 +190,7 @@ class S3Protocol implements Protocol {
     if (bucket !== "" && isUnsigned(exchange)) return await this.#publicHandler.serveChange(exchange, address);
     const operation = routeRequest({ request, query, bucket, key });
     response.locals.route = operation.route;
-    const { grant, result } = await this.#authenticate({ request, response, target, query, ...address });
+    const { grant, result } = await this.#authenticate({ request, response, target, query, hosts, bucketOfHost });
     await this.#access.throttleAfterBarrier();
     await this.#admit(grant, response);
     if ("origin" in request.headers) await enforceCors(this.#options, exchange, { grant, bucket });

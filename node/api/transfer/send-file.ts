@@ -30,7 +30,7 @@ export function selectRange(
   tags: readonly string[],
   sizeBytes: number,
 ): SelectedRange | undefined {
-  const isRanged = tags.some((tag) => allowsRange(headers, tag));
+  const isRanged = headers.range !== undefined && tags.some((tag) => allowsRange(headers, tag));
   const range = parseRange(isRanged ? headers.range : undefined, sizeBytes);
   switch (range.type) {
     case "whole":

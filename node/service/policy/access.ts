@@ -49,6 +49,7 @@ const rightOfException: Readonly<Partial<Record<RightName, Action>>> = {
   "change-unused-blocks": "configure",
 } satisfies Record<Exception, Action>;
 const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
+const noDetails: Details = {};
 const noAction = [undefined] as const;
 /** The limit on remembered checks, and also on permits. `follow` repeats them all in one turn of the event loop. */
 const maxChecks = 256;
@@ -181,7 +182,7 @@ export class Access {
   /**
    * Decides one question. If the right needs several S3 actions, as `lock` does, the most restrictive decision counts.
    */
-  decide(right: RightName, name: string, details: Details = {}): Decision {
+  decide(right: RightName, name: string, details = noDetails): Decision {
     let weakest: Decision | undefined;
     for (const action of this.actionsFor(right, details)) {
       const decision = this.#principal.decide(this.#question(action, right, name, details));
@@ -215,12 +216,12 @@ export class Access {
   }
 
   /** The prefixes outside which the right is never allowed, in UTF-8 order. */
-  prefixes(right: RightName, details: Details = {}): readonly string[] {
+  prefixes(right: RightName, details = noDetails): readonly string[] {
     return this.#principal.prefixes(this.actionsFor(right, details)[0], right);
   }
 
   /** What a policy must allow for the right. */
-  actionsFor(name: RightName, { action, isVersion }: Details = {}): readonly (S3Action | undefined)[] {
+  actionsFor(name: RightName, { action, isVersion } = noDetails): readonly (S3Action | undefined)[] {
     if (action !== undefined) return [action];
     if (name === "any") return noAction;
     const right = rightOfException[name] ?? (name as Action);

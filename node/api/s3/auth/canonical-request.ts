@@ -35,12 +35,14 @@ export function sha256Hex(text: string | Uint8Array): string {
   return hash("sha256", text);
 }
 
+const spaces = / {2,}/g;
+
 /** Maps each lower-case header name to its values, joined in order and with extra spaces removed. */
 function canonicalHeaders(rawHeaders: readonly string[]): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
   for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
     const name = (rawHeaders[index] ?? "").toLowerCase();
-    const value = (rawHeaders[index + 1] ?? "").trim().replace(/ {2,}/g, " ");
+    const value = (rawHeaders[index + 1] ?? "").trim().replace(spaces, " ");
     const previous = fields.get(name);
     fields.set(name, previous === undefined ? value : `${previous},${value}`);
   }

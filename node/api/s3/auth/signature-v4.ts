@@ -156,10 +156,10 @@ export function parseCredential(
   refuse: (reason: string) => S3Error,
   service: Service = "s3",
 ): Pick<SignatureV4, "accessKey" | "scope"> {
-  const [accessKey = "", date = "", region = "", signedFor, end, ...more] = text.split("/");
-  if (accessKey === "" || !/^\d{8}$/.test(date) || signedFor !== service || end !== "aws4_request" || more.length > 0)
+  const parts = /^([^/]+)\/(\d{8})\/([^/]*)\/(\w+)\/aws4_request$/.exec(text);
+  if (parts === null || parts[4] !== service)
     throw refuse(`must have a credential like <client id>/20261220/us-east-1/${service}/aws4_request`);
-  return { accessKey, scope: { date, region, service } };
+  return { accessKey: parts[1] ?? "", scope: { date: parts[2] ?? "", region: parts[3] ?? "", service } };
 }
 
 /** How long a signature is valid after it was created. */

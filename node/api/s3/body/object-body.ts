@@ -66,7 +66,7 @@ export class ObjectBody implements Body {
   readonly #algorithms: readonly DigestAlgorithm[];
   /** Set once the digests are delegated. */
   #hashSection: SectionHasher | undefined;
-  #trailer: ReadonlyMap<string, string> = new Map();
+  #trailer: ReadonlyMap<string, string> | undefined;
   #computedAttributes: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
 
   /** @throws {S3Error} if the headers that describe the body are invalid */
@@ -181,7 +181,7 @@ export class ObjectBody implements Body {
     if (algorithm === undefined) return { s3Tag };
     const field = checksumHeader(algorithm);
     const value = base64Of(digests[algorithm] ?? "");
-    const provided = checksum ?? this.#trailer.get(field);
+    const provided = checksum ?? this.#trailer?.get(field);
     if (provided === undefined && this.#expectsTrailer)
       throw new S3Error("InvalidRequest", `the trailer has no ${field}`);
     if (provided !== undefined && parseDigest(algorithm, provided) !== value) throw badDigest(field);
@@ -232,7 +232,7 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   const sha256 = isSigned ? parseSha256(payload) : undefined;
   if (isSigned && sha256 === undefined)
     throw new S3Error("InvalidArgument", `x-amz-content-sha256 must be ${unsignedPayload}, or the sha256 of the body`);
-  const md5 = headerValue(headers["content-md5"]);
+  const md5Text = headerValue(headers["content-md5"]);
   const mayBeFramed = framing !== undefined || claimsAwsChunked(options);
   const sizeHeader = mayBeFramed ? "x-amz-decoded-content-length" : "content-length";
   const size = headerValue(headers[sizeHeader]);
@@ -241,21 +241,9 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   const isSizeRequired = mayBeFramed ? framing !== undefined : headers["transfer-encoding"] === undefined;
   if (size === undefined && isSizeRequired)
     throw new S3Error("MissingContentLength", `You must provide the ${sizeHeader} HTTP header.`);
-  return {
-    sizeBytes: size === undefined ? undefined : Number(size),
-    md5: md5 === undefined ? undefined : parseContentMd5(md5),
-    ...parseChecksumHeaders(headers),
-    sha256,
-    framing,
-  };
-}
-
-/** @throws {S3Error} as `declaredAlgorithm`; `BadDigest` for a malformed checksum */
-function parseChecksumHeaders(headers: ObjectBodyOptions["headers"]): Pick<DeclaredBody, "checksum" | "algorithm"> {
+  const md5 = md5Text === undefined ? undefined : parseContentMd5(md5Text);
   const algorithm = declaredAlgorithm(headers);
   const text = algorithm && headerValue(headers[checksumHeader(algorithm)]);
-  return {
-    algorithm,
-    checksum: algorithm === undefined || text === undefined ? undefined : parseDigest(algorithm, text),
-  };
+  const checksum = algorithm === undefined || text === undefined ? undefined : parseDigest(algorithm, text);
+  return { sizeBytes: size === undefined ? undefined : Number(size), md5, algorithm, checksum, sha256, framing };
 }

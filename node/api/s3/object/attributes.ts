@@ -34,8 +34,9 @@ export function toHeaders(
   pairs: Iterable<readonly [name: string, value: string]>,
   names: Pick<RegExp, "test">,
 ): Readonly<Record<string, string>> {
-  const fields = [...pairs].filter(([name]) => names.test(name));
-  return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), toHeaderValue(name, value)]));
+  const headers: Record<string, string> = {};
+  for (const [name, value] of pairs) if (names.test(name)) headers[name.toLowerCase()] = toHeaderValue(name, value);
+  return headers;
 }
 
 /**

@@ -47,7 +47,8 @@ type Request = Pick<Exchange["request"], "headers" | "secure">;
  */
 export function requestedEncryption(options: Options, request: Request): FileEncryption | undefined {
   const { headers } = request;
-  const [algorithm, keyId] = [headerValue(headers[algorithmHeader]), headerValue(headers[keyIdHeader])];
+  const algorithm = headerValue(headers[algorithmHeader]);
+  const keyId = headerValue(headers[keyIdHeader]);
   // A bucket key saves calls to a key service. Nodes make none, so both values hold.
   if (!/^(?:true|false)$/i.test(String(headers[bucketKeyHeader] ?? false)))
     throw new S3Error("InvalidArgument", `${bucketKeyHeader} must be true or false`);

@@ -134,8 +134,10 @@ export function prepareObjectAcl(
   });
 }
 
+const grantPrefix = "x-amz-grant-";
+
 function removeAclHeaders(headers: IncomingHttpHeaders): void {
-  for (const field in headers) if (field.startsWith("x-amz-grant-")) delete headers[field];
+  for (const field in headers) if (field.startsWith(grantPrefix)) delete headers[field];
   delete headers["x-amz-acl"];
 }
 
@@ -198,10 +200,11 @@ function requirePublicAcls(options: S3Options, target: Parameters<typeof require
  */
 export function parseAclHeaders(headers: IncomingHttpHeaders, grant: S3Exchange["grant"]): Acl | undefined {
   const canned = headers["x-amz-acl"];
-  const grants = Object.keys(headers).flatMap((field) => {
-    const permission = /^x-amz-grant-(.+)$/.exec(field)?.[1]?.replace("-", "_").toUpperCase();
-    return permission === undefined ? [] : parseGrantHeader(permission, String(headers[field]));
-  });
+  const grants = Object.keys(headers)
+    .filter((field) => field.startsWith(grantPrefix) && field !== grantPrefix)
+    .flatMap((field) =>
+      parseGrantHeader(field.slice(grantPrefix.length).replace("-", "_").toUpperCase(), String(headers[field])),
+    );
   if (grants.length === 0) return canned === undefined ? undefined : parseCannedAcl(String(canned));
   if (canned !== undefined) throw conflictingAclError();
   return aclFromGrants(grants, grant);

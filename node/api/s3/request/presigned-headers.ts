@@ -29,8 +29,7 @@ export function adoptLinkedHeaders(
   { request, query }: Pick<S3Exchange, "request" | "query">,
   parameters: Inputs,
 ): void {
-  for (const name of linkedHeaders) {
-    const value = query.get(name);
-    if (value && parameters.includes(name)) request.headers[name.toLowerCase()] ??= toHeaderValue(name, value);
-  }
+  for (const [name, value] of query)
+    if (value !== "" && linkedHeaders.includes(name) && parameters.includes(name))
+      request.headers[name.toLowerCase()] ??= toHeaderValue(name, value);
 }
