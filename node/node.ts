@@ -523,6 +523,7 @@ async function openApis(
     gc: gcSettings,
     remoteTuning: environment.remoteTuning,
     blobCacheBytes,
+    minLinkedBytes: environment.minLinkedBytes,
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),
     checkSpares: () => startup.spare.check(),

@@ -18,6 +18,8 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly newClientTrashMs?: number;
   /** The size of the in-memory cache of small blobs that this node recently received or sent. 0 disables it. */
   readonly blobCacheBytes: number;
+  /** Overrides the size from which a multipart upload is completed by linking its parts. */
+  readonly minLinkedBytes?: number | undefined;
   /** Free bytes of this node's disk, as last measured. */
   readonly freeBytes: () => number;
   /** Takes a snapshot of the applied catalog. The caller must close it. */

@@ -40,6 +40,8 @@ export interface Environment {
   /** Overrides of the sizes and waits of the jobs for remotes. */
   readonly remoteTuning?: Partial<RemoteTuning>;
   readonly blobCacheBytes: number;
+  /** Overrides the size from which a multipart upload is completed by linking its parts. */
+  readonly minLinkedBytes?: number | undefined;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
   readonly observer: ReplicationObserver | undefined;
 }

@@ -211,12 +211,13 @@ function domainsAt({ seed }: Plan, index: number): { readonly zone: string; read
 }
 
 function configOf(plan: Plan, ids: readonly NodeId[]): Config {
+  const encrypts = plan.others.includes("encrypter") || plan.others.includes("joiner");
   const isStorage = (index: number) => index >= plan.nodes - plan.storageNodes && index < plan.nodes;
   return {
     cluster: "simulated",
     secret: clusterSecret,
     adminToken: "the token of a simulated operator",
-    ...(plan.others.includes("encrypter") && { encryptionKey: `simulated:${Buffer.alloc(32, 1).toString("base64")}` }),
+    ...(encrypts && { encryptionKey: `simulated:${Buffer.alloc(32, 1).toString("base64")}` }),
     peerEncryption: "auto",
     registration: "open",
     metrics: "open",

@@ -15,9 +15,6 @@ import type { Retrieval } from "../types.ts";
 import { ReplacedPartError } from "./replaced-part.ts";
 import { type ClientUploads, partNumberOf } from "./upload-store.ts";
 
-/** A smaller object is rewritten, which costs less than the directory and the syncs of a linked blob. */
-const minLinkedBytes = 1024 * 1024;
-
 export interface Joining {
   readonly uploads: ClientUploads;
   /** They are all plain, or all encrypted with the same key. */
@@ -39,6 +36,7 @@ export async function joinParts(
   // Plain parts are inspected on their way through this node, so they are then not linked.
   const inspector = seal === undefined ? joining.inspector : undefined;
   const declaredBytes = joining.parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
+  const { minLinkedBytes } = joining.uploads.service.multipart;
   const parts = inspector === undefined && declaredBytes >= minLinkedBytes ? joining.parts : undefined;
   const partsSha256 = seal === undefined ? joining.sha256 : undefined;
   return { body: concatBlobs({ ...joining, inspector }), reusable: { parts, partsSha256 }, declaredBytes, seal };

@@ -19,12 +19,17 @@ export type MultipartOperations = ReturnType<typeof multipartOperations>;
 
 export function multipartOperations(
   options: KeepActiveOptions &
-    Pick<ServiceOptions, "clusterKeys"> & { readonly ticks: TickLimiter; readonly closing: AbortSignal },
+    Pick<ServiceOptions, "clusterKeys" | "minLinkedBytes"> & {
+      readonly ticks: TickLimiter;
+      readonly closing: AbortSignal;
+    },
 ) {
   const { replication, ticks } = options;
   return {
     /** Whether a new upload gets the sorted names of `multipart-names.ts`. */
     sortsUploads: (): boolean => hasFeature(readLevel(replication.catalog), "uploadsByBucket"),
+    /** A smaller object is rewritten, which costs less than the directory and the syncs of a linked blob. */
+    minLinkedBytes: options.minLinkedBytes ?? 1024 * 1024,
     completions: new RunningCompletions(),
     list: (request: UploadListRequest) => listUploads({ catalog: replication.catalog, ticks }, request),
     /** Whether any key of the grant's client has an open upload to the folder. */

@@ -191,6 +191,7 @@ export class SimulatedNode {
           gcSettings: plan.gcSettings,
           remoteTuning: plan.remoteTuning,
           blobCacheBytes: plan.blobCacheBytes,
+          minLinkedBytes: 1000,
           segments: () => plan.segments,
           observer: checks.observerFor(this.id),
         },
