@@ -8,13 +8,14 @@
 import type { CompletedUpload } from "../commands/command-types.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { readFolderRow } from "../folders/read-folders.ts";
+import { hasFeature } from "../model/level.ts";
 import { uploadTargetName } from "../model/multipart-names.ts";
 import { type FileName, isHidden } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { sizeOf } from "../model/seal.ts";
 import type { CatalogView, ClientTotals, FileRecord, Outcome } from "../model/types.ts";
 import { addBucketTotals, bucketOfFile, readBucketTotals } from "../tables/bucket-totals.ts";
-import { readFile } from "../tables/read-rows.ts";
+import { readFile, readLevel } from "../tables/read-rows.ts";
 import { addToClient, noClientTotals, type TotalsDelta } from "../tables/totals.ts";
 import { asNoncurrent } from "../versions/write-history.ts";
 import { isEvictable } from "./destruction-guards.ts";
@@ -123,7 +124,10 @@ function refuseOverBucketQuota(
     return fits(bucketGrowthOf(target, incoming))
       ? undefined
       : refuse("bucket-full", `${problem}: delete some of its files or S3 versions, ${raise}`);
-  const otherPartsBytes = Math.max(0, uploads.bytes - (target.current === undefined ? 0 : sizeOf(target.current)));
+  const replacedBytes = target.current && sizeOf(target.current);
+  // A CRC digest differs with each write, so only the size shows that a part may have been sent again.
+  if (replacedBytes === incoming.sizeBytes && hasFeature(readLevel(view), "resentParts")) return undefined;
+  const otherPartsBytes = Math.max(0, uploads.bytes - (replacedBytes ?? 0));
   const object = writeTargetOf(view, target, { clientId, ...target.time }, name);
   return fits(bucketGrowthOf(object, { sizeBytes: otherPartsBytes + incoming.sizeBytes }))
     ? undefined

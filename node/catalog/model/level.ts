@@ -204,6 +204,8 @@ export const featureLevels = {
   groupPromotions: 8,
   /** A key records who made it. */
   keyMakers: 8,
+  /** A bucket's quota never refuses a part that replaces one of the same size. */
+  resentParts: 8,
   /** The node that stores a resumable upload applies the limits of the session that ends it. */
   uploadSessionLimits: 8,
   /** A change has the present time even if its name's last change has a later one (`change-times.ts`). */
