@@ -125,8 +125,11 @@ export function requestFor(
       if (step.operation === "createUpload") return s3("POST", `${step.name}?uploads`, headers);
       return s3("PUT", step.name, headers, bytesOf(step.size));
     }
-    case "uploadPart":
-      return s3("PUT", `${upload(step.name)}&partNumber=1`, uploadKey(step.name), bytesOf(step.size));
+    case "uploadPart": {
+      // A part whose SHA-256 is signed never gets a CRC digest.
+      const headers = { ...uploadKey(step.name), "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
+      return s3("PUT", `${upload(step.name)}&partNumber=1`, headers, bytesOf(step.size));
+    }
     case "completeUpload": {
       const etag = model.upload(step.name)?.etag ?? "0".repeat(32);
       return s3(

@@ -68,18 +68,19 @@ test(`Model: a node with a remote agrees with the model on the sequences ${first
 });
 
 test("Model: under a lowered quota, a stored part may be repeated but not replaced", async () => {
-  for (const fields of [{}, { encryption: "sse-s3" }, { encryption: "sse-c" }] as const) {
-    const outcomes: Outcomes = new Map();
-    const part = { operation: "uploadPart", name: "alpha/a", size: 4000 } as const;
-    const steps = [
-      { operation: "createBucket", bucket: "alpha" },
-      { operation: "createUpload", name: "alpha/a", ...fields },
-      part,
-      { operation: "bucketQuota", bucket: "alpha", bytes: 3000 },
-      part,
-      { ...part, size: 3500 },
-    ] as const;
-    assert.equal(await run(startNodes, steps, { outcomes }), undefined);
-    assert.deepEqual([outcomes.get("uploadPart: ok"), outcomes.get("uploadPart: bucket quota")], [2, 1]);
-  }
+  for (const size of [4000, 67_000])
+    for (const fields of [{}, { encryption: "sse-s3" }, { encryption: "sse-c" }] as const) {
+      const outcomes: Outcomes = new Map();
+      const part = { operation: "uploadPart", name: "alpha/a", size } as const;
+      const steps = [
+        { operation: "createBucket", bucket: "alpha" },
+        { operation: "createUpload", name: "alpha/a", ...fields },
+        part,
+        { operation: "bucketQuota", bucket: "alpha", bytes: 3000 },
+        part,
+        { ...part, size: 3500 },
+      ] as const;
+      assert.equal(await run(startNodes, steps, { outcomes }), undefined);
+      assert.deepEqual([outcomes.get("uploadPart: ok"), outcomes.get("uploadPart: bucket quota")], [2, 1]);
+    }
 });

@@ -36,7 +36,7 @@ export const dayMs = 86_400_000;
 export const idleUploadsDays = 2;
 export const nodeCount = 3;
 export const remoteName = "far";
-export const bytesOf = (size: number): string => String(size / sizeUnit).repeat(size);
+export const bytesOf = (size: number): string => "".padEnd(size, String(size / sizeUnit));
 
 export type BucketName = (typeof buckets)[number];
 export type Name = (typeof names)[number];
@@ -260,7 +260,8 @@ type Topic = (typeof topics)[number];
 type Fields = Record<string, fc.Arbitrary<unknown>>;
 /** An operation's steps are drawn from each of its lists of fields equally often. */
 type Kind = readonly [weight: number, topic: Topic | "files", fields: Fields, ...more: readonly Fields[]];
-const size = one(1000, 2000, 3000, 4000);
+/** A body above 64 KiB is streamed. As a part or as ciphertext, it then has a CRC for its digest. */
+const size = one(1000, 2000, 3000, 4000, 67_000);
 
 function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operation, Kind> {
   const replicas = hasRemote ? one(1, 1, 2, 3, nodeCount + 1) : one(1, 2, 3);
