@@ -4,6 +4,7 @@
  * locks are judged by the earlier one; both choices err towards keeping files.
  */
 import type { Clock } from "../base/clock.ts";
+import type { NodeId } from "../base/ids.ts";
 import { fileCommandTypes } from "../catalog/commands/command-layouts.ts";
 import type { Command, FileCommand } from "../catalog/commands/command-types.ts";
 import type { WallMs } from "../catalog/model/types.ts";
@@ -18,6 +19,7 @@ const medianCacheMs = 100;
 export type AgeClock = Pick<Clock, "monotonicMs" | "wallMs">;
 
 interface ClusterClockOptions {
+  readonly self: NodeId;
   readonly cluster: Pick<Replication, "members">;
   readonly gossipOf: Gossip["of"];
   readonly clock: Clock;
@@ -25,12 +27,13 @@ interface ClusterClockOptions {
 
 /** A clock whose wall time is the earlier or the later median. */
 export function clusterClock(
-  { cluster, gossipOf, clock }: ClusterClockOptions,
+  { self, cluster, gossipOf, clock }: ClusterClockOptions,
   median: "earlier" | "later" = "earlier",
 ): Clock {
   const round = median === "earlier" ? Math.floor : Math.ceil;
   const medianWallMs = () => {
     const wallTimes = cluster.members().flatMap(({ id }) => {
+      if (id === self) return clock.wallMs(); // `gossipOf` would build this node's whole status
       const peer = gossipOf(id);
       return (peer?.alive === true ? peer.status.wallMs : undefined) ?? [];
     });

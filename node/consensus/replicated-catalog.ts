@@ -97,7 +97,7 @@ export class ReplicatedCatalog implements Replication {
     const self = { id: options.self, incarnation: options.incarnation };
     const { clusterName } = readMeta(catalog);
     this.#memberList = new MemberList(self, { clusterName, members: readMembers(catalog) });
-    this.#laterClock = clusterClock({ cluster: this, gossipOf, clock }, "later");
+    this.#laterClock = clusterClock({ self: self.id, cluster: this, gossipOf, clock }, "later");
     this.checkpoints = new Checkpoints(tuning.checkpointEntries);
     const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
     this.#comparison = new CatalogComparison({

@@ -94,7 +94,12 @@ import { versionOperations } from "./versions/operations.ts";
 export function createService(node: ServiceOptions): RunningService {
   const { clients, replication, gossip } = node;
   // Client commands carry the cluster's time. Otherwise a node whose clock is years ahead would make locks expire.
-  const clock = clusterClock({ cluster: replication, gossipOf: (id) => gossip.of(id), clock: node.clock });
+  const clock = clusterClock({
+    self: node.self,
+    cluster: replication,
+    gossipOf: (id) => gossip.of(id),
+    clock: node.clock,
+  });
   const options = { ...node, clock };
   const { urgentThrottle } = clients;
   const blobCache = new BlobCache(options.blobCacheBytes);

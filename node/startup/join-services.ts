@@ -30,7 +30,12 @@ export function createJoinServices(
     replication: replicated,
     gossip,
     directory,
-    clock: clusterClock({ cluster: replicated, gossipOf: (id) => gossip.of(id), clock: environment.clock }),
+    clock: clusterClock({
+      self: nodeConfig.id,
+      cluster: replicated,
+      gossipOf: (id) => gossip.of(id),
+      clock: environment.clock,
+    }),
     random: environment.random,
   });
   return {

@@ -26,7 +26,7 @@ function clusterClockOffset(others: ReadonlyMap<NodeId, number | undefined>): nu
     };
   };
   const members = nodes(others.size + 1).map((id) => ({ id })) as never;
-  return clusterClock({ cluster: { members: () => members }, gossipOf, clock }).wallMs() - clock.wallMs();
+  return clusterClock({ self: n1, cluster: { members: () => members }, gossipOf, clock }).wallMs() - clock.wallMs();
 }
 
 test("Rules: a leader whose clock is years ahead expires no file before the other nodes would", () => {
@@ -80,7 +80,12 @@ test("Rules: a clock that jumps years ahead is never used, not even before the n
     const wallMs = node === n1 ? clock.wallMs() : correctMs;
     return { status: nodeStatus(node, { wallMs }), lastSeenWallMs: wallMs, alive: true };
   };
-  const agreed = clusterClock({ cluster: { members: () => nodes(3).map((id) => ({ id })) as never }, gossipOf, clock });
+  const agreed = clusterClock({
+    self: n1,
+    cluster: { members: () => nodes(3).map((id) => ({ id })) as never },
+    gossipOf,
+    clock,
+  });
   assert.equal(agreed.wallMs(), correctMs);
   clock.wallMs = () => correctMs + yearMs;
   assert.equal(agreed.wallMs(), correctMs);
