@@ -150,7 +150,7 @@ class S3Protocol implements Protocol {
     if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
     // A public page's query may hold anything, so a listener would otherwise get a page or a listing.
     if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query) && isUnsigned(exchange)) throw unsignedListener();
-    const isRead = /^(?:GET|HEAD)$/.test(request.method);
+    const isRead = request.method === "GET" || request.method === "HEAD";
     const isPublic = isRead && isUnsigned(exchange);
     const { domains } = this.#options.settings;
     const isPathStyle = this.#options.shareLinks?.hasPassed(request) === true;

@@ -73,6 +73,7 @@ export function createApiServer(options: ServerOptions): Server {
  * Closes the connection of a pipelined request that was aborted while queued. Otherwise the client would wait forever.
  */
 function closeIfAbandoned(response: ServerResponse): void {
+  if (response.socket !== null) return;
   response.on("close", () => {
     if (!response.writableEnded && response.socket === null) response.once("socket", (socket) => socket.destroy());
   });

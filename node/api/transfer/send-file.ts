@@ -50,7 +50,8 @@ export function needsKey(
   { method, headers }: Pick<Exchange["request"], "method" | "headers">,
   seal: Seal | undefined,
 ): boolean {
-  return method !== "HEAD" || seal?.kind === "customer" || "if-match" in headers || "if-none-match" in headers;
+  if (seal === undefined) return false;
+  return method !== "HEAD" || seal.kind === "customer" || "if-match" in headers || "if-none-match" in headers;
 }
 
 export interface FileResponse {
@@ -110,9 +111,10 @@ const singleRange = /^bytes[ \t]*=[ \t]*(?:(\d+)-(\d*)|-(\d+))[ \t]*$/i;
  * supported. Multiple ranges, other units and malformed ranges such as `5-2` select the whole file, as the RFC allows.
  */
 export function parseRange(value: string | undefined, sizeBytes: number): ParsedRange {
-  const [, first, last, suffix] = singleRange.exec(value ?? "") ?? [];
+  const match = singleRange.exec(value ?? "");
+  if (match === null) return { type: "whole" };
+  const [, first, last, suffix] = match;
   if (suffix !== undefined) return partOf(sizeBytes, Math.max(0, sizeBytes - Number(suffix)), sizeBytes);
-  if (first === undefined) return { type: "whole" };
   const start = Number(first);
   const end = last === undefined || last === "" ? sizeBytes : Math.min(Number(last) + 1, sizeBytes);
   if (last !== "" && Number(last) < start) return { type: "whole" };

@@ -221,7 +221,7 @@ export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, se
   const signatureOf = (text: string | Buffer) => mac(key, stringToSign(signedAt, scope, text));
   // Node decodes headers as Latin-1, one character per byte. Python sends Latin-1 too, but signs the UTF-8 encoding.
   const isValid = (text: string, given: string) =>
-    signaturesMatch(given, signatureOf(Buffer.from(text, "latin1"))) || signaturesMatch(given, signatureOf(text));
+    signaturesMatch(given, signatureOf(text)) || signaturesMatch(given, signatureOf(Buffer.from(text, "latin1")));
   for (const rawHeaders of headerVariants(signed, signedHeaders))
     if (isValid(canonicalOf(rawHeaders), signature)) return { key, signedAt, scope, seed: signature };
   const canonical = canonicalOf(request.rawHeaders);
