@@ -43,6 +43,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "command line": ["cluster/sync.test.ts", "cluster/menu.test.ts", "cli/menu/prompts.long.test.ts"],
   "the mc command": ["cli/mc/real-mc.long.test.ts"],
   monitoring: ["cluster/metrics.test.ts", "monitoring.long.test.ts"],
+  "the cost of small requests": ["bench/counts.long.test.ts"],
   "Helm chart": ["helm/chart.long.test.ts", "helm/check-replicas.long.test.ts"],
   "web console": ["console/first-hour.browser.ts", "console/failover.browser.ts", "console/publish.browser.ts"],
   "single sign-on": ["console/single-sign-on.browser.ts"],

@@ -21,6 +21,7 @@ const entries = {
   "small-capacity": "test/support/small-capacity.ts",
   "older-release": "test/support/older-release.ts",
   "inputs-probe": "test/inputs/support/probe.ts",
+  "counts-probe": "bench/counts/probe.ts",
 } as const;
 const unusedMs = 86_400_000;
 

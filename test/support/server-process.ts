@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import type { TestContext } from "node:test";
 import { cancelCleanup, cleanUpOnExit } from "./exit-cleanup.ts";
 import { freePortRange } from "./free-ports.ts";
 import { bundled, mapToSource } from "./node-bundle.ts";
@@ -37,7 +36,7 @@ export class ServerProcess {
   }
 
   /** Reserves the ports, and starts nothing. The server is killed after the test. */
-  static async create(t: TestContext): Promise<ServerProcess> {
+  static async create(t: { after(cleanUp: () => Promise<unknown>): void }): Promise<ServerProcess> {
     const server = new ServerProcess(await freePortRange(portCount));
     t.after(() => server.stop("SIGKILL"));
     return server;

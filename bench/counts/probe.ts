@@ -1,0 +1,55 @@
+/**
+ * Preloaded into the server that `count-requests.ts` starts. When a request begins, it prints what the event loop has
+ * allocated since the previous one began, which includes the work that follows a response.
+ */
+
+import { subscribe } from "node:diagnostics_channel";
+import { getHeapSpaceStatistics, promiseHooks, setFlagsFromString } from "node:v8";
+import { isMainThread } from "node:worker_threads";
+import { systemClock } from "../../node/base/clock.ts";
+import type { Counts } from "./record.ts";
+
+/** A request may wait for a timer this short. Longer ones are timeouts and periodic work. */
+const maxAwaitedMs = 10;
+
+/**
+ * Returns a function that stops the node's time. Otherwise a slow machine would count more background work and expired
+ * caches in each request.
+ */
+function makeClockStoppable(): () => void {
+  const running = { ...systemClock };
+  let stoppedMs: number | undefined;
+  systemClock.monotonicMs = () => stoppedMs ?? running.monotonicMs();
+  systemClock.after = (delayMs, task) =>
+    running.after(delayMs, () => {
+      if (stoppedMs === undefined || delayMs <= maxAwaitedMs) task();
+    });
+  return () => {
+    stoppedMs ??= running.monotonicMs();
+  };
+}
+
+/** Exact between two collections, unlike V8's `total_allocated_bytes`. */
+function youngBytes(): number {
+  const spaces = getHeapSpaceStatistics().filter((space) => space.space_name.startsWith("new_"));
+  return spaces.reduce((sum, space) => sum + space.space_used_size, 0);
+}
+
+if (isMainThread) {
+  // The optimizing compilers remove allocations, from a moment that depends on the machine's load.
+  setFlagsFromString("--no-turbofan");
+  setFlagsFromString("--no-maglev");
+  const stopClock = makeClockStoppable();
+  let [promises, startBytes] = [0, 0];
+  promiseHooks.onInit(() => {
+    promises += 1;
+  });
+  subscribe("http.server.request.start", (message) => {
+    const { request } = message as { readonly request: { readonly url: string } };
+    if (!/^\/small[/?]/.test(request.url)) return; // the buckets are still being created
+    const counts: Counts = { heapBytes: youngBytes() - startBytes, promises };
+    process.stdout.write(`counts ${JSON.stringify(counts)}\n`);
+    stopClock();
+    [promises, startBytes] = [0, youngBytes()];
+  });
+}
