@@ -563,6 +563,7 @@ async function openApis(
     buffers: clientTraffic.buffers,
     verify: (blobs, signal) => service.prove(blobs, signal),
     uploads: service.localUploads,
+    follower: service.follower,
     snapshots,
     counters: (client) => httpMetrics.counters(client),
     jobs: () => context.jobs.list(),

@@ -6,6 +6,7 @@
 import type { BlobId, WriteSequence } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/local-holder.ts";
 import type { CollectResult } from "../storage/types.ts";
+import type { Assembly, AssemblyPlan } from "./disk/assembly.ts";
 import type { Reservation } from "./disk/space-budget.ts";
 
 export interface LocalDisk extends LocalHolder {
@@ -18,6 +19,8 @@ export interface LocalDisk extends LocalHolder {
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
   lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined;
   collect(blobIds: readonly BlobId[], upTo: WriteSequence): Promise<CollectResult>;
+  /** Starts an assembly that `linkParts` uses if it has the right parts. The caller adds the first part at once. */
+  startAssembly(plan: AssemblyPlan): Assembly;
   /** See `SpaceBudget.freeBytes`. */
   freeBytes(): number;
   /** Reserves space for bytes that are not a blob yet. @throws {DepositoError} `not-enough-space` */

@@ -11,6 +11,7 @@ import type { Address } from "../catalog/model/types.ts";
 import type { SmallBlob } from "../storage/types.ts";
 import { askToJoinCall } from "./calls/ask-to-join.ts";
 import { readCounters } from "./calls/counters.ts";
+import { remoteFollower } from "./calls/follow-upload.ts";
 import { type Hello, parseHello } from "./calls/hello.ts";
 import { listJobs } from "./calls/jobs.ts";
 import { linkParts } from "./calls/link-parts.ts";
@@ -104,6 +105,7 @@ export class RpcPeerClient implements PeerClient {
     requestCopy(this.#poolFor(node), source, info);
   readonly linkParts: PeerClient["linkParts"] = (node, request, signal) =>
     linkParts(this.#poolFor(node), request, { clock: this.#options.clock, signal });
+  readonly follower: PeerClient["follower"] = (node) => remoteFollower(this.#poolFor(node));
   readonly discard: PeerClient["discard"] = (node, blobIds) => discard(this.#poolFor(node), blobIds);
   readonly counters: PeerClient["counters"] = (node, client) => readCounters(this.#poolFor(node), client);
   readonly jobs: PeerClient["jobs"] = (node) => listJobs(this.#poolFor(node));

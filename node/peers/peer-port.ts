@@ -7,6 +7,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { type AddCaller, askToJoinCall, serveAskToJoin } from "./calls/ask-to-join.ts";
 import { serveCounters } from "./calls/counters.ts";
+import { serveDigestOfParts, serveNotePart } from "./calls/follow-upload.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
 import { serveJobs } from "./calls/jobs.ts";
 import { serveLink } from "./calls/link-parts.ts";
@@ -62,6 +63,8 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   pull: servePull,
   copy: serveCopy,
   link: serveLink,
+  "note-part": serveNotePart,
+  "digest-of-parts": serveDigestOfParts,
   snapshot: serveSnapshot,
   counters: serveCounters,
   jobs: serveJobs,

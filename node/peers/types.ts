@@ -4,9 +4,10 @@
  */
 
 import type { JobStatus } from "../base/flow/job.ts";
-import type { BlobId, ClientId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
+import type { BlobId, ClientId, LogIndex, NodeId, Sha256, Term, WriteSequence } from "../base/ids.ts";
 import type { NodeCounters } from "../base/telemetry/node-counters.ts";
 import type { RequestLogQuery, RequestLogResponse } from "../base/telemetry/request-record.ts";
+import type { FileName } from "../catalog/model/names.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
@@ -104,6 +105,8 @@ export interface PeerClient {
   requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence>;
   /** Runs `LocalHolder.linkParts` on `node`. Older releases refuse this call. */
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
+  /** The follower of multipart uploads on `node`. Older releases refuse its calls. */
+  follower(node: NodeId): UploadFollower;
   /** Asks `node` to delete blobs that no command can refer to any more. */
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
   /** The counters of `node`, with the traffic of `client`. Older releases refuse this call. */
@@ -124,6 +127,20 @@ export interface PeerClient {
   /** Fails every call to an unresponsive `peer` with `peer-unreachable`. */
   abortCalls(peer: NodeId): void;
   close(): Promise<void>;
+}
+
+/** The hidden file that represents a multipart upload. */
+export interface FollowedUpload {
+  readonly clientId: ClientId;
+  readonly name: FileName;
+}
+
+/** A holder that assembles multipart uploads while their parts arrive. */
+export interface UploadFollower {
+  /** Reports a committed part. Resolves once the holder is close behind that part, or lacks the next one. */
+  notePart(upload: FollowedUpload, number: number): Promise<void>;
+  /** The masked SHA-256 of the plaintext of encrypted parts, if the holder has hashed exactly these blobs. */
+  maskedSha256(upload: FollowedUpload, partIds: readonly BlobId[]): Promise<Sha256 | undefined>;
 }
 
 /** A range of catalog rows that the receiver of a snapshot already has. It starts where the previous range ends. */

@@ -69,6 +69,7 @@ import { whatIf } from "./health/what-if.ts";
 import { whenReplicated } from "./health/when-replicated.ts";
 import { edit, planEdit } from "./modify/edit.ts";
 import { remove } from "./modify/remove.ts";
+import { LocalFollower } from "./multipart/local-follower.ts";
 import { multipartOperations } from "./multipart/operations.ts";
 import type { ServiceOptions } from "./options.ts";
 import { precheckQuota } from "./placement/quota.ts";
@@ -157,6 +158,7 @@ export function createService(node: ServiceOptions): RunningService {
     edit: (request: EditRequest) => clients.track(() => edit(coordinator, ledger, request)),
     remove: (name: FileName, request: RemoveRequest) => clients.track(() => remove(options, name, request)),
   };
+  const follower = new LocalFollower(options);
   const encryption = new EncryptionJob(coordinator);
   const deliveries = new Deliveries(options);
   registerWebhookMetrics(options, deliveries);
@@ -187,7 +189,7 @@ export function createService(node: ServiceOptions): RunningService {
     buckets: bucketOperations(folders, barrier),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
-    multipart: multipartOperations({ ...folders, closing: closing.signal }),
+    multipart: multipartOperations({ ...folders, follower }),
     clients: (page) => listClients(options, page),
     editClient: (clientId, change, context) => editClient(options, clientId, change, context),
     storedDeposit: (request) => storedDeposit(options, request),
@@ -255,9 +257,10 @@ export function createService(node: ServiceOptions): RunningService {
     scrub: () => localReplicas.scrubProgress(),
     peerHolder: withBlobCache(clients.trackHolder(options.holder), blobCache),
     localUploads,
+    follower,
     close: async () => {
       closing.abort();
-      const parts = [localReplicas, riskCounter, localUploads, encryption, deliveries];
+      const parts = [localReplicas, riskCounter, localUploads, follower, encryption, deliveries];
       await Promise.all(parts.map((part) => part.close()));
     },
   };

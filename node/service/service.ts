@@ -13,6 +13,7 @@ import type { StoreSettings, StoreSettingsChange } from "../catalog/tables/store
 import type { Requester } from "../consensus/types.ts";
 import type { ClusterKeys } from "../encryption/types.ts";
 import type { ReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
+import type { UploadFollower } from "../peers/types.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
 import type { BlobTally } from "../storage/set-aside.ts";
 import type { ScrubProgress } from "../storage/types.ts";
@@ -213,6 +214,7 @@ export interface RunningService extends Service {
   reportLost(lost: LostReplica): void;
   /** This node's blob store as peers use it for their clients. These calls take priority over background work. */
   readonly peerHolder: LocalHolder;
+  readonly follower: UploadFollower;
   /** See `ReplicaMaintenance.prove`. */
   readonly prove: ReplicaMaintenance["prove"];
   /** See `ReplicaMaintenance.prune`. */

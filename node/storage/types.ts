@@ -7,7 +7,7 @@ import type { BufferAccount } from "../base/buffer-pool.ts";
 import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
-import type { StoredBlob } from "./blobs/blob-format.ts";
+import type { BlockTable, Checksums, StoredBlob } from "./blobs/blob-format.ts";
 import { type CallerChecksum } from "./blobs/blob-format.ts";
 import type { HardStateWrites } from "./log/hard-state-file.ts";
 import type { Outdated } from "./log/hard-state-slot.ts";
@@ -255,6 +255,12 @@ export interface BlobStore {
   /** Opens a visible blob. @throws {DepositoError} `blob-not-found`; `blob-damaged` if its header is damaged. */
   open(blobId: BlobId): Promise<BlobReader>;
   /**
+   * Yields the verified bytes of a blob that will be part of a linked blob, and adds them to that blob's `table`. A
+   * chunk is valid only until the iterator is advanced.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
+   */
+  readPart(part: BlobInfo, table?: BlockTable): AsyncIterable<Uint8Array>;
+  /**
    * Reads a blob's bytes without checking its header or checksums. The caller must verify them by their digest.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
    */
@@ -371,7 +377,7 @@ export interface FileExtent {
   readonly sizeBytes: number;
 }
 
-/** Builds a blob from hard links. The writer checksums every byte, but writes only the bytes that no link covers. */
+/** Builds a blob from hard links. The writer writes only the bytes that no link covers. */
 export interface LinkingWriter extends BlobWriter {
   /**
    * Declares that the next bytes passed to `write` are those of `extent`. Returns false if the file system cannot link
@@ -379,15 +385,11 @@ export interface LinkingWriter extends BlobWriter {
    */
   link(extent: FileExtent): Promise<boolean>;
   /**
-   * Verifies and appends another blob of this store. Awaits `onChunk` for each chunk; if `isCopied` is true, the chunk
-   * is written afterwards.
-   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`; any error from `onChunk`.
+   * Makes other blobs of this store the whole content. The caller has computed their `checksums` with `readPart`, so
+   * only a part that cannot be linked is read. `onCopy` is called before each write of such a part's bytes.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`; any error from `onCopy`.
    */
-  append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void>;
-  /**
-   * Ends the content and returns its `BlockTable` checksum. `commit` needs the checksum of the bytes that were hashed.
-   */
-  finish(): number;
+  join(parts: readonly BlobInfo[], checksums: Checksums, onCopy: (sizeBytes: number) => void): Promise<void>;
 }
 
 /** Bytes `[start, end)` of a blob. */

@@ -3,6 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
 import { type Incarnation, newBlobId, newIncarnation } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { checksumsOf } from "../../node/storage/blobs/blob-format.ts";
 import { openBlobStore } from "../../node/storage/blobs/blob-store.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { noBlobs, SetAside } from "../../node/storage/set-aside.ts";
@@ -20,8 +21,9 @@ async function directoryWithBlobs(t: TestContext) {
   const [small, large] = [blobOf(1000), blobOf(300_000)];
   await store.store([small, large]);
   const linked = await store.stageLinked(newBlobId());
-  await linked.append(large.info, async () => undefined);
-  await linked.commit(large.info, linked.finish());
+  const checksums = checksumsOf(linked.blobId, large.bytes);
+  await linked.join([large.info], checksums, () => undefined);
+  await linked.commit(large.info, checksums.tableCrc);
   const open = (blobs: BlobStore, incarnation: Incarnation, isRestored: boolean) =>
     SetAside.open({ dataDir, incarnation, isRestored, nowMs: 0, blobs, disk, logger: silentLogger });
   const start = async (incarnation: Incarnation, isRestored: boolean) => {

@@ -197,6 +197,7 @@ export class InProcessCluster implements TestNetwork {
     assert.ok(node, `no node ${id}`);
     return node.service.prove(blobs, signal);
   };
+  follower: TestNetwork["follower"] = (id) => this.node(this.ids.indexOf(id)).service.follower;
   prune: TestNetwork["prune"] = (id, isDryRun) => this.node(this.ids.indexOf(id)).service.prune(isDryRun);
   requests: TestNetwork["requests"] = async (id, query) =>
     this.node(this.ids.indexOf(id)).service.requests.local.read(query);

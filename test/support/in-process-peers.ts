@@ -38,6 +38,7 @@ export interface HolderCall {
 export interface TestNetwork {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
+  follower: PeerClient["follower"];
   jobs(node: NodeId): Jobs;
   prune: PeerClient["prune"];
   requests: PeerClient["requests"];
@@ -140,6 +141,11 @@ export class InProcessPeers implements PeerClient {
     return watchedLink(await this.#network.holder(on).linkParts(request, signal), this.#self, this.#network);
   }
 
+  readonly follower: PeerClient["follower"] = (on) => {
+    if (this.#network.isDown(on)) throw unreachable(on);
+    return this.#network.follower(on);
+  };
+
   async discard(on: NodeId, blobIds: readonly BlobId[]): Promise<void> {
     await this.#intercept("discard", on);
     await this.#network.holder(on).discard(blobIds);
@@ -223,6 +229,7 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       return holder.discard(blobIds);
     },
     blobIds: (after) => holder.blobIds(after),
+    startAssembly: (plan) => holder.startAssembly(plan),
     freeBytes: () => holder.freeBytes(),
     blobCount: () => holder.blobCount(),
     missingIds: () => holder.missingIds(),

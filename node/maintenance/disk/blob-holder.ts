@@ -7,10 +7,9 @@ import type { BufferAccount } from "../../base/buffer-pool.ts";
 import { totalLength } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { sleep } from "../../base/flow/abort.ts";
+import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import { crcScheme, DigestVerifier, schemeOf, sha256Scheme } from "../../base/hash/blob-digest.ts";
-import { hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
-import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
+import type { BlobId, NodeId, Sha256, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -29,6 +28,7 @@ import type {
   StoreResult,
 } from "../../storage/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
+import { type Assembled, Assembly, type AssemblyPlan } from "./assembly.ts";
 import { PullBatcher } from "./pull-batcher.ts";
 import { type Reservation, SpaceBudget } from "./space-budget.ts";
 import { UncommittedCopies } from "./uncommitted-copies.ts";
@@ -62,6 +62,7 @@ export class BlobHolder implements LocalDisk {
   readonly #pullBatcher: PullBatcher;
   readonly #uncommitted: UncommittedCopies;
   readonly #pulls = new Map<BlobId, Promise<WriteSequence>>();
+  readonly #assemblies = new Set<Assembly>();
   readonly #closing = new AbortController();
 
   constructor(options: BlobHolderOptions) {
@@ -93,28 +94,33 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
+  startAssembly(plan: AssemblyPlan): Assembly {
+    this.#requireOpen();
+    const assembly = new Assembly(this.#options, plan);
+    this.#assemblies.add(assembly);
+    assembly.ended.addEventListener("abort", () => this.#assemblies.delete(assembly));
+    return assembly;
+  }
+
   async linkParts({ blobId, parts, hashes, usesCrc }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
+    const scheme = usesCrc === true ? crcScheme(blobId) : sha256Scheme;
+    const { checksumsFor, readMs, digest } = await this.#assemble(parts, hashes ? scheme.algorithm : undefined, signal);
+    const checksums = checksumsFor(blobId);
     // Reserve nothing up front: only a part that cannot be linked takes space.
     const reservation = this.#budget.reserve(undefined);
     const writer = await this.#options.blobs.stageLinked(blobId);
-    const sink = this.#createSink(writer, reservation);
-    const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxBufferedBytes;
-    const scheme = usesCrc === true ? crcScheme(blobId) : sha256Scheme;
-    const hash = hashes ? (isLarge ? hashInWorker : hashInline)([], scheme) : undefined;
-    const onChunk = async (chunk: Uint8Array, isCopied: boolean) => {
-      signal.throwIfAborted();
-      this.#requireOpen();
-      if (isCopied) reservation.take(chunk.length);
-      await hash?.add([chunk]);
-    };
+    const sink = this.#createSink(writer, reservation, readMs);
     try {
-      for (const part of parts) await writer.append(part, onChunk);
-      return { ...sink, checksum: writer.finish(), sha256: await hash?.digest() };
+      await writer.join(parts, checksums, (sizeBytes) => {
+        signal.throwIfAborted();
+        this.#requireOpen();
+        reservation.take(sizeBytes);
+      });
+      const sha256 = hashes && digest !== undefined ? ((scheme.prefix + digest) as Sha256) : undefined;
+      return { ...sink, checksum: checksums.tableCrc, sha256 };
     } catch (error) {
       await sink.abort();
       throw error;
-    } finally {
-      hash?.drop();
     }
   }
 
@@ -213,6 +219,30 @@ export class BlobHolder implements LocalDisk {
     await Promise.allSettled(this.#pulls.values());
   }
 
+  /** Finishes the assembly that has followed the upload. Without one, a new assembly reads all the parts. */
+  async #assemble(
+    parts: readonly BlobInfo[],
+    algorithm: AssemblyPlan["algorithm"],
+    signal: AbortSignal,
+  ): Promise<Assembled> {
+    const partIds = parts.map(({ blobId }) => blobId);
+    const begun = this.#assemblies
+      .values()
+      .find((each) => (algorithm === undefined || each.algorithm === algorithm) && each.leadsTo(partIds));
+    const minBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0);
+    const assembly = begun ?? new Assembly(this.#options, { algorithm, minBytes });
+    try {
+      const finished = assembly.finish(parts.slice(assembly.partIds.length));
+      return await unlessAborted(signal, unlessAborted(this.#closing.signal, finished));
+    } catch (error) {
+      this.#requireOpen();
+      throw error;
+    } finally {
+      // The upload's own assembly stays for a retry of the completion.
+      if (begun === undefined) assembly.drop();
+    }
+  }
+
   /**
    * Stages the blob by linking the spool file. Returns undefined if it is small enough for a segment, or cannot be
    * linked.
@@ -226,9 +256,10 @@ export class BlobHolder implements LocalDisk {
     return undefined;
   }
 
-  #createSink(writer: BlobWriter, reservation: Reservation): BlobSink {
+  /** `earlierMs` is the time that the bytes have taken already, from which `UncommittedCopies` estimates a pull. */
+  #createSink(writer: BlobWriter, reservation: Reservation, earlierMs = 0): BlobSink {
     const { clock } = this.#options;
-    const startedMs = clock.monotonicMs();
+    const startedMs = clock.monotonicMs() - earlierMs;
     return {
       node: this.#options.self,
       write: async (chunks) => {

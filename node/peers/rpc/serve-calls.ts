@@ -21,7 +21,7 @@ import type { PeerConnection } from "../transport/connection.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "../transport/frames.ts";
 import type { Caller } from "../transport/peer-authenticator.ts";
 import { refusalOf } from "../transport/refusal.ts";
-import type { SnapshotSource } from "../types.ts";
+import type { SnapshotSource, UploadFollower } from "../types.ts";
 import { decodeMessage, Exchange, keepAliveEveryMs } from "./exchange.ts";
 
 /** The parts of this node that call handlers use. */
@@ -35,6 +35,7 @@ export interface PeerServices {
    */
   verify(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
+  readonly follower: UploadFollower;
   readonly snapshots: SnapshotSource;
   readonly counters: (client: ClientId | undefined) => NodeCounters;
   readonly jobs: () => readonly JobStatus[];

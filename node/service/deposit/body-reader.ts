@@ -38,7 +38,7 @@ const minPieceShare = 0.9;
 type Piece = readonly Uint8Array[];
 
 /** What a client has declared about its body. */
-type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata" | "onPiece">;
+type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
 
 /** The size and digest of a completely read body. */
 export interface BodyInfo {
@@ -107,7 +107,6 @@ export class BodyReader {
   /** A synchronous `readAll`, for a small body that has already arrived. Otherwise returns undefined. */
   readIfBuffered(): Uint8Array | undefined {
     if (this.#whole !== undefined || this.#sizeBytes > 0 || !this.isSmall) return this.#whole;
-    if (this.#declared.onPiece !== undefined) return undefined; // it must be awaited
     const bytes = this.#declared.body.takeBuffered?.();
     if (bytes === undefined) return undefined;
     this.#add(bytes);
@@ -123,9 +122,7 @@ export class BodyReader {
     if (this.#whole !== undefined) return this.#whole;
     while (!this.#ended && this.#sizeBytes <= maxBytes) await this.#readChunk();
     if (!this.#ended || this.#sizeBytes > maxBytes) return undefined;
-    const whole = this.#joinAll();
-    await this.#declared.onPiece?.([whole]);
-    return whole;
+    return this.#joinAll();
   }
 
   #joinAll(): Uint8Array {
@@ -160,7 +157,6 @@ export class BodyReader {
   /** Hashing comes last, so that a thread can take over a piece that nothing uses any more (`isLastUse`). */
   async hashOldest(isLastUse: boolean): Promise<void> {
     const piece = this.#unhashed.shift() ?? [];
-    if (this.#declared.onPiece !== undefined) await this.#declared.onPiece(piece);
     await this.#hash?.add(piece, isLastUse);
   }
 

@@ -108,7 +108,7 @@ async function attemptDeposit(
   const { declaredBytes, declaredSha256 } = request;
   const pending = new PendingDeposit(options, request, consistency);
   const { existing, encryption } = pending;
-  const { copySource: source, parts, partsSha256 } = pending.request.reusable ?? {};
+  const { copySource: source, parts } = pending.request.reusable ?? {};
   const loss = refuseUndecryptableSource(options, source, existing);
   if (loss?.type === "refused") throw refusalError(loss);
   // If the client sends the body anyway, the body is verified first, because the declared digest may be wrong.
@@ -121,7 +121,7 @@ async function attemptDeposit(
   let blobId = (isRepeated && encryption !== undefined ? undefined : request.blobId) ?? newBlobId(options.random);
   if (parts !== undefined) {
     const plan = pending.plan(blobId, 0);
-    const durable = await linkReplicas(options, plan, parts, partsSha256);
+    const durable = await linkReplicas(options, plan, parts);
     if (durable !== undefined) return await commitDeposit(options, { deposit: pending, plan, durable });
   }
   if (source !== undefined) {

@@ -3,20 +3,21 @@
  *
  *   each holder verifies and links its parts ──► one also computes the digest ──► all commit with that digest
  *
- * No holder hashes if the coordinator knows the SHA-256 already (`multipart/running-hashes.ts`). On commit, each holder
- * compares its own checksum with the first holder's.
+ * A holder that has followed the upload has verified and hashed the parts already (`multipart/local-follower.ts`). On
+ * commit, each holder compares its own checksum with the first holder's.
  */
 
-import type { NodeId, Sha256 } from "../../base/ids.ts";
+import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { BlobInfo, FileBlob, FileRecord } from "../../catalog/model/types.ts";
+import { presentNodes } from "../../catalog/placement/holders.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { LinkedParts } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
-import { unseenScheme } from "./choose-digest.ts";
+import { linkedAlgorithm } from "./choose-digest.ts";
 import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
 
 /**
@@ -43,6 +44,11 @@ export function planForUpload(
   return { ...plan, candidates, ranking: [...new Set([...candidates, ...plan.ranking])] };
 }
 
+/** The holder that computes the digests of the file with this first part. */
+export function hashingHolder({ holders }: FileRecord): NodeId | undefined {
+  return presentNodes(holders)[0];
+}
+
 /**
  * Makes the holders of `parts` link them into one blob. Returns undefined if the coordinator must send the bytes
  * instead, because too few nodes have all parts intact or the cluster's level is too low. In that case no blob with the
@@ -53,16 +59,16 @@ export async function linkReplicas(
   options: ServiceOptions,
   plan: CopyPlan,
   parts: readonly FileRecord[],
-  knownSha256: Sha256 | undefined,
 ): Promise<DurableCopies | undefined> {
-  const hasAll = (node: NodeId) =>
-    parts.every(({ holders }) => holders.some((holder) => holder.node === node && holder.state === "present"));
-  const nodes = rankAdditional(options.replication.members(), plan.candidates.filter(hasAll), []).slice(0, plan.count);
+  const complete = plan.candidates.filter((node) => parts.every(({ holders }) => presentNodes(holders).includes(node)));
+  const hasher = parts[0] && hashingHolder(parts[0]);
+  const ranked = [...complete.filter((node) => node === hasher), ...complete.filter((node) => node !== hasher)];
+  const nodes = rankAdditional(options.replication.members(), ranked, []).slice(0, plan.count);
   if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
   const partInfos = parts.map(({ blob }) => blob);
-  const linked = await linkOnAll(options, plan, nodes, partInfos, knownSha256 === undefined);
+  const linked = await linkOnAll(options, plan, nodes, partInfos);
   if (linked === undefined) return undefined;
-  const { sha256 = knownSha256, checksum } = linked[0] ?? {};
+  const { sha256, checksum } = linked[0] ?? {};
   invariant(sha256 !== undefined, () => `no holder hashed blob ${plan.blobId}`);
   const sizeBytes = partInfos.reduce((sum, part) => sum + part.sizeBytes, 0);
   const blob: BlobInfo = { blobId: plan.blobId, sizeBytes, sha256 };
@@ -76,20 +82,19 @@ export async function linkReplicas(
   return await addCopies(options, plan, { blob, copies, failed }, plan.minCopies);
 }
 
-/** Links the parts on all nodes; with `hashes`, the first also hashes them. Returns undefined as soon as one fails. */
+/** Links the parts on all nodes; the first also hashes them. Returns undefined as soon as one fails. */
 async function linkOnAll(
   options: ServiceOptions,
   { blobId }: CopyPlan,
   nodes: readonly NodeId[],
   parts: readonly FileBlob[],
-  hashes: boolean,
 ): Promise<readonly LinkedParts[] | undefined> {
   const { self, holder, peers, logger } = options;
-  const usesCrc = parts[0]?.seal !== undefined && unseenScheme(options, blobId).algorithm === "crc64nvme";
+  const usesCrc = parts[0] !== undefined && linkedAlgorithm(options, parts[0]) === "crc64nvme";
   const failure = new AbortController();
   const { signal } = failure;
   const { succeeded, failed } = await tryEach(nodes, async (node) => {
-    const request = { blobId, parts, hashes: hashes && node === nodes[0], usesCrc };
+    const request = { blobId, parts, hashes: node === nodes[0], usesCrc };
     try {
       return await (node === self ? holder.linkParts(request, signal) : peers.linkParts(node, request, signal));
     } catch (error) {

@@ -158,7 +158,6 @@ async function depositParts(
   const bytes = await joinParts({
     uploads,
     parts,
-    sha256: await service.multipart.runningHashes.take(completes.name, parts),
     key: encryption?.key,
     inspector,
   });

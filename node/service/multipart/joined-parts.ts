@@ -21,8 +21,6 @@ export interface Joining {
   readonly parts: readonly FileRecord[];
   /** That key. A completion need not bring a customer's, unless there is an `inspector`. */
   readonly key: FileKey | undefined;
-  /** The SHA-256 of the object's content, if it was computed while the parts arrived. */
-  readonly sha256: Sha256 | undefined;
   /** Gets all bytes of the object before it is stored. `end` may refuse them with a `DepositoError`. */
   readonly inspector: { update(chunk: Uint8Array): void; end(): void } | undefined;
 }
@@ -38,19 +36,19 @@ export async function joinParts(
   const declaredBytes = joining.parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
   const { minLinkedBytes } = joining.uploads.service.multipart;
   const parts = inspector === undefined && declaredBytes >= minLinkedBytes ? joining.parts : undefined;
-  const partsSha256 = seal === undefined ? joining.sha256 : undefined;
-  return { body: concatBlobs({ ...joining, inspector }), reusable: { parts, partsSha256 }, declaredBytes, seal };
+  return { body: concatBlobs({ ...joining, inspector }), reusable: { parts }, declaredBytes, seal };
 }
 
-/** No holder can hash or inspect an encrypted object, so this node reads it if either is still to be done. */
+/** This node reads an encrypted object if it must be inspected, or if no holder has hashed it during the upload. */
 async function maskedDigest(joining: Joining, { kind }: Seal): Promise<Sha256> {
-  const { parts, key, sha256, inspector } = joining;
+  const { uploads, parts, key, inspector } = joining;
   if (kind === "customer" || key === undefined) {
     if (inspector !== undefined) await readContent(joining);
     // A customer's digest is never shown, so one that is derived from the parts' digests will do.
     return hash("sha256", parts.map(({ blob }) => contentOf(blob).sha256).join("")) as Sha256;
   }
-  if (sha256 !== undefined && inspector === undefined) return key.mask(sha256);
+  const assembled = inspector === undefined ? await uploads.service.multipart.assembledSha256(parts) : undefined;
+  if (assembled !== undefined) return assembled;
   const sizeBytes = parts.reduce((sum, part) => sum + sizeOf(part), 0);
   const contentHash = sizeBytes < minWorkerHashBytes ? hashInline() : hashInWorker();
   try {

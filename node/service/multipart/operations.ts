@@ -5,24 +5,23 @@ import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf } from "../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { maskTags } from "../request/masked-tags.ts";
+import { type AskFollowersOptions, announcePart, assembledSha256 } from "./ask-followers.ts";
 import { uploadsTo } from "./find-uploads.ts";
 import { type KeepActiveOptions, keepActive } from "./keep-active.ts";
 import { listUploads, type UploadListRequest } from "./list-uploads.ts";
 import { RunningCompletions } from "./running-completions.ts";
-import { RunningHashes } from "./running-hashes.ts";
 
 export type MultipartOperations = ReturnType<typeof multipartOperations>;
 
 export function multipartOperations(
   options: KeepActiveOptions &
-    Pick<ServiceOptions, "clusterKeys" | "minLinkedBytes"> & {
-      readonly ticks: TickLimiter;
-      readonly closing: AbortSignal;
-    },
+    AskFollowersOptions &
+    Pick<ServiceOptions, "clusterKeys" | "minLinkedBytes"> & { readonly ticks: TickLimiter },
 ) {
   const { replication, ticks } = options;
   return {
@@ -41,7 +40,8 @@ export function multipartOperations(
     /** The conditions to store in an upload's file, which is plain. Call it after the read barrier. */
     conditionsToStore: (grant: Grant, name: FileName, preconditions: Preconditions) =>
       maskTags(options, { grant, name, preconditions }),
-    runningHashes: new RunningHashes(options),
+    announcePart: (part: FileRecord, number: number) => announcePart(options, part, number),
+    assembledSha256: (parts: readonly FileRecord[]) => assembledSha256(options, parts),
     keepActive: <T>(grant: Grant, upload: FileName, work: () => Promise<T>) => keepActive(options, grant, upload, work),
   };
 }

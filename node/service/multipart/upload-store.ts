@@ -280,11 +280,11 @@ export async function writePart(
     const completes = completedUpload(file, []);
     const metadata = { replicas: replicasWhileUnfinished(uploads, target.upload) };
     const { multipart } = uploads.service;
-    return await multipart.keepActive(uploads.context.grant, file, () =>
-      multipart.runningHashes.receive({ ...request, upload: file, number: target.part }, (onPiece) =>
-        depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes, onPiece }),
-      ),
+    const part = await multipart.keepActive(uploads.context.grant, file, () =>
+      depositHidden(uploads, partName(file, target.part), { ...request, metadata, completes }),
     );
+    await multipart.announcePart(part, target.part);
+    return part;
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw new NoSuchUploadError(target.id);
     throw error;
@@ -293,7 +293,6 @@ export async function writePart(
 
 /** Deletes the upload and its parts, or whatever remains of them. */
 export async function removeUpload(uploads: ClientUploads, upload: FileName): Promise<void> {
-  uploads.service.multipart.runningHashes.drop(upload);
   const removeParts = async () =>
     removeAll(
       uploads,
@@ -339,14 +338,7 @@ async function depositHidden(
     Partial<
       Pick<
         DepositRequest,
-        | "metadata"
-        | "computedAttributes"
-        | "declaredSha256"
-        | "reusable"
-        | "sendContinue"
-        | "completes"
-        | "encryption"
-        | "onPiece"
+        "metadata" | "computedAttributes" | "declaredSha256" | "reusable" | "sendContinue" | "completes" | "encryption"
       >
     > & {
       readonly body: AsyncIterable<Uint8Array> | readonly Uint8Array[];

@@ -54,8 +54,6 @@ export interface IncomingBody {
   readonly declaredBytes: number | undefined;
   /** `Repr-Digest`. */
   readonly declaredSha256: Sha256 | undefined;
-  /** Gets each byte that is read from the body once, in order and unencrypted. A piece is valid until the call resolves. */
-  readonly onPiece?: ((piece: readonly Uint8Array[]) => Promise<void>) | undefined;
   /** The client waits before sending the body (`Expect: 100-continue`), so identical bytes need not be sent. */
   readonly expectsContinue: boolean;
   /**
@@ -77,8 +75,6 @@ interface ReusableBytes {
    * content type.
    */
   readonly parts?: readonly FileRecord[] | undefined;
-  /** The SHA-256 of the blobs of `parts`, if this node has computed it. No holder then hashes them. */
-  readonly partsSha256?: Sha256 | undefined;
   /** The local file extent that already holds the first bytes of the body. */
   readonly spool?: FileExtent | undefined;
 }

@@ -340,6 +340,21 @@ function effectOfSeed(flipped: number): number {
   return effectsOfSeedBits.reduce((sum, effect, bit) => ((flipped >>> bit) & 1 ? sum ^ effect : sum), 0);
 }
 
+/**
+ * Converts the CRC table of blob `from` into the checksums that the same bytes have as blob `to`. The seeds of the two
+ * blobs differ by the same bits in every block, so the CRCs of all full blocks do too.
+ */
+export function reseed(source: Buffer, sizeBytes: number, from: BlobId, to: BlobId): Checksums {
+  const checksums = new BlockChecksums(to);
+  const flipped = (new BlockChecksums(from).seed(0) ^ checksums.seed(0)) >>> 0;
+  const zeros = Buffer.alloc(sizeBytes % blockBytes || blockBytes);
+  const [inFull, inLast] = [effectOfSeed(flipped), crc32(zeros, flipped) ^ crc32(zeros, 0)];
+  const table = Buffer.allocUnsafe(source.length);
+  for (let at = 0; at < table.length; at += crcBytes)
+    table.writeInt32BE(source.readInt32BE(at) ^ (at + crcBytes < table.length ? inFull : inLast), at);
+  return { table, tableCrc: checksums.table(table) };
+}
+
 /** The size of a blob id in binary form. */
 export const idBytes = uuidSizeBytes;
 

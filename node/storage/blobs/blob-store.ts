@@ -20,6 +20,7 @@ import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { Metrics } from "../../base/telemetry/metrics.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { RepairRecorder } from "../disk/checked-json-file.ts";
 import { FailStop } from "../disk/fail-stop.ts";
 import { layoutOf } from "../disk/layout.ts";
@@ -35,8 +36,8 @@ import type {
   StoreResult,
 } from "../types.ts";
 import { BlobCounter } from "./blob-counter.ts";
-import type { BlobFile } from "./blob-file.ts";
-import type { CallerChecksum, StoredBlob } from "./blob-format.ts";
+import { type BlobFile, damagedError } from "./blob-file.ts";
+import type { BlockTable, CallerChecksum, StoredBlob, VerifiedBlock } from "./blob-format.ts";
 import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
 import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -208,7 +209,7 @@ export class BlobStoreOnDisk implements BlobStore {
       const writer = await LinkedBlobWriter.open({
         ...this.#writerOptions(blobId),
         fileOf: (part) => this.#file(part),
-        openPart: (part) => this.open(part),
+        readPart: (part) => this.readPart(part),
         onEnd: (finishedWriter) => this.#writers.delete(finishedWriter),
       });
       this.#writers.add(writer);
@@ -231,6 +232,18 @@ export class BlobStoreOnDisk implements BlobStore {
 
   open(blobId: BlobId): Promise<BlobReader> {
     return this.#track(() => this.#open(blobId));
+  }
+
+  async *readPart({ blobId, sizeBytes, sha256 }: BlobInfo, table?: BlockTable): AsyncGenerator<Uint8Array> {
+    if (sizeBytes === 0) return;
+    const reader = await this.#track(() => this.#open(blobId, (block) => table?.addBlock(block)));
+    try {
+      if (reader.blob.sha256 !== sha256 || reader.blob.sizeBytes !== sizeBytes)
+        throw damagedError(blobId, "its size or sha256 does not match the catalog");
+      yield* reader.read({ start: 0, end: sizeBytes }, this.#parts.buffers);
+    } finally {
+      await reader.close();
+    }
   }
 
   readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array> {
@@ -393,14 +406,14 @@ export class BlobStoreOnDisk implements BlobStore {
     return stored;
   }
 
-  async #open(blobId: BlobId): Promise<BlobReader> {
+  async #open(blobId: BlobId, onBlock?: (block: VerifiedBlock) => void): Promise<BlobReader> {
     const file = this.#file(blobId);
     const { segments, shards } = this.#parts;
     const onMissing = (error: unknown) => rethrowNotFound(error, this.#parts);
     const content =
       (await segments.open(blobId, file.onFailure)) ??
       (await shards.shardFor(blobId).links.open(file).catch(onMissing));
-    const reader = new VerifyingReader(content, (closed) => this.#readers.delete(closed));
+    const reader = new VerifyingReader(content, (closed) => this.#readers.delete(closed), onBlock);
     this.#readers.add(reader);
     return reader;
   }

@@ -33,6 +33,7 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     requestCopy: refuse,
     linkParts: refuse,
     verify: refuse,
+    follower: () => ({ notePart: refuse, maskedSha256: refuse }),
     prune: refuse,
     counters: refuse,
     discard: refuse,
@@ -415,6 +416,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
   const { store } = harness;
   return {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
+    readPart: (part, table) => store.readPart(part, table),
     stageLinked: (blobId) => store.stageLinked(blobId),
     maxSegmentBlobBytes: store.maxSegmentBlobBytes,
     store: (blobs) => store.store(blobs),

@@ -99,6 +99,7 @@ interface ClientOptions {
 }
 
 export interface NodeOverrides {
+  readonly follower?: PeerServices["follower"];
   /** The clock of the peer port. */
   readonly clock?: Clock;
   readonly streamClock?: Clock;
@@ -161,6 +162,7 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
       }),
     jobs: overrides.jobs ?? (() => []),
     requests: overrides.requests ?? (() => ({})),
+    follower: overrides.follower ?? { notePart: async () => undefined, maskedSha256: async () => undefined },
     prune: overrides.prune ?? (async () => undefined),
     uploads: overrides.uploads ?? noUploads,
     snapshots: overrides.snapshots ?? noSnapshots,

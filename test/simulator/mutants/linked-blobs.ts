@@ -18,8 +18,8 @@ export const linkedBlobMutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/disk/blob-holder.ts",
-        from: "const part of parts)",
-        to: "const part of parts.toReversed())",
+        from: "writer.join(parts,",
+        to: "writer.join(parts.toReversed(),",
       },
     ],
   },

@@ -4,32 +4,23 @@
  */
 
 import { join } from "node:path";
-import type { BufferAccount } from "../../../base/buffer-pool.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { BlobId } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
-import type { BlobReader, ExpectedContent, FileExtent, LinkingWriter } from "../../types.ts";
+import type { ExpectedContent, FileExtent, LinkingWriter } from "../../types.ts";
 import { type BlobFile, damagedError } from "../blob-file.ts";
-import {
-  BlockTable,
-  type Checksums,
-  encodeLinkedHeader,
-  headerBytes,
-  type StoredBlob,
-  type VerifiedBlock,
-} from "../blob-format.ts";
-import { isPlainFile, openBlobContent, VerifyingReader } from "../blob-reader.ts";
+import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
+import { isPlainFile } from "../blob-reader.ts";
 import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";
 import type { FileBlobWriterOptions } from "./file-blob-writer.ts";
 
 export interface LinkedWriterOptions extends Omit<FileBlobWriterOptions, "hasChecksum" | "writeBuffers" | "onEnd"> {
-  readonly buffers: BufferAccount;
   /** Returns the file that a part would have if it is stored outside the segments. */
   readonly fileOf: (part: BlobId) => BlobFile;
-  /** Opens a part, whether it is in a segment or in a file of its own. */
-  readonly openPart: (part: BlobId) => Promise<BlobReader>;
+  /** Reads a part, whether it is in a segment or in a file of its own. */
+  readonly readPart: (part: BlobInfo) => AsyncIterable<Uint8Array>;
   /** Called once, when the blob has been committed or removed. */
   readonly onEnd: (writer: LinkedBlobWriter) => void;
 }
@@ -85,31 +76,25 @@ export class LinkedBlobWriter implements LinkingWriter {
   }
 
   write(chunk: Uint8Array): Promise<void> {
-    return this.#run(() => this.#add(chunk));
-  }
-
-  append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void> {
-    return this.#run(async () => {
-      if (part.sizeBytes === 0) return;
-      const linked = await this.#linkPart(part);
-      const reader = linked ?? (await this.#options.openPart(part.blobId));
-      try {
-        if (reader.blob.sha256 !== part.sha256 || reader.blob.sizeBytes !== part.sizeBytes)
-          throw damagedError(part.blobId, "its size or sha256 does not match the catalog");
-        for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
-          this.#check();
-          await onChunk(chunk, linked === undefined);
-          if (linked === undefined) await this.#add(chunk);
-        }
-      } finally {
-        await reader.close();
-      }
+    return this.#run(() => {
+      this.#table.add(chunk);
+      return this.#add(chunk);
     });
   }
 
-  finish(): number {
-    this.#checksums ??= this.#table.finish();
-    return this.#checksums.tableCrc;
+  join(parts: readonly BlobInfo[], checksums: Checksums, onCopy: (sizeBytes: number) => void): Promise<void> {
+    return this.#run(async () => {
+      invariant(this.#coveredBytes === 0, () => `blob ${this.blobId} has content before its parts`);
+      this.#checksums = checksums;
+      for (const part of parts) {
+        if (await this.#linkPart(part)) continue;
+        for await (const chunk of this.#options.readPart(part)) {
+          this.#check();
+          onCopy(chunk.length);
+          await this.#add(chunk);
+        }
+      }
+    });
   }
 
   commit(expected: ExpectedContent, checksum?: number): Promise<StoredBlob> {
@@ -159,22 +144,18 @@ export class LinkedBlobWriter implements LinkingWriter {
   }
 
   /**
-   * Links a part, and returns a reader that adds each verified block to this blob's CRC table. Returns undefined if the
-   * part must be copied instead. The reader uses the link, because a repair may replace the part's own file at any
-   * time.
+   * Returns false if the part must be copied instead. A repair may have replaced the part's file since it was read, but
+   * only by a verified copy of the same bytes.
    */
-  async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<BlobReader | undefined> {
+  async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<boolean> {
+    this.#check();
     const file = this.#options.fileOf(blobId);
-    const path = await this.#linkFile(file.path, headerBytes);
-    if (path === undefined) return undefined;
-    const link = { ...file, path };
-    if (!(await isPlainFile(link))) throw damagedError(blobId, "its header is not that of a plain file");
+    const path = sizeBytes === 0 ? undefined : await this.#linkFile(file.path, headerBytes);
+    if (path === undefined) return false;
+    if (!(await isPlainFile({ ...file, path }))) throw damagedError(blobId, "its header is not that of a plain file");
     await this.#addLinkedExtent(headerBytes, sizeBytes);
-    const onBlock = (block: VerifiedBlock) => {
-      this.#table.addBlock(block);
-      this.#sizeBytes += block.bytes.length;
-    };
-    return new VerifyingReader(await openBlobContent(link), () => undefined, onBlock);
+    this.#sizeBytes += sizeBytes;
+    return true;
   }
 
   /**
@@ -200,7 +181,6 @@ export class LinkedBlobWriter implements LinkingWriter {
     const { disk, failStop } = this.#options;
     const start = this.#coveredBytes;
     const uncovered = chunk.subarray(start - this.#sizeBytes);
-    this.#table.add(chunk);
     this.#sizeBytes += chunk.length;
     if (uncovered.length === 0) return;
     if (this.#copy === undefined) {

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { BodyHash } from "../../../../node/base/hash/body-hash.ts";
 import { allPartsPrefix, partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import { shownSha256 } from "../../../../node/encryption/digests.ts";
+import { maxIdleMs } from "../../../../node/maintenance/disk/assembly.ts";
 import { damage } from "../../../support/disk-faults.ts";
 import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { examples } from "../../../support/long-form.ts";
@@ -57,6 +58,8 @@ async function startUpload(headers: Readonly<Record<string, string>>) {
     async damageFirstPart(at: number): Promise<void> {
       const { service, dataDir } = cluster.node(at);
       const { blob } = await service.record(cluster.grant, partName(uploadName({ id, target: name }), 1));
+      await cluster.settle();
+      cluster.clock.advance(maxIdleMs);
       damage((await locateBlob(dataDir, blob.blobId)).path, 3_000_000);
     },
     async assertStored(): Promise<void> {
@@ -73,26 +76,28 @@ for (const [kind, headers] of Object.entries({ plain: {}, encrypted: { "x-amz-se
       const upload = await startUpload(headers);
       await upload.put(1);
       await upload.put(2, "sent", lastBytes);
+      await cluster.settle();
       const { service } = cluster.node(0);
       const retrieve = t.mock.method(service, "retrieve");
       const add = t.mock.method(BodyHash.prototype, "add");
       assert.equal(await upload.complete(), undefined);
       assert.ok(!retrieve.mock.calls.some(({ arguments: [, name] }) => name.startsWith(allPartsPrefix)));
-      // A holder still computes the digest of an encrypted blob, which is not that of the file.
-      if (kind === "plain") assert.equal(add.mock.callCount(), 0);
+      assert.equal(add.mock.callCount(), 0);
       await upload.assertStored();
     });
 
-  test(`S3 file digest, ${kind}: a node that did not see the parts hashes them off the event loop`, async (t) => {
+  test(`S3 file digest, ${kind}: parts that have lain for long are hashed off the event loop`, async (t) => {
     const upload = await startUpload(headers);
     await upload.put(1);
+    await cluster.settle();
+    cluster.clock.advance(maxIdleMs);
     const hashedBytes = countHashedBytes(t);
     assert.equal(await upload.complete(otherNode), undefined);
     assert.ok(hashedBytes() < 10_000, `${hashedBytes()} bytes`);
     await upload.assertStored();
   });
 
-  test(`S3 file digest, ${kind}: a part that rots after it was hashed is taken from its intact replica`, async () => {
+  test(`S3 file digest, ${kind}: a part that rots while it lies for long is taken from its intact replica`, async () => {
     const upload = await startUpload(headers);
     await upload.put(1);
     await upload.damageFirstPart(0);
@@ -103,7 +108,7 @@ for (const [kind, headers] of Object.entries({ plain: {}, encrypted: { "x-amz-se
     await upload.assertStored();
   });
 
-  test(`S3 file digest, ${kind}: the completion fails if a hashed part has rotted on all holders`, async () => {
+  test(`S3 file digest, ${kind}: the completion fails if a part has lain for long and rotted on all holders`, async () => {
     const upload = await startUpload(headers);
     await upload.put(1);
     for (const at of [0, 1]) await upload.damageFirstPart(at);

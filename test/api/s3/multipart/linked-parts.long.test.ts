@@ -6,6 +6,7 @@ import { DepositoError } from "../../../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../../../node/base/ids.ts";
 import { partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
+import { maxIdleMs } from "../../../../node/maintenance/disk/assembly.ts";
 import { type ChecksumAlgorithm, createChecksum } from "../../../../node/s3-format/object/checksums.ts";
 import { damage } from "../../../support/disk-faults.ts";
 import { InProcessCluster, minFreeBytes } from "../../../support/in-process-cluster.ts";
@@ -192,10 +193,12 @@ test("S3 parts: a checksum that is first specified at completion is computed fro
 });
 
 for (const which of [0, 1])
-  test(`S3 parts: if holder ${which} has a damaged part, every replica is written from the intact copy`, async () => {
+  test(`S3 parts: if holder ${which} has a damaged part that lay for long, every replica is written from the intact copy`, async () => {
     const before = await linkFolders();
     const upload = await Upload.start(`damaged-${which}`, [first, last]);
     const { blob, holders } = await upload.part(1);
+    await cluster.settle();
+    cluster.clock.advance(maxIdleMs);
     damage((await locateBlob(dataDirOf(holders[which]!.node), blob.blobId)).path, 3_000_000);
     assert.equal(codeOf(await upload.complete()), undefined);
     await assertStored(upload.key, first + last);

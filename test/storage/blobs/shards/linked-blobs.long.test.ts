@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { checksumsOf, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { BlockTable, checksumsOf, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { listDirectory } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
@@ -29,8 +29,11 @@ function joined(parts: readonly TestBlob[]): TestBlob {
 }
 
 async function link(store: BlobStore, parts: readonly TestBlob[], whole = joined(parts)): Promise<TestBlob> {
+  const infos = parts.map(({ info }) => info);
+  const table = new BlockTable(whole.info.blobId);
+  for (const info of infos) for await (const _ of store.readPart(info, table));
   const writer = await store.stageLinked(whole.info.blobId);
-  for (const { info } of parts) await writer.append(info, async () => undefined);
+  await writer.join(infos, table.finish(), () => undefined);
   await writer.commit(whole.info, checksumsOf(whole.info.blobId, whole.bytes).tableCrc);
   return whole;
 }
@@ -243,7 +246,7 @@ test("Linked blob: closing the store removes an uncommitted blob", async () => {
   const parts = await storeParts(harness.store);
   const whole = joined(parts);
   const writer = await harness.store.stageLinked(whole.info.blobId);
-  await writer.append(parts[0]!.info, async () => undefined);
+  await writer.join([parts[0]!.info], checksumsOf(whole.info.blobId, parts[0]!.bytes), () => undefined);
   await harness.close();
   assert.deepEqual(await namesOf(disk, harness, whole), []);
 });

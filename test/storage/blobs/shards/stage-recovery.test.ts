@@ -21,11 +21,11 @@ const kinds = {
   },
   async linked(store: BlobStore, { info, bytes }: TestBlob) {
     const writer = await store.stageLinked(info.blobId);
-    for (const part of [blobOf(bytes.subarray(0, -1000)), blobOf(bytes.subarray(-1000))]) {
-      await stream(store, part);
-      await writer.append(part.info, async () => undefined);
-      await store.remove([part.info.blobId]);
-    }
+    const parts = [blobOf(bytes.subarray(0, -1000)), blobOf(bytes.subarray(-1000))];
+    for (const part of parts) await stream(store, part);
+    const infos = parts.map((part) => part.info);
+    await writer.join(infos, checksumsOf(info.blobId, bytes), () => undefined);
+    await store.remove(infos.map(({ blobId }) => blobId));
     await writer.commit(info, checksumsOf(info.blobId, bytes).tableCrc);
   },
 };

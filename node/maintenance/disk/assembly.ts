@@ -1,0 +1,193 @@
+/**
+ * Reads local parts one after the other, and computes what their concatenation needs to become a linked blob: its block
+ * checksums and its digests. An assembly exists only in memory, and keeps none of the bytes.
+ *
+ *   open ── add ──► open ── finish ──► finished         a failed read, a long wait or `drop` ends it in any state
+ *
+ * Invariant: the result describes exactly the blobs in `partIds`, in that order. A blob id never names different bytes,
+ * so the result holds for any completion with these blobs, whatever has happened to the upload meanwhile.
+ */
+
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
+import type { DigestScheme } from "../../base/hash/blob-digest.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
+import type { BlobId, Sha256 } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { FileBlob } from "../../catalog/model/types.ts";
+import type { FileKey } from "../../encryption/file-key.ts";
+import { openRange } from "../../encryption/sealed-file.ts";
+import { BlockTable, blockCount, type Checksums, crcBytes, reseed } from "../../storage/blobs/blob-format.ts";
+import type { BlobStore } from "../../storage/types.ts";
+
+/** After this long without work an assembly ends, so that parts which have lain on the disk are verified again. */
+export const maxIdleMs = 15 * 60_000;
+const maxInlineHashBytes = 2 * 1024 * 1024;
+/** Seeds the checksums until the completion has chosen the blob's id. */
+const provisionalId = "00000000-0000-4000-8000-000000000000" as BlobId;
+/** An estimate of the memory that a part's id takes. */
+const partIdBytes = 128;
+
+export interface AssemblyPlan {
+  /** The algorithm of the blob's digest. Undefined if another holder computes that. */
+  readonly algorithm: DigestScheme["algorithm"] | undefined;
+  /** With the key of encrypted parts, the assembly also hashes their plaintext. */
+  readonly key?: FileKey | undefined;
+  /** The blob will have at least this size. */
+  readonly minBytes: number;
+}
+
+export interface Assembled {
+  readonly checksumsFor: (blobId: BlobId) => Checksums;
+  /** How long it took to read the parts. */
+  readonly readMs: number;
+  /** The result of the plan's algorithm in hex, without the prefix of a scheme. */
+  readonly digest: string | undefined;
+  /** The masked SHA-256 of the plaintext, if the plan has a key and every part came with its seal. */
+  readonly maskedSha256: Sha256 | undefined;
+}
+
+interface AssemblyOptions {
+  readonly blobs: Pick<BlobStore, "readPart">;
+  readonly clock: Clock;
+}
+
+export class Assembly {
+  readonly algorithm: AssemblyPlan["algorithm"];
+  readonly #options: AssemblyOptions;
+  readonly #partIds: BlobId[] = [];
+  readonly #table = new BlockTable(provisionalId);
+  readonly #hash: BodyHash | undefined;
+  readonly #ended = new AbortController();
+  #plaintext: { readonly key: FileKey; readonly hash: BodyHash } | undefined;
+  #sizeBytes = 0;
+  #readMs = 0;
+  /** The step that was queued last. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #result: Promise<Assembled> | undefined;
+  #cancelExpiry = (): void => undefined;
+
+  constructor(options: AssemblyOptions, { algorithm, key, minBytes }: AssemblyPlan) {
+    const startHash = minBytes > maxInlineHashBytes ? hashInWorker : hashInline;
+    this.#options = options;
+    this.algorithm = algorithm;
+    this.#hash = algorithm && startHash([], { algorithm, prefix: "" });
+    this.#plaintext = key && { key, hash: startHash() };
+  }
+
+  /** The parts that have been added, including those that are still being read. */
+  get partIds(): readonly BlobId[] {
+    return this.#partIds;
+  }
+
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  get isOpen(): boolean {
+    return this.#result === undefined && !this.ended.aborted;
+  }
+
+  get memoryBytes(): number {
+    return this.#partIds.length * partIdBytes + blockCount(this.#sizeBytes) * crcBytes;
+  }
+
+  /** Whether the assembly has exactly these parts, or can still add the ones that it lacks. */
+  leadsTo(partIds: readonly BlobId[]): boolean {
+    return (
+      (this.isOpen || this.#partIds.length === partIds.length) && this.#partIds.every((id, at) => id === partIds[at])
+    );
+  }
+
+  /**
+   * Reads the parts, after those of earlier calls.
+   * @throws {DepositoError} `upload-aborted` if the assembly is dropped; as `BlobStore.readPart` does
+   */
+  add(parts: readonly FileBlob[]): Promise<void> {
+    invariant(this.#result === undefined, () => `${parts.length} parts were added to a finished assembly`);
+    for (const { blobId, sizeBytes } of parts) {
+      this.#partIds.push(blobId);
+      this.#sizeBytes += sizeBytes;
+    }
+    return this.#enqueue(async () => {
+      const { clock } = this.#options;
+      const startedMs = clock.monotonicMs();
+      for (const part of parts) await this.#read(part);
+      this.#readMs += clock.monotonicMs() - startedMs;
+    });
+  }
+
+  /** Adds the last parts. A later call, which must add none, gets the same result. @throws as `add` does */
+  finish(rest: readonly FileBlob[]): Promise<Assembled> {
+    // The next step fails with the same error.
+    if (rest.length > 0) this.add(rest).catch(() => undefined);
+    return (this.#result ??= this.#enqueue(async () => {
+      const { table } = this.#table.finish();
+      const digests = Promise.all([this.#hash?.digest(), this.#plaintext?.hash.digest()]);
+      // A worker never answers for a hash that has been dropped.
+      const [digest, sha256] = await unlessAborted(this.ended, digests);
+      return {
+        checksumsFor: (blobId: BlobId) => reseed(table, this.#sizeBytes, provisionalId, blobId),
+        readMs: this.#readMs,
+        digest,
+        maskedSha256: sha256 && this.#plaintext?.key.mask(sha256),
+      };
+    }));
+  }
+
+  /** Idempotent. A read in flight stops at its next chunk. */
+  drop(): void {
+    if (this.ended.aborted) return;
+    this.#cancelExpiry();
+    this.#hash?.drop();
+    this.#plaintext?.hash.drop();
+    this.#ended.abort(new DepositoError("upload-aborted", "the assembly of the parts has ended"));
+  }
+
+  #enqueue<Result>(step: () => Promise<Result>): Promise<Result> {
+    const done = this.#queue.then(async () => {
+      this.#cancelExpiry();
+      try {
+        this.ended.throwIfAborted();
+        const result = await step();
+        this.ended.throwIfAborted();
+        this.#cancelExpiry = this.#options.clock.after(maxIdleMs, () => this.drop());
+        return result;
+      } catch (error) {
+        this.drop();
+        throw error;
+      }
+    });
+    this.#queue = done;
+    return done;
+  }
+
+  async #read(part: FileBlob): Promise<void> {
+    const { seal } = part;
+    const chunks = this.#hashedChunks(part);
+    try {
+      if (seal === undefined) {
+        this.#plaintext?.hash.drop();
+        this.#plaintext = undefined;
+      } else if (this.#plaintext !== undefined) {
+        const { key, hash } = this.#plaintext;
+        // Decryption must not close the source: it skips an empty last block, which the blob's checksums need.
+        const source = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
+        for await (const plain of openRange(key, seal, { start: 0, end: seal.sizeBytes }, source))
+          await hash.add([plain]);
+      }
+      for await (const _ of chunks);
+    } finally {
+      await chunks.return();
+    }
+  }
+
+  async *#hashedChunks(part: FileBlob): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of this.#options.blobs.readPart(part, this.#table)) {
+      this.ended.throwIfAborted();
+      await this.#hash?.add([chunk]);
+      yield chunk;
+    }
+  }
+}
