@@ -6,6 +6,7 @@ import { BodyHash } from "../../../../node/base/hash/body-hash.ts";
 import { allPartsPrefix, partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import { shownSha256 } from "../../../../node/encryption/digests.ts";
 import { maxIdleMs } from "../../../../node/maintenance/disk/assembly.ts";
+import { listParts } from "../../../../node/service/multipart/upload-store.ts";
 import { damage } from "../../../support/disk-faults.ts";
 import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { examples } from "../../../support/long-form.ts";
@@ -32,7 +33,16 @@ async function startUpload(headers: Readonly<Record<string, string>>) {
   const url = `/${name}?uploadId=${id}`;
   const parts = new Map<number, { readonly body: Buffer; readonly tag: string }>();
   const listed = () => [...parts].sort(([one], [other]) => one - other);
+  /** Asking for the digest waits for the hashing thread too, unlike `settle`. */
+  async function assembled(): Promise<void> {
+    const file = uploadName({ id, target: name });
+    const stored = await listParts({ service: cluster.node(0).service, context: { grant: cluster.grant } }, file);
+    const partIds = stored.map(({ blob }) => blob.blobId);
+    for (const { service } of cluster.nodes)
+      await service.follower.maskedSha256({ clientId: cluster.client, name: file }, partIds);
+  }
   return {
+    assembled,
     name,
     url,
     async put(number: number, way: (typeof ways)[number] = "sent", sizeBytes = partBytes): Promise<void> {
@@ -58,7 +68,7 @@ async function startUpload(headers: Readonly<Record<string, string>>) {
     async damageFirstPart(at: number): Promise<void> {
       const { service, dataDir } = cluster.node(at);
       const { blob } = await service.record(cluster.grant, partName(uploadName({ id, target: name }), 1));
-      await cluster.settle();
+      await assembled();
       cluster.clock.advance(maxIdleMs);
       damage((await locateBlob(dataDir, blob.blobId)).path, 3_000_000);
     },
@@ -76,7 +86,7 @@ for (const [kind, headers] of Object.entries({ plain: {}, encrypted: { "x-amz-se
       const upload = await startUpload(headers);
       await upload.put(1);
       await upload.put(2, "sent", lastBytes);
-      await cluster.settle();
+      await upload.assembled();
       const { service } = cluster.node(0);
       const retrieve = t.mock.method(service, "retrieve");
       const add = t.mock.method(BodyHash.prototype, "add");
@@ -89,7 +99,7 @@ for (const [kind, headers] of Object.entries({ plain: {}, encrypted: { "x-amz-se
   test(`S3 file digest, ${kind}: parts that have lain for long are hashed off the event loop`, async (t) => {
     const upload = await startUpload(headers);
     await upload.put(1);
-    await cluster.settle();
+    await upload.assembled();
     cluster.clock.advance(maxIdleMs);
     const hashedBytes = countHashedBytes(t);
     assert.equal(await upload.complete(otherNode), undefined);
