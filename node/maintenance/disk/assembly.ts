@@ -15,9 +15,10 @@ import type { DigestScheme } from "../../base/hash/blob-digest.ts";
 import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { FileBlob } from "../../catalog/model/types.ts";
 import type { FileKey } from "../../encryption/file-key.ts";
-import { openRange } from "../../encryption/sealed-file.ts";
+import { RangeOpener } from "../../encryption/sealed-file.ts";
 import { BlockTable, blockCount, type Checksums, crcBytes, reseed } from "../../storage/blobs/blob-format.ts";
 import type { BlobStore } from "../../storage/types.ts";
 
@@ -165,29 +166,19 @@ export class Assembly {
 
   async #read(part: FileBlob): Promise<void> {
     const { seal } = part;
-    const chunks = this.#hashedChunks(part);
-    try {
-      if (seal === undefined) {
-        this.#plaintext?.hash.drop();
-        this.#plaintext = undefined;
-      } else if (this.#plaintext !== undefined) {
-        const { key, hash } = this.#plaintext;
-        // Decryption must not close the source: it skips an empty last block, which the blob's checksums need.
-        const source = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
-        for await (const plain of openRange(key, seal, { start: 0, end: seal.sizeBytes }, source))
-          await hash.add([plain]);
-      }
-      for await (const _ of chunks);
-    } finally {
-      await chunks.return();
+    if (seal === undefined) {
+      this.#plaintext?.hash.drop();
+      this.#plaintext = undefined;
     }
-  }
-
-  async *#hashedChunks(part: FileBlob): AsyncGenerator<Uint8Array, void, undefined> {
+    const plaintext = this.#plaintext;
+    const opener = seal && plaintext && new RangeOpener(plaintext.key, seal, { start: 0, end: seal.sizeBytes });
     for await (const chunk of this.#options.blobs.readPart(part, this.#table)) {
       this.ended.throwIfAborted();
       await this.#hash?.add([chunk]);
-      yield chunk;
+      const blocks = [...(opener?.update(chunk) ?? [])];
+      await plaintext?.hash.add(blocks);
+      for (const block of blocks) freeBuffer(block);
     }
+    opener?.end();
   }
 }
