@@ -43,6 +43,7 @@ function planOf({ nodes = 3, tuning, level }: ScriptOptions): Plan {
   const plan = drawPlan(1, { nodes, remotes: false, hurtsCopies: false, upgrades: false, upgradesFrom: level });
   return {
     ...withoutFaults(plan),
+    others: [],
     storageNodes: 0,
     changesRoles: false,
     tuning: { ...defaultTuning, ...shortLog, ...tuning },
