@@ -7,6 +7,8 @@
 import { hash } from "node:crypto";
 import { DepositoError, type ErrorCode } from "../../../node/base/errors.ts";
 import { type NodeId, newBlobId } from "../../../node/base/ids.ts";
+import { hasFeature } from "../../../node/catalog/model/level.ts";
+import { isSortedId } from "../../../node/catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import { type FileRecord, type SealKind, sealKinds } from "../../../node/catalog/model/types.ts";
@@ -52,8 +54,8 @@ interface StartedUpload {
   readonly id: string;
   readonly target: FileName;
   readonly kind: SealKind | undefined;
-  /** The bytes that each completion has asked for, by the ETag that its file would have. */
-  readonly contents: Map<string, Buffer>;
+  /** False if the cluster may have been at a level that does not record how an upload ends. */
+  readonly endsOnce: boolean;
   /** The ending that a response has shown. */
   ending?: string;
 }
@@ -80,7 +82,8 @@ class MultipartClient {
   readonly #world: World;
   readonly #random: SeededRandom;
   readonly #client: SimulatedClient;
-  readonly #uploads = new Map<string, StartedUpload>();
+  /** The file that each completion has asked for, by its ETag. No two uploads share a part. */
+  readonly #requested = new Map<string, { readonly upload: StartedUpload; readonly content: Buffer }>();
   #partCount = 0;
 
   constructor(world: World, random: SeededRandom, client: SimulatedClient) {
@@ -104,7 +107,7 @@ class MultipartClient {
     const random = this.#random;
     const wanted = random.happens(0.4) ? random.pick(sealKinds) : undefined;
     const replicas = random.pick([plan.minReplicas, plan.nodes]);
-    const upload = await this.#call(async (uploads): Promise<StartedUpload> => {
+    return await this.#call(async (uploads): Promise<StartedUpload> => {
       const kind = uploads.service.buckets.allowsEncryption() ? wanted : undefined;
       const encryption = encryptionOf(uploads.service, kind);
       const id = await writeUpload(uploads, newUploadId(uploads.context.grant, toRandomSource(random)), {
@@ -116,10 +119,8 @@ class MultipartClient {
         checksum: undefined,
         encryption: encryption && { kind: encryption.kind, keyId: encryption.key.id },
       });
-      return { id, target, kind, contents: new Map() };
+      return { id, target, kind, endsOnce: isSortedId(id) || hasFeature(plan.startLevel, "uploadOutcomes") };
     });
-    if (upload !== undefined) this.#uploads.set(upload.id, upload);
-    return upload;
   }
 
   async #sendAndResend(upload: StartedUpload, number: number): Promise<SentPart | undefined> {
@@ -173,7 +174,7 @@ class MultipartClient {
   async #complete(upload: StartedUpload, listed: readonly SentPart[], node?: NodeId): Promise<void> {
     const { coverage } = this.#world;
     const s3Tag = `${hash("md5", listed.map(({ tag }) => tag).join())}-${listed.length}`;
-    upload.contents.set(s3Tag, Buffer.concat(listed.map(({ bytes }) => bytes)));
+    this.#requested.set(s3Tag, { upload, content: Buffer.concat(listed.map(({ bytes }) => bytes)) });
     await this.#call(async (uploads) => {
       const { service } = uploads;
       const encryption = encryptionOf(service, upload.kind);
@@ -231,10 +232,10 @@ class MultipartClient {
 
   /** Checks a record that a node has shown, and returns the bytes that the file must have. */
   #checkFile({ clusterKeys }: Service, record: FileRecord): Buffer {
-    const { name, blob, version, attributes } = record;
-    const upload = this.#uploads.get(attributes?.uploadId ?? "");
-    const content = upload?.contents.get(shownS3Tag(clusterKeys, record));
-    assertCheck("Uploads", upload !== undefined && content !== undefined, () => `no completion asked for ${name}`);
+    const { name, blob, version } = record;
+    const requested = this.#requested.get(shownS3Tag(clusterKeys, record));
+    assertCheck("Uploads", requested !== undefined, () => `no completion asked for ${name}`);
+    const { upload, content } = requested;
     noteEnding(upload, `version ${version}`);
     assertCheck("Uploads", blob.seal?.kind === upload.kind, () => `${name} is not encrypted like its upload`);
     // A file under a customer's key shows no SHA-256.
@@ -273,7 +274,7 @@ function noteEnding(upload: StartedUpload, ending: string): void {
   upload.ending ??= ending;
   assertCheck(
     "Uploads",
-    upload.ending === ending,
+    upload.ending === ending || !upload.endsOnce,
     () => `upload ${upload.id} ended with ${upload.ending} and with ${ending}`,
   );
 }
