@@ -17,9 +17,21 @@ export const linkedBlobMutants: readonly Mutant[] = [
     foundBy: ["Uploads"],
     edits: [
       {
-        file: "maintenance/disk/blob-holder.ts",
-        from: "writer.join(parts,",
-        to: "writer.join(parts.toReversed(),",
+        file: "service/deposit/linked-copies.ts",
+        from: "partInfos = parts.map(",
+        to: "partInfos = parts.toReversed().map(",
+      },
+    ],
+  },
+  {
+    name: "linked blob: an assembly survives a replaced part",
+    ...multipartDefaults,
+    foundBy: ["Uploads"],
+    edits: [
+      {
+        file: "service/multipart/local-follower.ts",
+        from: "earlier?.drop();",
+        to: "earlier.partIds[number - 1] = part.blob.blobId;",
       },
     ],
   },
