@@ -152,10 +152,11 @@ class ApplyBatch {
     const draft = this.#draft;
     this.#journal.flush();
     const { files, noncurrent, nodes, clients, buckets, folders } = draft.totalsDelta;
-    for (const [clientId, change] of clients) updateClientTotals(draft, clientId, change);
-    for (const [clientId, ofClient] of buckets)
-      for (const [bucket, change] of ofClient) updateBucketTotals(draft, clientId, bucket, change);
-    for (const [clientId, change] of folders) change.write(draft, clientId);
+    clients.forEach((change, clientId) => updateClientTotals(draft, clientId, change));
+    buckets.forEach((ofClient, clientId) =>
+      ofClient.forEach((change, bucket) => updateBucketTotals(draft, clientId, bucket, change)),
+    );
+    folders.forEach((change, clientId) => change.write(draft, clientId));
     const changes = draft.changes();
     const { totals: before } = this.#before;
     const meta: CatalogMeta = {

@@ -45,7 +45,7 @@ export interface Decision {
 }
 
 export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fields): Decision {
-  const [type] = fields;
+  const type = fields[0];
   if (type === batchType) return decideBatch(draft, context, fields.slice(1));
   return decideOne(draft, context, commandTypes[type as number], fields.slice(1));
 }

@@ -40,10 +40,10 @@ export function lastReportKey(node: NodeId): Uint8Array {
   return Buffer.from(`${String.fromCharCode(table.lastReport)}${node}`, "latin1");
 }
 
-/**
- * Makes `build` remember its last two keys, because a request reads the same rows several times. `Overlay` recognises
- * the same array without a lookup.
- */
+/** The `keyText` of the keys that `withRecentKeys` remembers. */
+const recentTexts = new Map<Uint8Array, string>();
+
+/** Makes `build` remember its last two keys, because a request reads the same rows several times. */
 function withRecentKeys<Name>(
   build: (id: ClientId, name: Name) => Uint8Array,
 ): (id: ClientId, name: Name) => Uint8Array {
@@ -52,8 +52,10 @@ function withRecentKeys<Name>(
   return (id, name) => {
     if (newer?.id === id && newer.name === name) return newer.key;
     if (older?.id === id && older.name === name) return older.key;
+    if (older !== undefined) recentTexts.delete(older.key);
     older = newer;
     newer = { id, name, key: build(id, name) };
+    recentTexts.set(newer.key, keyText(newer.key));
     return newer.key;
   };
 }
@@ -425,7 +427,8 @@ export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[]
 
 /** Converts a key to a string with one character per byte, for use in a `Map`. */
 export function keyText(key: Uint8Array): string {
-  return key.length === 1 ? String.fromCharCode(key[0] as number) : asBuffer(key).toString("latin1");
+  if (key.length === 1) return String.fromCharCode(key[0] as number);
+  return recentTexts.get(key) ?? asBuffer(key).toString("latin1");
 }
 
 function fileKeyOf(clientId: ClientId, name: string): Buffer {

@@ -15,7 +15,6 @@ export interface ChangedRow {
 }
 
 interface OverlaidRow extends ChangedRow, Write {
-  key: Uint8Array;
   readonly text: string;
   value: Uint8Array | undefined;
 }
@@ -24,8 +23,6 @@ interface OverlaidRow extends ChangedRow, Write {
 export class Overlay implements CatalogView {
   readonly #view: CatalogView;
   readonly #rows = new Map<string, OverlaidRow>();
-  /** The row that was used last in each table. */
-  readonly #latest = new Map<number | undefined, OverlaidRow>();
 
   /** The number of calls to `write`. */
   writeCount = 0;
@@ -55,8 +52,6 @@ export class Overlay implements CatalogView {
   }
 
   #row(key: Uint8Array, isNew: boolean): OverlaidRow {
-    const latest = this.#latest.get(key[0]);
-    if (latest?.key === key) return latest;
     const text = keyText(key);
     let row = this.#rows.get(text);
     if (row === undefined) {
@@ -64,8 +59,6 @@ export class Overlay implements CatalogView {
       row = { key, text, before, value: before };
       this.#rows.set(text, row);
     }
-    row.key = key;
-    this.#latest.set(key[0], row);
     return row;
   }
 }

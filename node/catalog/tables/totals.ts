@@ -84,7 +84,8 @@ export class TotalsDelta {
   #countInBucket(record: FileRecord, sign: 1 | -1): void {
     if (isBookkeeping(record)) return;
     const sums = this.bucketSumsOf(record.clientId, bucketOfFile(record));
-    const [kind, bytes] = [kindOf(record), sizeOf(record)];
+    const kind = kindOf(record);
+    const bytes = sizeOf(record);
     sums[kind].files += sign;
     sums[kind].bytes += sign * bytes;
     if (kind !== "current") return;
