@@ -16,12 +16,12 @@ import type { LogPosition } from "./types.ts";
 export class TermRuns {
   #base: LogPosition;
   #runs: LogPosition[];
-  #lastIndex: LogIndex;
+  #last: LogPosition;
 
   constructor(base: LogPosition, runs: readonly LogPosition[], lastIndex: LogIndex) {
     this.#base = base;
     this.#runs = [...runs];
-    this.#lastIndex = lastIndex;
+    this.#last = this.#endAt(lastIndex);
     this.#validate();
   }
 
@@ -30,12 +30,16 @@ export class TermRuns {
   }
 
   get last(): LogPosition {
-    return { index: this.#lastIndex, term: this.#runs.at(-1)?.term ?? this.#base.term };
+    return this.#last;
+  }
+
+  #endAt(index: LogIndex): LogPosition {
+    return { index, term: this.#runs.at(-1)?.term ?? this.#base.term };
   }
 
   /** Undefined before the base and after the last entry. */
   termAt(index: LogIndex): Term | undefined {
-    if (index > this.#lastIndex || index < this.#base.index) return undefined;
+    if (index > this.#last.index || index < this.#base.index) return undefined;
     return this.#runs[this.#runAt(index)]?.term ?? this.#base.term;
   }
 
@@ -44,13 +48,13 @@ export class TermRuns {
     invariant(index === last.index + 1, () => `entry ${index} appended after ${last.index}`);
     invariant(term >= last.term, () => `entry ${index} of term ${term} after term ${last.term}`);
     if (this.#runs.length === 0 || term > last.term) this.#runs.push({ index, term });
-    this.#lastIndex = index;
+    this.#last = { index, term };
   }
 
   truncateFrom(index: LogIndex): void {
     invariant(index > this.#base.index, () => `truncation at ${index}, base ${this.#base.index}`);
     this.#runs = this.#runs.filter((run) => run.index < index);
-    this.#lastIndex = logIndex(Math.min(this.#lastIndex, index - 1));
+    this.#last = this.#endAt(logIndex(Math.min(this.#last.index, index - 1)));
   }
 
   /** Forgets everything up to `through`, which becomes the base. */
@@ -59,14 +63,14 @@ export class TermRuns {
     invariant(term !== undefined, () => `no entry ${through} to trim to`);
     const next = logIndex(through + 1);
     const at = this.#runAt(next);
-    const following = through < this.#lastIndex ? this.#runs[at] : undefined;
+    const following = through < this.#last.index ? this.#runs[at] : undefined;
     this.#runs = following === undefined ? [] : [{ index: next, term: following.term }, ...this.#runs.slice(at + 1)];
     this.#base = { index: through, term };
   }
 
   /** The last position at or before `index` whose term is at most `term`; undefined if the log has none. */
   findConflictByTerm(index: LogIndex, term: Term): LogPosition | undefined {
-    let at: LogIndex = logIndex(Math.min(index, this.#lastIndex));
+    let at: LogIndex = logIndex(Math.min(index, this.#last.index));
     if (at < this.#base.index) return undefined;
     for (let run = this.#runAt(at); run >= 0; run -= 1) {
       const { index: first, term: runTerm } = this.#runs[run] ?? this.#base;
@@ -88,8 +92,8 @@ export class TermRuns {
       invariant(to.index > from.index && to.term >= from.term, () => `run ${to.index}:${to.term} after ${from.index}`);
       before = run;
     }
-    const first = this.#runs[0]?.index ?? this.#lastIndex + 1;
+    const first = this.#runs[0]?.index ?? this.#last.index + 1;
     invariant(first === this.#base.index + 1, () => `log from ${first}, base ${this.#base.index}`);
-    invariant(before.index <= this.#lastIndex, () => `log ends at ${this.#lastIndex}, run at ${before.index}`);
+    invariant(before.index <= this.#last.index, () => `log ends at ${this.#last.index}, run at ${before.index}`);
   }
 }

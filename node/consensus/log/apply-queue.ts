@@ -48,11 +48,12 @@ export class ApplyQueue {
 
   /** Removes up to `maxEntries` entries from the front, but no more than can be applied in one event loop tick. */
   take(maxEntries: number): readonly Entry[] {
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     while (count < maxEntries && count < this.#entries.length && bytes < maxBytesPerTick)
       bytes += this.#entries[count++]?.data.byteLength ?? 0;
     const taken = this.#entries.splice(0, count);
-    this.#sizeBytes -= depthOf(taken).sizeBytes;
+    this.#sizeBytes -= bytes;
     if (this.backpressure === undefined) this.release();
     return taken;
   }
