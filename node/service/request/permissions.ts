@@ -81,9 +81,8 @@ export async function depositAsAllowed(
   deposit: (allowed: DepositRequest) => Promise<DepositResult>,
 ): Promise<DepositResult> {
   const { grant, name, metadata, version } = request;
-  requireDeposit(grant, name);
-  requireAttributes(grant, "add", name, metadata.attributes, version?.aclOf !== undefined);
   const limited = { ...request, ...depositLimits(grant, request) };
+  requireAttributes(grant, "add", name, metadata.attributes, version?.aclOf !== undefined);
   if (risksDeniedBucket(options, grant, name)) await checkNewBucket(options, grant, name);
   const redact = (error: unknown): never => {
     throw redactDepositError(grant, name, error);

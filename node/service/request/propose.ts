@@ -56,8 +56,7 @@ export async function proposeEachAudited(
   proposals: readonly ProposalRequest[],
 ): Promise<readonly ProposalResult[]> {
   const results = await target.proposeAll(proposals);
-  for (const [at, proposal] of proposals.entries())
-    reportChanges(listeners[at], proposal, results[at] as ProposalResult);
+  proposals.forEach((proposal, at) => reportChanges(listeners[at], proposal, results[at] as ProposalResult));
   return results;
 }
 
