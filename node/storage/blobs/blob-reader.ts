@@ -264,6 +264,19 @@ export function isPlainFile(file: BlobFile): Promise<boolean> {
 }
 
 /**
+ * Verifies that the file is this blob's, holds the payload itself, and has the length that its header states.
+ * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
+ */
+export function requirePlainFile(file: BlobFile): Promise<void> {
+  return withFile(file, async (fd, length) => {
+    const head = await readExactly(file, fd, 0, Math.min(length, headerBytes));
+    decodeHeader(head, file.blobId, length);
+    if (isLinked(head)) throw damagedError(file.blobId, "its header is not that of a plain file");
+    file.disk.close(fd);
+  });
+}
+
+/**
  * Reads part of the payload without verifying it.
  * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
  */

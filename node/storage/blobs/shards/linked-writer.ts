@@ -10,9 +10,9 @@ import { invariant } from "../../../base/invariant.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { ExpectedContent, FileExtent, LinkingWriter } from "../../types.ts";
-import { type BlobFile, damagedError } from "../blob-file.ts";
+import type { BlobFile } from "../blob-file.ts";
 import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
-import { isPlainFile } from "../blob-reader.ts";
+import { requirePlainFile } from "../blob-reader.ts";
 import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";
 import type { FileBlobWriterOptions } from "./file-blob-writer.ts";
 
@@ -152,7 +152,7 @@ export class LinkedBlobWriter implements LinkingWriter {
     const file = this.#options.fileOf(blobId);
     const path = sizeBytes === 0 ? undefined : await this.#linkFile(file.path, headerBytes);
     if (path === undefined) return false;
-    if (!(await isPlainFile({ ...file, path }))) throw damagedError(blobId, "its header is not that of a plain file");
+    await requirePlainFile({ ...file, path });
     await this.#addLinkedExtent(headerBytes, sizeBytes);
     this.#sizeBytes += sizeBytes;
     return true;

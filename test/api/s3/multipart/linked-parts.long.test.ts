@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, truncateSync } from "node:fs";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import type { NodeId, ReplicaCount } from "../../../../node/base/ids.ts";
+import { type NodeId, newBlobId, type ReplicaCount } from "../../../../node/base/ids.ts";
 import { partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
 import { maxIdleMs } from "../../../../node/maintenance/disk/assembly.ts";
@@ -204,6 +204,18 @@ for (const which of [0, 1])
     await assertStored(upload.key, first + last);
     assert.deepEqual(await linkFolders(), before);
   });
+
+test("S3 parts: a part whose file was truncated after its assembly is not linked", async () => {
+  const upload = await Upload.start("truncated", [first, last]);
+  const { blob, holders } = await upload.part(1);
+  const { node } = holders[0]!;
+  // Linking once waits for the holder's assembly.
+  const request = { blobId: newBlobId(), parts: [blob, (await upload.part(2)).blob], hashes: false };
+  await (await cluster.holder(node).linkParts(request, new AbortController().signal)).abort();
+  truncateSync((await locateBlob(dataDirOf(node), blob.blobId)).path, 3_000_000);
+  assert.equal(codeOf(await upload.complete()), undefined);
+  await assertStored(upload.key, first + last);
+});
 
 test("S3 parts: if a holder was down for one part, the object still gets its full replica count", async () => {
   const upload = await Upload.start("interrupted", [first], {}, [s3]);
