@@ -146,7 +146,10 @@ export class LinkFolders {
   async #removeIfUnused(blobId: BlobId): Promise<void> {
     const { disk, failStop, waitDurable } = this.#options;
     if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
-    if ((await this.#stateOf(blobId)) === "may-be-linked") return void this.#cleanupCandidates.delete(blobId);
+    // Cleared first: the file may be deleted, and the folder marked again, while the file is being read.
+    this.#cleanupCandidates.delete(blobId);
+    if ((await this.#stateOf(blobId)) === "may-be-linked") return;
+    this.markForCleanup(blobId);
     await waitDurable();
     if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
     const folder = this.pathOf(blobId);
