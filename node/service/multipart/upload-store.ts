@@ -72,6 +72,8 @@ export interface UploadSummary extends Pick<StoredUpload, "record" | "startedAt"
 const maxUnsortedUploads = 10_000;
 export const maxParts = 10_000;
 const pageSize = 1000;
+/** Concurrent removals share a sync of the log, and a completion waits for those of all its parts. */
+const parallelRemovals = 128;
 
 /** The service and the request context through which one client's uploads are accessed. */
 export interface ClientUploads {
@@ -316,7 +318,7 @@ async function removeAll({ service, context }: ClientUploads, names: readonly Fi
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(32, names.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(parallelRemovals, names.length) }, worker));
 }
 
 async function listHidden({ service, context }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {

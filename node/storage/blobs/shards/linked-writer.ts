@@ -13,10 +13,12 @@ import type { ExpectedContent, FileExtent, LinkingWriter } from "../../types.ts"
 import type { BlobFile } from "../blob-file.ts";
 import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
 import { requirePlainFile } from "../blob-reader.ts";
+import { inParallel } from "../in-parallel.ts";
 import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";
 import type { FileBlobWriterOptions } from "./file-blob-writer.ts";
 
 export interface LinkedWriterOptions extends Omit<FileBlobWriterOptions, "hasChecksum" | "writeBuffers" | "onEnd"> {
+  readonly maxSegmentBlobBytes: number;
   /** Returns the file that a part would have if it is stored outside the segments. */
   readonly fileOf: (part: BlobId) => BlobFile;
   /** Reads a part, whether it is in a segment or in a file of its own. */
@@ -27,6 +29,8 @@ export interface LinkedWriterOptions extends Omit<FileBlobWriterOptions, "hasChe
 
 /** A copied extent is closed and synced at this size, which limits the amount of unsynced data. */
 const maxCopiedBytes = 16 * 1024 * 1024;
+/** Few enough to leave room in the thread pool, which the log's syncs need. */
+const parallelLinks = 3;
 
 /**
  * The order of writes:
@@ -69,7 +73,9 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   link({ path, offsetBytes, sizeBytes }: FileExtent): Promise<boolean> {
     return this.#run(async () => {
-      const isLinked = sizeBytes > 0 && (await this.#linkFile(path, offsetBytes)) !== undefined;
+      invariant(this.#coveredBytes === this.#sizeBytes, () => `blob ${this.blobId}: an extent begins inside another`);
+      const extent = { start: this.#sizeBytes, offset: offsetBytes };
+      const isLinked = sizeBytes > 0 && (await this.#linkFile(path, extent)) !== undefined;
       if (isLinked) await this.#addLinkedExtent(offsetBytes, sizeBytes);
       return isLinked;
     });
@@ -86,8 +92,15 @@ export class LinkedBlobWriter implements LinkingWriter {
     return this.#run(async () => {
       invariant(this.#coveredBytes === 0, () => `blob ${this.blobId} has content before its parts`);
       this.#checksums = checksums;
-      for (const part of parts) {
-        if (await this.#linkPart(part)) continue;
+      let end = 0;
+      const placed = parts.map((part) => ({ part, start: (end += part.sizeBytes) - part.sizeBytes }));
+      const areLinked = await inParallel(placed, parallelLinks, ({ part, start }) => this.#linkPart(part, start));
+      for (const [at, part] of parts.entries()) {
+        if (areLinked[at] === true) {
+          await this.#addLinkedExtent(headerBytes, part.sizeBytes);
+          this.#sizeBytes += part.sizeBytes;
+          continue;
+        }
         for await (const chunk of this.#options.readPart(part)) {
           this.#check();
           onCopy(chunk.length);
@@ -147,14 +160,15 @@ export class LinkedBlobWriter implements LinkingWriter {
    * Returns false if the part must be copied instead. A repair may have replaced the part's file since it was read, but
    * only by a verified copy of the same bytes.
    */
-  async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<boolean> {
+  async #linkPart({ blobId, sizeBytes }: BlobInfo, start: number): Promise<boolean> {
+    const { fileOf, maxSegmentBlobBytes } = this.#options;
     this.#check();
-    const file = this.#options.fileOf(blobId);
-    const path = sizeBytes === 0 ? undefined : await this.#linkFile(file.path, headerBytes);
+    // If a small part has a file, a copy in a segment may supersede it, and only that copy was verified.
+    if (sizeBytes === 0 || sizeBytes <= maxSegmentBlobBytes) return false;
+    const file = fileOf(blobId);
+    const path = await this.#linkFile(file.path, { start, offset: headerBytes });
     if (path === undefined) return false;
     await requirePlainFile({ ...file, path });
-    await this.#addLinkedExtent(headerBytes, sizeBytes);
-    this.#sizeBytes += sizeBytes;
     return true;
   }
 
@@ -162,9 +176,8 @@ export class LinkedBlobWriter implements LinkingWriter {
    * Creates a hard link and returns its path. Returns undefined on any error: the caller then copies the bytes, which
    * reveals any real problem.
    */
-  async #linkFile(from: string, offset: number): Promise<string | undefined> {
-    invariant(this.#coveredBytes === this.#sizeBytes, () => `blob ${this.blobId}: an extent begins inside another`);
-    const path = join(this.#folder, extentName({ start: this.#sizeBytes, offset }));
+  async #linkFile(from: string, extent: Extent): Promise<string | undefined> {
+    const path = join(this.#folder, extentName(extent));
     return await this.#options.disk.link(from, path).then(
       () => path,
       () => undefined,
