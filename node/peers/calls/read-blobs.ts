@@ -3,6 +3,7 @@
  * response; large ones are streamed.
  */
 
+import { totalLength } from "../../base/chunks.ts";
 import { hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -11,7 +12,7 @@ import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { ConnectionKind, ConnectionPool } from "../rpc/connection-pool.ts";
-import type { Exchange } from "../rpc/exchange.ts";
+import { type Exchange, encodeMessage } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall, reportLoss } from "../rpc/serve-calls.ts";
 import { frameHeaderBytes } from "../transport/frames.ts";
 import { unreachableError } from "../transport/handshake.ts";
@@ -39,6 +40,8 @@ const maxStreams = 16;
 const readsAhead = 8;
 const maxBufferedReadBytes = 8 * 1024 * 1024;
 const pieceBytes = 256 * 1024;
+/** What precedes the bytes in the frame that answers a buffered read. */
+const answerHeaderBytes = totalLength(encodeMessage("answer", 0, null));
 /** Yielded first, so that `readBlob` can wait until the read has started. */
 const startMarker = new Uint8Array();
 
@@ -65,6 +68,8 @@ async function* readInParts(
   yield startMarker;
   yield part;
   for (let offset = start + part.length; offset < end; offset += part.length) {
+    // A part that has waited for a slow client is old, so V8 would free it only in a full collection.
+    freeBuffer(part, answerHeaderBytes);
     try {
       part = await readPartAt(offset);
     } catch (error) {

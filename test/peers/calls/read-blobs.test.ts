@@ -133,6 +133,22 @@ for (const how of ["stops", "aborts"])
     );
   });
 
+test("readBlob: a read that finds all streams taken frees each block but its last", async () => {
+  const { coordinator, holder } = await pair();
+  const bytes = Buffer.alloc(3 * 65_536, 6);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
+  const client = coordinator.client();
+  const read = () => client.readBlob(holder.id, info.blobId, { start: 0, end: bytes.length }, neverAborted);
+  const streams = await Promise.all(Array.from({ length: 16 }, read));
+  const blocks = await Array.fromAsync(await read());
+  await Promise.all(streams.map(readAll));
+  assert.deepEqual(
+    blocks.map((block) => block[0]),
+    [undefined, undefined, 6],
+  );
+});
+
 test("readBlob: a reader that stops early or aborts leaves both nodes healthy", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(20_000_000, 6);
