@@ -9,6 +9,8 @@ const mebibyte = 1 << 20;
 const ampleBytes = 1024 * mebibyte;
 /** What no budget covers: code, the heap's live objects, a hash thread, and what the allocator keeps. */
 const fixedBytes = 160 * mebibyte;
+/** The least in which a node withstands an overload. It then has no memory to spare for speed. */
+export const minNodeBytes = 256 * mebibyte;
 const minShare = 1 / 16;
 
 export interface MemoryLimit {
@@ -22,6 +24,7 @@ export type MemoryBudgets = Readonly<ReturnType<typeof budgetsFor>>;
 /** The budgets of a node under a limit. They shrink in proportion, each down to what it needs to work. */
 export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: ampleBytes, isChosen: false }) {
   const share = Math.min(1, Math.max(minShare, (sizeBytes - fixedBytes) / (ampleBytes - fixedBytes)));
+  const spareBytes = Math.max(0, sizeBytes - minNodeBytes);
   const count = (full: number, least = 1) => Math.max(least, Math.round(full * share));
   const mebibytes = (full: number, least = 1) => count(full, least) * mebibyte;
   // Work beyond an admission limit may be refused. A load of many small requests fits in a small
@@ -71,8 +74,10 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     heapGrowthPercent: count(200, 30),
     /** Above this much buffer memory, collections start earlier. */
     earlyGcBytes: mebibytes(160, 32),
-    /** A running V8 accepts no new size for its young generation, but it can be kept from growing. */
-    canGrowYoungHeap: share >= 1 / 2,
+    /** The most for each of the two halves of V8's young generation. Undefined leaves the size to V8. */
+    semiSpaceBytes: share < 1 / 2 ? Math.min(8, 1 + Math.floor(spareBytes / (16 * mebibyte))) * mebibyte : undefined,
+    /** Whether an idle server may keep its garbage for a while, and with it its optimized code. */
+    canPostponeRelease: share === 1,
   };
 }
 

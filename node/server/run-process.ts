@@ -9,7 +9,7 @@ import { countBuffersInHeapLimit, startBufferGcMonitor } from "../process/buffer
 import { exitCodes } from "../process/exit-codes.ts";
 import { onExitSignal } from "../process/exit-signals.ts";
 import { forceExit } from "../process/force-exit.ts";
-import { keepYoungHeapSmall } from "../process/release-memory.ts";
+import { limitYoungHeap } from "../process/release-memory.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { privateUmask } from "../storage/system/private-folder.ts";
 import { lowMemoryWarning } from "./settings/memory-limit.ts";
@@ -57,7 +57,8 @@ export function setUpNodeProcess(
   setMemoryLimit(memoryLimit);
   const warning = lowMemoryWarning(memoryLimit);
   if (warning !== undefined) logger.warn(warning);
-  if (!memoryBudgets().canGrowYoungHeap) keepYoungHeapSmall();
+  const { semiSpaceBytes } = memoryBudgets();
+  if (semiSpaceBytes !== undefined) limitYoungHeap(systemClock, semiSpaceBytes);
   countBuffersInHeapLimit();
   startBufferGcMonitor(systemClock);
   const die = (error: unknown) => {

@@ -43,3 +43,12 @@ test("Memory budgets: a container's limit shrinks caches, but only a chosen limi
     assert.ok(chosen[name] < full[name], name);
   }
 });
+
+test("Memory budgets: the young heap grows only with memory above 256 MiB", () => {
+  assert.deepEqual(
+    [128, 256, 320, 512, 1024].map(
+      (limit) => budgetsFor({ sizeBytes: limit * mebibyte, isChosen: true }).semiSpaceBytes,
+    ),
+    [mebibyte, mebibyte, 5 * mebibyte, 8 * mebibyte, undefined],
+  );
+});

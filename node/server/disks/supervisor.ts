@@ -10,6 +10,7 @@ import { resolve } from "node:path";
 import { repeatEvery, systemClock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep, waitForAbort } from "../../base/flow/abort.ts";
+import { setMemoryLimit } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
@@ -48,6 +49,7 @@ export async function runDisks(
   importer: Importer,
 ): Promise<void> {
   const settings = { ...given, memoryLimit: shareOfMemory(given.memoryLimit, directories.length) };
+  setMemoryLimit(settings.memoryLimit);
   const logger = serverLogger(settings);
   const stop = new AbortController();
   onStopSignal(exitCodes.failed.code, (signal) => {

@@ -1,7 +1,7 @@
 /** Finds how much memory a server may use, and divides it among its nodes. `base/memory-budgets.ts` spends it. */
 
 import { parseSize } from "../../../client/display/format.ts";
-import type { MemoryLimit } from "../../base/memory-budgets.ts";
+import { type MemoryLimit, minNodeBytes } from "../../base/memory-budgets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
 
@@ -10,8 +10,6 @@ export const memoryLimitVariable = "DEPOSITO_MEMORY_LIMIT";
 const mebibyte = 1 << 20;
 /** For the process that starts several nodes. */
 const supervisorBytes = 64 * mebibyte;
-/** The least in which a node withstands an overload. */
-const minNodeBytes = 256 * mebibyte;
 
 /**
  * Returns the lower of the setting and the container's limit, or undefined if there is neither.
