@@ -74,6 +74,8 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     heapGrowthPercent: count(200, 30),
     /** Above this much buffer memory, collections start earlier. */
     earlyGcBytes: mebibytes(160, 32),
+    /** They then start at this percentage of the allowed growth. The larger that growth, the smaller its part. */
+    earlyGcPercent: Math.min(30, Math.round(10 / share)),
     /** The most for each of the two halves of V8's young generation. Undefined leaves the size to V8. */
     semiSpaceBytes: share < 1 / 2 ? Math.min(8, 1 + Math.floor(spareBytes / (16 * mebibyte))) * mebibyte : undefined,
     /** Whether an idle server may keep its garbage for a while, and with it its optimized code. */

@@ -19,8 +19,11 @@ export function countBuffersInHeapLimit(): void {
   setFlagsFromString(`--heap-growing-percent=${memoryBudgets().heapGrowthPercent}`);
 }
 
-/** Above the watermark, V8 starts a collection at this percentage of its usual allowance. */
-const earlyGcPercent = 30;
+/**
+ * A heap beyond this size counts towards the watermark. The allocator keeps the memory of freed buffers, and the heap
+ * cannot use it. So the heap's garbage would add to the peak even while an overload ebbs.
+ */
+const usualHeapBytes = 64 << 20;
 const pollEveryMs = 250;
 /** The poll interval while buffer memory is below the watermark and has changed by less than `steadyBytes`. */
 const idlePollEveryMs = 1000;
@@ -32,16 +35,18 @@ const steadyBytes = 256 << 10;
  * leadership. Returns a function that stops the monitor.
  */
 export function startBufferGcMonitor(clock: Clock): () => void {
-  const highWatermarkBytes = memoryBudgets().earlyGcBytes;
+  const { earlyGcBytes: highWatermarkBytes, earlyGcPercent } = memoryBudgets();
   let lastBytes = 0;
+  let wasAboveWatermark = false;
   let cancel = clock.after(pollEveryMs, poll);
   function poll(): void {
-    const bytes = getHeapStatistics().external_memory;
-    const isAboveWatermark = bytes >= highWatermarkBytes;
-    if (isAboveWatermark !== lastBytes >= highWatermarkBytes)
+    const { external_memory: bytes, used_heap_size: heapBytes } = getHeapStatistics();
+    const isAboveWatermark = bytes + Math.max(0, heapBytes - usualHeapBytes) >= highWatermarkBytes;
+    if (isAboveWatermark !== wasAboveWatermark)
       setFlagsFromString(`--incremental-marking-hard-trigger=${isAboveWatermark ? earlyGcPercent : 0}`);
     const isIdle = !isAboveWatermark && Math.abs(bytes - lastBytes) < steadyBytes;
     lastBytes = bytes;
+    wasAboveWatermark = isAboveWatermark;
     cancel = clock.after(alignedDelay(clock, isIdle ? idlePollEveryMs : pollEveryMs), poll);
   }
   return () => cancel();

@@ -78,3 +78,23 @@ test("Buffer GC: with many live buffers, the monitor frees dead ones sooner, wit
   assert.ok(inTime.peakMiB < 0.9 * late.peakMiB, `${inTime.peakMiB} MiB instead of ${late.peakMiB}`);
   assert.equal(inTime.forced, 0);
 });
+
+/** A program that prints the flag that the monitor sets, if any, after each change of the buffers and the heap. */
+const ebbing = `
+  import { syncBuiltinESMExports } from "node:module";
+  import v8 from "node:v8";
+  import { startBufferGcMonitor } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
+  let poll;
+  startBufferGcMonitor({ monotonicMs: () => 0, wallMs: () => 0, after: (_ms, task) => void (poll = task) });
+  for (const [buffers, heap] of [[150, 60], [170, 60], [120, 120], [120, 70]]) {
+    v8.getHeapStatistics = () => ({ external_memory: buffers << 20, used_heap_size: heap << 20 });
+    v8.setFlagsFromString = (flag) => console.log(buffers + " " + heap + " " + flag);
+    syncBuiltinESMExports();
+    poll();
+  }
+`;
+
+test("Buffer GC: collections stay early while the heap grows in the place of freed buffers", async () => {
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", ebbing]);
+  assert.match(stdout, /^170 60 \S+trigger=[1-9]\d\n120 70 \S+trigger=0\n$/);
+});
