@@ -84,6 +84,8 @@ class MultipartClient {
   readonly #client: SimulatedClient;
   /** The file that each completion has asked for, by its ETag. No two uploads share a part. */
   readonly #requested = new Map<string, { readonly upload: StartedUpload; readonly content: Buffer }>();
+  /** Completions with one key share a command id, so only another key can get a second one into the log. */
+  #otherKey: SimulatedClient | undefined;
   #partCount = 0;
 
   constructor(world: World, random: SeededRandom, client: SimulatedClient) {
@@ -93,13 +95,25 @@ class MultipartClient {
   }
 
   async upload(name: FileName): Promise<void> {
-    const upload = await this.#create(name);
+    const [upload] = await Promise.all([this.#create(name), this.#addOtherKey()]);
     if (upload === undefined) return;
     const sending = Array.from({ length: 1 + this.#random.int(4) }, (_, at) => this.#sendAndResend(upload, at + 1));
     const parts = (await Promise.all(sending)).filter((part) => part !== undefined);
     if (parts.length > 0) await this.#raceToEnd(upload, parts);
     await this.#abort(upload);
     await this.#read(name);
+  }
+
+  async #addOtherKey(): Promise<void> {
+    this.#otherKey ??= await this.#call(async ({ service, context }) => {
+      const { key, secret } = await service.addKey(context.grant, {
+        label: undefined,
+        can: "write",
+        folder: "",
+        endsAt: undefined,
+      });
+      return new SimulatedClient(this.#world, this.#random, { clientId: key.keyId, secret });
+    });
   }
 
   async #create(target: FileName): Promise<StartedUpload | undefined> {
@@ -175,33 +189,37 @@ class MultipartClient {
     const { coverage } = this.#world;
     const s3Tag = `${hash("md5", listed.map(({ tag }) => tag).join())}-${listed.length}`;
     this.#requested.set(s3Tag, { upload, content: Buffer.concat(listed.map(({ bytes }) => bytes)) });
-    await this.#call(async (uploads) => {
-      const { service } = uploads;
-      const encryption = encryptionOf(service, upload.kind);
-      const blobId = newBlobId(toRandomSource(this.#random));
-      await completeAndRemove(uploads, {
-        name: upload.target,
-        id: upload.id,
-        blobId,
-        onAttempt: (running) => {
-          if (running !== blobId) coverage.count("completions joined");
-        },
-        plan: async (_, stored) => ({
-          parts: listed.map((part) => findPart(service, stored, part)),
-          inspector: undefined,
-          encryption,
-          preconditions: noPreconditions,
-          attributes: () => ({ s3Tag }),
-        }),
-        confirm: async ({ record, isRetry }) => {
-          this.#checkFile(service, record);
-          if (shownS3Tag(service.clusterKeys, record) !== s3Tag) throw new NoSuchUploadError(upload.id);
-          if (isRetry) return coverage.count("completions repeated");
-          coverage.count(encryption === undefined ? "plain uploads completed" : "encrypted uploads completed");
-          if (this.#isLinked(record)) coverage.count("parts linked");
-        },
-      });
-    }, node);
+    await this.#call(
+      async (uploads) => {
+        const { service } = uploads;
+        const encryption = encryptionOf(service, upload.kind);
+        const blobId = newBlobId(toRandomSource(this.#random));
+        await completeAndRemove(uploads, {
+          name: upload.target,
+          id: upload.id,
+          blobId,
+          onAttempt: (running) => {
+            if (running !== blobId) coverage.count("completions joined");
+          },
+          plan: async (_, stored) => ({
+            parts: listed.map((part) => findPart(service, stored, part)),
+            inspector: undefined,
+            encryption,
+            preconditions: noPreconditions,
+            attributes: () => ({ s3Tag }),
+          }),
+          confirm: async ({ record, isRetry }) => {
+            this.#checkFile(service, record);
+            if (shownS3Tag(service.clusterKeys, record) !== s3Tag) throw new NoSuchUploadError(upload.id);
+            if (isRetry) return coverage.count("completions repeated");
+            coverage.count(encryption === undefined ? "plain uploads completed" : "encrypted uploads completed");
+            if (this.#isLinked(record)) coverage.count("parts linked");
+          },
+        });
+      },
+      node,
+      node === undefined && this.#random.happens(0.7) ? this.#otherKey : undefined,
+    );
   }
 
   #isLinked({ blob }: FileRecord): boolean {
@@ -245,11 +263,15 @@ class MultipartClient {
   }
 
   /** Calls after a random delay, and retries through other nodes like an SDK. Returns undefined if no try succeeds. */
-  async #call<T>(work: (uploads: ClientUploads) => Promise<T>, firstNode?: NodeId): Promise<T | undefined> {
+  async #call<T>(
+    work: (uploads: ClientUploads) => Promise<T>,
+    firstNode?: NodeId,
+    client = this.#client,
+  ): Promise<T | undefined> {
     for (let tries = 0; tries < maxTries; tries++) {
       await this.#world.timeline.sleep(this.#random.skewed(5) + tries * 100);
       const node = tries === 0 ? firstNode : undefined;
-      const response = await this.#client.call((service, grant) => work({ service, context: { grant } }), node);
+      const response = await client.call((service, grant) => work({ service, context: { grant } }), node);
       if (response.type === "done") return response.value;
       if (response.type !== "failed") continue;
       const { code, message } = response.error;

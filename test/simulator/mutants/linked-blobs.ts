@@ -1,4 +1,4 @@
-/** Planted bugs in linked blobs, which consist of hard links to their parts. */
+/** Planted bugs in multipart uploads and their linked blobs, which consist of hard links to their parts. */
 
 import type { Mutant } from "./mutant.ts";
 
@@ -34,5 +34,11 @@ export const linkedBlobMutants: readonly Mutant[] = [
         to: "earlier.partIds[number - 1] = part.blob.blobId;",
       },
     ],
+  },
+  {
+    name: "multipart: an upload that has ended can be completed",
+    ...multipartDefaults,
+    foundBy: ["Uploads"],
+    edits: [{ file: "catalog/apply/deposit-copies.ts", from: "? uploadOutcomeOf(upload) :", to: "? undefined :" }],
   },
 ];
