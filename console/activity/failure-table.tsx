@@ -5,6 +5,7 @@ import type { FailedRequestJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { Time } from "../components/time.tsx";
 import { shortTime } from "../format.ts";
+import { cluster } from "../state/cluster.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -56,7 +57,7 @@ function FailureRow({ failure }: { readonly failure: FailedRequestJson }) {
       </td>
       <td data-name={requestId}>
         <code>{escapeUnprintable(failure.requestId)}</code>
-        <small>{strings.onNode(failure.node)}</small>
+        {cluster.value?.nodes.length !== 1 && <small>{strings.onNode(failure.node)}</small>}
       </td>
     </tr>
   );

@@ -7,13 +7,13 @@ import { useEffect } from "preact/hooks";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { count } from "../format.ts";
-import { cluster, connection } from "../state/cluster.ts";
+import { cluster, connection, isSingleServer } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Encryption } from "./encryption.tsx";
 import { Events } from "./events.tsx";
-import { healthOf, isSingleServer } from "./health.ts";
+import { healthOf } from "./health.ts";
 import { Nodes } from "./nodes.tsx";
 import { Problems } from "./problems.tsx";
 import { Remotes } from "./remotes.tsx";
@@ -51,10 +51,10 @@ export function ClusterView() {
       <UnsafeFiles status={status} />
       <DrainBlockers status={status} />
       {operator.value !== undefined && <Encryption operator={operator.value} />}
-      {!isSingleServer(status) && <WhatIf status={status} />}
+      {!isSingleServer.value && <WhatIf status={status} />}
       <div class="side-by-side">
         <Traffic />
-        <Events />
+        {!isSingleServer.value && <Events />}
       </div>
     </div>
   );
@@ -84,7 +84,7 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
             note={`(${statusSizeText(uploads.bytes, status, locale.value)})`}
           />
         )}
-        {!isSingleServer(status) && (
+        {!isSingleServer.value && (
           <Total
             name={hasVersions ? strings.replicasWithVersions : strings.replicas}
             value={count(replicas.present)}

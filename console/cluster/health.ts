@@ -41,8 +41,3 @@ function allIsWell(status: ClusterStatusJson, { health }: Text): string {
   const hasSpares = replicas.wanted > files.total + hiddenFiles;
   return hasSpares ? health.fullyReplicated(files.total) : health.storedOnce(files.total);
 }
-
-/** Whether one node holds everything, so that leadership and the placement of replicas are of no interest. */
-export function isSingleServer({ nodes, remotes = [] }: ClusterStatusJson): boolean {
-  return nodes.length === 1 && remotes.length === 0;
-}

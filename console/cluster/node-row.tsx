@@ -4,11 +4,10 @@ import type { ComponentChildren } from "preact";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { ago, atMostSince, count } from "../format.ts";
-import { respondingNode } from "../state/cluster.ts";
+import { isSingleServer, respondingNode } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { isSingleServer } from "./health.ts";
 import { NodeActions } from "./node-actions.tsx";
 
 /** Under load, a healthy follower is always a few entries behind. */
@@ -74,7 +73,7 @@ function NodeStats({ node, status }: NodeRowProps) {
   return (
     <>
       <Disk node={node} status={status} />
-      {!isSingleServer(status) && (
+      {!isSingleServer.value && (
         <Cell name={strings.replicas} note={changes.join(", ")}>
           {count(present)}
         </Cell>

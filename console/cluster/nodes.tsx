@@ -6,10 +6,9 @@ import { InviteMachine } from "../access/invite-machine.tsx";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
-import { refreshCluster } from "../state/cluster.ts";
+import { isSingleServer, refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { isSingleServer } from "./health.ts";
 import { NodeRow } from "./node-row.tsx";
 
 export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
@@ -20,7 +19,7 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
       <div class="section-head">
         <h2 id="nodes-title">{strings.title}</h2>
         {operator.value !== undefined && <InviteMachine operator={operator.value} />}
-        {operator.value !== undefined && (
+        {operator.value !== undefined && status.nodes.length > 1 && (
           <Button class="quiet" onClick={() => setAdding(true)}>
             {strings.add}
           </Button>
@@ -32,7 +31,7 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
             <th scope="col">{strings.node}</th>
             <th scope="col">{strings.condition}</th>
             <th scope="col">{strings.disk}</th>
-            {!isSingleServer(status) && <th scope="col">{strings.replicas}</th>}
+            {!isSingleServer.value && <th scope="col">{strings.replicas}</th>}
             <th scope="col">{strings.verified}</th>
             {operator.value !== undefined && <td />}
           </tr>

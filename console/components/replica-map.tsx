@@ -5,7 +5,7 @@
 
 import { holderText } from "../../client/display/remote-status.ts";
 import type { FileRecordJson } from "../../client/index.ts";
-import { cluster } from "../state/cluster.ts";
+import { cluster, isSingleServer } from "../state/cluster.ts";
 import type { FileHealth } from "../state/files/entries.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
@@ -22,10 +22,10 @@ function holderNames(): readonly string[] {
   return [...nodes.map(({ id }) => id), ...remotes.map(({ name }) => name)];
 }
 
-/** Returns the names of the holders that get a column. Empty if there are more than `maxColumns`. */
+/** Returns the names of the holders that get a column. Empty for a single server, and above `maxColumns`. */
 export function mapColumns(): readonly string[] {
   const names = holderNames();
-  return names.length > maxColumns ? [] : names;
+  return isSingleServer.value || names.length > maxColumns ? [] : names;
 }
 
 function isRemoteName(holder: string): boolean {
@@ -94,16 +94,17 @@ export function ReplicaMap({ record }: { readonly record: FileHealth }) {
       : columns.map((id) => [id, placement.find(({ node }) => node === id)?.state ?? "none"] as const);
   return (
     <span class="map" role="img" aria-label={label} title={label}>
-      {marks.map(([node, state]) => {
-        const mark = <ReplicaMark key={node} state={state} isRemote={node === remote} />;
-        return columns.length > 0 && isRemoteName(node) ? (
-          <span key={node} class="remote-column" data-name={node}>
-            {mark}
-          </span>
-        ) : (
-          mark
-        );
-      })}
+      {!isSingleServer.value &&
+        marks.map(([node, state]) => {
+          const mark = <ReplicaMark key={node} state={state} isRemote={node === remote} />;
+          return columns.length > 0 && isRemoteName(node) ? (
+            <span key={node} class="remote-column" data-name={node}>
+              {mark}
+            </span>
+          ) : (
+            mark
+          );
+        })}
       <span class={`map-count ${fileState}`} aria-hidden="true">
         {fileState === "lost" ? fileStates.lost : `${present}/${replicas}`}
       </span>

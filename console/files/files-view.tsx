@@ -3,7 +3,6 @@
 import { effect } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import { RightsNote } from "../access/rights-note.tsx";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -50,7 +49,6 @@ export function FilesView() {
     <div class={file === undefined ? "files" : "files with-details"}>
       <div class="files-main">
         <Toolbar folder={folder} />
-        <RightsNote />
         <PublicWriteNote folder={folder} />
         <PartialNote folder={folder} />
         <FileList folder={folder} selected={file} />

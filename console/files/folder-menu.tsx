@@ -25,12 +25,9 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
     commandsFor([]).map(({ label, icon, key, run }) => ({ label: label(text.value), icon, key, run: () => run([]) })),
     [
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
-      {
-        label: publish.open,
-        icon: "globe",
-        isDisabled: folder === "" || !may("configure", folder),
-        run: () => setDialog("publish"),
-      },
+      ...(may("configure", folder)
+        ? [{ label: publish.open, icon: "globe" as const, isDisabled: folder === "", run: () => setDialog("publish") }]
+        : []),
     ],
     [
       { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },

@@ -16,7 +16,7 @@ export function Header() {
   const node = respondingNode.value?.id ?? location.host;
   const labels = {
     connecting: strings.connecting,
-    live: strings.live(node),
+    live: cluster.value?.nodes.length === 1 ? strings.connected : strings.live(node),
     lost: strings.noResponse,
     refused: strings.refused,
   };

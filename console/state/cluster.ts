@@ -60,6 +60,12 @@ export const maxReplicas = computed(
     (cluster.value?.nodes ?? []).filter(({ condition }) => !["draining", "leaving", "lost"].includes(condition)).length,
 );
 
+/** Whether one node holds everything, so that leadership and the placement of replicas are of no interest. */
+export const isSingleServer = computed(() => {
+  const { nodes = [], remotes = [] } = cluster.value ?? {};
+  return nodes.length === 1 && remotes.length === 0;
+});
+
 let refreshing: Promise<void> | undefined;
 let isStale = false;
 

@@ -25,7 +25,7 @@ export const pages = computed(() => all.filter(({ view }) => isOffered(view)));
 
 /** Files is always there: an operator can sign in as a client there, and a user without rights is told so. */
 function isOffered(view: Page["view"]): boolean {
-  if (view === "activity") return activityClient.value !== undefined;
+  if (view === "activity" || view === "cluster") return activityClient.value !== undefined;
   if (view !== "trash" && view !== "rules") return true;
   if (owner.value === undefined || hasNoRights.value) return false;
   if (view === "trash") return mayAnywhere("list");

@@ -35,6 +35,7 @@ export const en = {
   actions: actionsEn,
   connection: {
     connecting: "Connecting",
+    connected: "Connected",
     live: (node: string) => `Connected to ${node}`,
     noResponse: "No response",
     refused: "Not ready",

@@ -42,7 +42,6 @@ export const filesEn = {
     type: "Type",
     created: "Created",
     changed: "Modified",
-    version: "Version",
     encrypted: "Encrypted",
     withClusterKey: "With the cluster's key",
     withCustomerKey: "With a customer's key: only an S3 program that has it can read the file",

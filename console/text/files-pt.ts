@@ -42,7 +42,6 @@ export const filesPt: FilesText = {
     type: "Tipo",
     created: "Criado",
     changed: "Modificado",
-    version: "Versão",
     encrypted: "Criptografado",
     withClusterKey: "Com a chave do cluster",
     withCustomerKey: "Com a chave de um cliente: só um programa S3 que a tenha pode ler o arquivo",

@@ -47,5 +47,4 @@ export const policiesEn = {
   denied: (actions: string) => `denied: ${actions}`,
   limited: (actions: string) => `limited to some files or requests: ${actions}`,
   except: "Except",
-  hasExceptions: "The Access page lists the exceptions.",
 };

@@ -54,5 +54,4 @@ export const policiesPt: typeof policiesEn = {
   denied: (actions) => `negado: ${actions}`,
   limited: (actions) => `limitado a alguns arquivos ou requisições: ${actions}`,
   except: "Exceto",
-  hasExceptions: "A página Acesso lista as exceções.",
 };

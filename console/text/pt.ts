@@ -33,6 +33,7 @@ export const pt: Text = {
   actions: actionsPt,
   connection: {
     connecting: "Conectando",
+    connected: "Conectado",
     live: (node) => `Conectado a ${node}`,
     noResponse: "Sem resposta",
     refused: "Não está pronto",

@@ -1,7 +1,6 @@
 /** English UI strings for users and their rights. Part of `access-en.ts`. */
 
 import { englishReasons } from "../../client/display/access-answer.ts";
-import { count } from "../format.ts";
 
 export const usersEn = {
   title: "Users",
@@ -77,8 +76,6 @@ export const usersEn = {
 
   yours: "Your rights",
   yoursHelp: "The owner of these files can change your rights.",
-  limitedTo: (rights: string, more: number) =>
-    `You have access to ${rights}${more === 0 ? "" : `, and ${count(more)} more on the Access page`}.`,
   noRightsTitle: "You have no rights yet",
   noRightsDetail: "Ask the person who added you to give you a folder. It will then appear here.",
 };

@@ -1,7 +1,6 @@
 /** Brazilian Portuguese UI strings for users and their rights. Translates `users-en.ts`. */
 
 import { portugueseReasons } from "../../client/display/access-answer.ts";
-import { count } from "../format.ts";
 import type { usersEn } from "./users-en.ts";
 
 export const usersPt: typeof usersEn = {
@@ -78,8 +77,6 @@ export const usersPt: typeof usersEn = {
 
   yours: "Seus direitos",
   yoursHelp: "O dono destes arquivos pode alterar seus direitos.",
-  limitedTo: (rights, more) =>
-    `Você tem acesso a ${rights}${more === 0 ? "" : ` e mais ${count(more)} na página Acesso`}.`,
   noRightsTitle: "Você ainda não tem direitos",
   noRightsDetail: "Peça uma pasta à pessoa que adicionou você. Ela aparecerá aqui.",
 };

@@ -232,7 +232,6 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
     const reader = await ConsoleUser.open(browser, api);
     await reader.signInAsClient({ clientId: keyId, secret });
-    await reader.page.getByText("You have access to p/").waitFor();
     await reader.page.getByRole("link", { name: "gone/" }).press("Shift+F10");
     await reader.page.getByRole("menu").waitFor();
     assert.deepEqual(await reader.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);

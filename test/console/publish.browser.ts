@@ -81,6 +81,7 @@ test("Console: a folder is published, and made private again", async (t) => {
     const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });
     await other.page.getByRole("button", { name: "Folder", exact: true }).click();
-    assert.equal(await other.page.getByRole("menuitem", { name: "Publish", exact: true }).isDisabled(), true);
+    await other.page.getByRole("menu").waitFor();
+    assert.equal(await other.page.getByRole("menuitem", { name: "Publish", exact: true }).count(), 0);
   });
 });

@@ -33,11 +33,11 @@ test("Console: a user's session", async (t) => {
       [may("get", "photos/a"), may("get", "docs/a"), may("add", "photos/a"), mayAnywhere("list"), mayAnywhere("add")],
       [true, false, false, true, false],
     );
-    assert.deepEqual(views(), ["files", "trash", "access", "cluster"]);
+    assert.deepEqual(views(), ["files", "trash", "access"]);
     await signInAs("nobody");
-    assert.deepEqual(views(), ["files", "access", "cluster"]);
+    assert.deepEqual(views(), ["files", "access"]);
     await signInAs("everything", [{ prefix: "", actions: presetActions.full }]);
-    assert.deepEqual(views(), ["files", "trash", "rules", "access", "cluster"]);
+    assert.deepEqual(views(), ["files", "trash", "rules", "access"]);
     assert.equal(hasFullAccess.value, false);
   });
 

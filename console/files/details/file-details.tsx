@@ -14,6 +14,7 @@ import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/r
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
+import { isSingleServer } from "../../state/cluster.ts";
 import { lockEndMs } from "../../state/files/lock-end.ts";
 import { isViewing } from "../../state/files/viewer.ts";
 import { filesLink, listLink, navigate, search } from "../../state/route.ts";
@@ -110,7 +111,6 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
           <Fact name={strings.created}>
             <Time at={record.createdAt} />
           </Fact>
-          <Fact name={strings.version}>{record.version}</Fact>
           {record.encryption !== undefined && (
             <Fact name={strings.encrypted}>
               {record.encryption === "sse-c" ? strings.withCustomerKey : strings.withClusterKey}
@@ -150,7 +150,7 @@ export function Placement({ record }: { readonly record: FileRecordJson }) {
       {placementOf(record).map(({ node, remote, state, verifiedAt }) => (
         <li key={node} data-node={node} data-state={state}>
           <ReplicaMark state={state} isRemote={remote === true} />
-          <strong>{holderText({ node, remote }, text.value.remoteStatus)}</strong>
+          {!isSingleServer.value && <strong>{holderText({ node, remote }, text.value.remoteStatus)}</strong>}
           <span>{states[state]}</span>
           {state === "present" && (
             <span class="dim" title={verifiedAt === undefined ? undefined : dateTime(verifiedAt)}>

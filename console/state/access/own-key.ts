@@ -1,7 +1,7 @@
 /** What the signed-in user or key may do, so that the console offers only that. The node enforces it in any case. */
 
 import { computed } from "@preact/signals";
-import { type Action, actions, allows, presetActions } from "../../../client/base/rights.ts";
+import { type Action, actions, allows } from "../../../client/base/rights.ts";
 import { account } from "../session.ts";
 
 /** Undefined until the account is read. */
@@ -11,7 +11,6 @@ export const ownRights = computed(() => account.value?.rights);
 export const hasFullAccess = computed(() => account.value?.fullAccess === true);
 
 export const hasNoRights = computed(() => ownRights.value?.length === 0);
-export const mayEverything = computed(() => presetActions.write.every((action) => may(action, "")));
 
 /** True until the account is read. */
 export function may(action: Action, name: string): boolean {
