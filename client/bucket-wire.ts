@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { bucketNameRule } from "./base/bucket-names.ts";
+import { backupStatus } from "./remote-status-wire.ts";
 import { maxDays } from "./rules-wire.ts";
 import { pageLimit, partialMark, time } from "./wire.ts";
 
@@ -27,6 +28,7 @@ export const bucket = z
       description:
         "The stored totals; `files` and `bytes` are the current files. Omitted if the key may not list all of the bucket, or until an upgraded cluster has counted its files",
     }),
+    backup: backupStatus.optional().meta({ description: "Omitted like `usage`, or if the bucket was not counted" }),
   })
   .meta({ id: "Bucket" });
 export type Bucket = z.infer<typeof bucket>;

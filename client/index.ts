@@ -76,7 +76,7 @@ export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./ope
 export type { PlainCountJson, PlainFilesJson } from "./plain-files-wire.ts";
 export type { BucketPolicy, Policy, PolicyContent, PolicyDraft, PolicyFolders, PolicyPreview } from "./policy-wire.ts";
 export type { PublicFolderJson } from "./publish-wire.ts";
-export type { RemoteStatusJson } from "./remote-status-wire.ts";
+export type { BackupStatusJson, RemoteStatusJson } from "./remote-status-wire.ts";
 export type {
   AddedRemote,
   AddRemoteRequest,

@@ -43,3 +43,38 @@ export const remoteStatus = z.object({
     .meta({ description: "The latest failure since the leader started, even if later requests succeeded" }),
 });
 export type RemoteStatusJson = z.infer<typeof remoteStatus>;
+
+export const backupStatus = z
+  .object({
+    state: z.enum(["none", "empty", "partial", "complete"]).meta({
+      description:
+        "`none`: no file is known to come back; `empty`: the metadata is saved, and there are no files; `partial`: some files are missing; " +
+        "`complete`: every file that has not changed since `until` comes back",
+    }),
+    until: time.optional().meta({ description: "Only if the state is `complete`" }),
+    remote: z
+      .string()
+      .optional()
+      .meta({ description: "The remote to restore from, or the one that `reason` is about" }),
+    reason: z
+      .enum(["no-remote", "pending", "damaged", "foreign", "refused", "draining", "unreachable", "overdue"])
+      .optional()
+      .meta({
+        description:
+          "Why no backup counts. `pending` and `damaged` end with the next metadata backup. " +
+          "`unreachable` and `overdue` only warn: the last backup still counts, but no newer one is being made",
+      }),
+    files: count.meta({ description: "The files that a restore brings back, without folder markers" }),
+    missing: z
+      .object({
+        excluded: count.meta({ description: "Files that had no remote" }),
+        waiting: count.meta({ description: "Files that were still to be uploaded" }),
+        unavailable: count.meta({ description: "Files that are damaged there, or on a remote that does not count" }),
+        versions: count.meta({
+          description: "Noncurrent versions, for any of these reasons. They leave `state` alone",
+        }),
+      })
+      .meta({ description: "What the metadata backup lists, and a restore does not bring back" }),
+  })
+  .meta({ id: "BackupStatus", description: "What a restore from a remote would bring back" });
+export type BackupStatusJson = z.infer<typeof backupStatus>;

@@ -6,7 +6,7 @@
 
 import { z } from "zod";
 import { failureCost, healthProblem, writes } from "./health-wire.ts";
-import { remoteStatus } from "./remote-status-wire.ts";
+import { backupStatus, remoteStatus } from "./remote-status-wire.ts";
 import { rightExceptions, rights } from "./right-wire.ts";
 import { storeSettings } from "./store-settings-wire.ts";
 import { webhookEntry } from "./webhook-wire.ts";
@@ -787,6 +787,12 @@ export const clusterStatus = z
       description:
         "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size. Omitted by older nodes",
     }),
+    backup: backupStatus
+      .optional()
+      .meta({
+        description:
+          "For an operator, of all files; for a client, of its own. Omitted if the key may not list them all, or if they were not counted",
+      }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
     problems: z

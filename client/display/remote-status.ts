@@ -11,7 +11,7 @@ const en = {
     files: "Files",
     stored: "Stored",
     backlog: "Backlog",
-    lastBackup: "Last backup",
+    lastBackup: "Metadata saved",
     lastError: "Last error",
   },
   states: {
@@ -37,7 +37,7 @@ const pt: RemoteStatusLabels = {
     files: "Arquivos",
     stored: "Armazenado",
     backlog: "A enviar",
-    lastBackup: "Último backup",
+    lastBackup: "Metadados salvos",
     lastError: "Último erro",
   },
   states: {

@@ -4,6 +4,7 @@
  */
 
 import type { FileRecordJson } from "../wire.ts";
+import { backupStatusLabels } from "./backup-status.ts";
 import { failureCostLabels } from "./failure-cost.ts";
 import { problemListLabels } from "./problem-list.ts";
 import { remoteStatusLabels } from "./remote-status.ts";
@@ -36,6 +37,7 @@ export const stateLabels = {
   en: {
     problemList: problemListLabels.en,
     failureCost: failureCostLabels.en,
+    backupStatus: backupStatusLabels.en,
     remoteStatus: remoteStatusLabels.en,
     webhookStatus: webhookLabels.en,
     fileStates: {
@@ -68,6 +70,7 @@ export const stateLabels = {
   pt: {
     problemList: problemListLabels.pt,
     failureCost: failureCostLabels.pt,
+    backupStatus: backupStatusLabels.pt,
     remoteStatus: remoteStatusLabels.pt,
     webhookStatus: webhookLabels.pt,
     fileStates: {

@@ -6,6 +6,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
+import { BackupSummary } from "../backup/backup-status.tsx";
 import { count } from "../format.ts";
 import { cluster, connection, isSingleServer } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
@@ -44,6 +45,7 @@ export function ClusterView() {
         </p>
       </section>
       <Problems status={status} />
+      <BackupSummary />
       <Totals status={status} />
       <Nodes status={status} />
       <Remotes status={status} />

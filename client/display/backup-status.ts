@@ -1,0 +1,92 @@
+/** Words the answer to "is it backed up?", for the console and the command line. */
+
+import type { BackupStatusJson } from "../remote-status-wire.ts";
+
+const counted = (locale: string, one: string, many: string) => (count: number) =>
+  (count === 1 ? one : many).replace("#", count.toLocaleString(locale));
+
+const en = {
+  title: "Backup",
+  none: "Not backed up",
+  empty: "Nothing to back up",
+  partial: counted("en", "# file not backed up", "# files not backed up"),
+  complete: (time: string) => `Backed up until ${time}`,
+  reasons: {
+    pending: (remote: string) => `Waiting for the next backup to ${remote}.`,
+    damaged: (remote: string) => `Part of the backup on ${remote} is damaged or gone.`,
+    foreign: (remote: string) => `Another cluster owns ${remote}.`,
+    refused: (remote: string) => `${remote} refuses access.`,
+    draining: (remote: string) => `${remote} is being removed.`,
+    unreachable: (remote: string) => `${remote} has not answered.`,
+    overdue: (remote: string) => `The next backup to ${remote} is overdue.`,
+  },
+  noFiles: (remote: string) => `The last backup to ${remote} has none of the files.`,
+  missing: {
+    excluded: counted("en", "# file had no remote at the last backup.", "# files had no remote at the last backup."),
+    waiting: counted("en", "# file waits for the next backup.", "# files wait for the next backup."),
+    unavailable: counted("en", "# file has no usable copy on a remote.", "# files have no usable copy on a remote."),
+    versions: counted("en", "# earlier version is missing.", "# earlier versions are missing."),
+  },
+};
+type Labels = typeof en;
+
+const pt: Labels = {
+  title: "Backup",
+  none: "Sem backup",
+  empty: "Nada para copiar",
+  partial: counted("pt", "# arquivo sem backup", "# arquivos sem backup"),
+  complete: (time) => `Com backup até ${time}`,
+  reasons: {
+    pending: (remote) => `Aguardando o próximo backup em ${remote}.`,
+    damaged: (remote) => `Parte do backup em ${remote} está danificada ou sumiu.`,
+    foreign: (remote) => `${remote} está em posse de outro cluster.`,
+    refused: (remote) => `${remote} nega o acesso.`,
+    draining: (remote) => `${remote} está sendo removido.`,
+    unreachable: (remote) => `${remote} não respondeu.`,
+    overdue: (remote) => `O próximo backup em ${remote} está atrasado.`,
+  },
+  noFiles: (remote) => `O último backup em ${remote} não tem nenhum dos arquivos.`,
+  missing: {
+    excluded: counted(
+      "pt",
+      "# arquivo não tinha remoto no último backup.",
+      "# arquivos não tinham remoto no último backup.",
+    ),
+    waiting: counted("pt", "# arquivo aguarda o próximo backup.", "# arquivos aguardam o próximo backup."),
+    unavailable: counted(
+      "pt",
+      "# arquivo não tem cópia utilizável em um remoto.",
+      "# arquivos não têm cópia utilizável em um remoto.",
+    ),
+    versions: counted("pt", "Falta # versão anterior.", "Faltam # versões anteriores."),
+  },
+};
+
+export const backupStatusLabels = { en, pt };
+
+interface BackupText {
+  readonly headline: string;
+  /** Sentences that say why, and what is missing. May be empty. */
+  readonly details: string;
+  readonly needsAttention: boolean;
+}
+
+export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (iso: string) => string): BackupText {
+  const { state, until, reason, remote = "", missing } = backup;
+  const details = (["excluded", "waiting", "unavailable", "versions"] as const)
+    .filter((kind) => missing[kind] > 0)
+    .map((kind) => labels.missing[kind](missing[kind]));
+  if (reason !== undefined && reason !== "no-remote") details.unshift(labels.reasons[reason](remote));
+  if (state === "none" && reason === undefined && details.length === 0) details.push(labels.noFiles(remote));
+  const headlines = {
+    none: labels.none,
+    empty: labels.empty,
+    partial: labels.partial(missing.excluded + missing.waiting + missing.unavailable),
+    complete: labels.complete(until === undefined ? "" : timeText(until)),
+  };
+  return {
+    headline: headlines[state],
+    details: details.join(" "),
+    needsAttention: state === "none" || state === "partial" || reason !== undefined,
+  };
+}

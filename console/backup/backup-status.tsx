@@ -1,0 +1,34 @@
+/** Shows the server's answer to "is it backed up?". There is none for a key that may not list all of the files. */
+
+import { backupText } from "../../client/display/backup-status.ts";
+import type { BackupStatusJson } from "../../client/index.ts";
+import { shortTime } from "../format.ts";
+import { cluster } from "../state/cluster.ts";
+import { text } from "../text/text.ts";
+
+/** One phrase, for a table's cell. */
+export function BackupState({ backup }: { readonly backup: BackupStatusJson | undefined }) {
+  if (backup === undefined) return <span class="dim">–</span>;
+  const { headline, details, needsAttention } = backupText(backup, text.value.backupStatus, shortTime);
+  return (
+    <span class={needsAttention ? "backup-lacking" : undefined} title={details || undefined}>
+      {headline}
+    </span>
+  );
+}
+
+/** The answer for the store, or for a client's own files. */
+export function BackupSummary() {
+  const backup = cluster.value?.backup;
+  if (backup === undefined) return null;
+  const labels = text.value.backupStatus;
+  const { headline, details, needsAttention } = backupText(backup, labels, shortTime);
+  return (
+    <section class="backup-summary" aria-label={labels.title}>
+      <p>
+        <strong class={needsAttention ? "backup-lacking" : undefined}>{headline}</strong>
+        {details !== "" && <span class="dim">{details}</span>}
+      </p>
+    </section>
+  );
+}
