@@ -55,8 +55,8 @@ import type {
   EditPlanJson,
   EditRequest,
   FileRecordJson,
+  KeyRequest,
   MadeKey,
-  NewKey,
   RecordPage,
   RegisteredClient,
   RotatedSecret,
@@ -157,7 +157,7 @@ export class DepositoClient extends ClusterView {
    * Creates a key that is limited by folder, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not
    * shown again. A `write` key without limits also administers, unless `admin` is false. A user gets a service account.
    */
-  addKey(key: NewKey, options: Abortable = {}): Promise<MadeKey> {
+  addKey(key: KeyRequest, options: Abortable = {}): Promise<MadeKey> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/keys", json: key, isChange: true, ...options },
       checks.createdKey,

@@ -119,6 +119,7 @@ export type {
   FileProgress,
   FileRecordJson,
   FolderUsage,
+  KeyRequest,
   Leadership,
   MachineRemovalJson,
   NewKey,

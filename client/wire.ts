@@ -7,7 +7,7 @@
 import { z } from "zod";
 import { failureCost, healthProblem, writes } from "./health-wire.ts";
 import { backupStatus, remoteStatus } from "./remote-status-wire.ts";
-import { rightExceptions, rights } from "./right-wire.ts";
+import { right, rightExceptions, rights } from "./right-wire.ts";
 import { storeSettings } from "./store-settings-wire.ts";
 import { webhookEntry } from "./webhook-wire.ts";
 
@@ -312,7 +312,7 @@ export const pageLimit = z
 
 export const lastUsedAt = time.nullable().meta({
   description:
-    "The time of the last use, rounded down to the hour and reported with a delay of a minute; null if never used",
+    "The time of the last use, rounded down to the hour and reported with a delay of up to a minute; null if never used",
 });
 
 /** A client as operators see it. */
@@ -401,9 +401,24 @@ const chosenKeyFields = {
   }),
 };
 
-/** The body of `POST /v1/keys`. */
-export const newKey = z.strictObject({ ...keySettings, ...chosenKeyFields }).meta({ id: "NewKey" });
+/** A key with the same rights in all its folders. */
+const newKey = z.strictObject({ ...keySettings, ...chosenKeyFields });
 export type NewKey = z.input<typeof newKey>;
+
+/** The body of `POST /v1/keys`. */
+export const keyRequest = newKey
+  .extend({
+    can: keySettings.can.optional(),
+    rights: z.array(right).min(1).max(maxFolders).readonly().optional().meta({
+      description:
+        "Rights that differ by folder, in place of `can` and the folders. The key is then a service account of the caller",
+    }),
+    denied: z.array(z.string()).max(maxFolders).readonly().optional().meta({
+      description: "With `rights`: the folders without any access. The limits of `PolicyFolders` then apply to both",
+    }),
+  })
+  .meta({ id: "NewKey", description: "Either `can` or `rights`" });
+export type KeyRequest = z.input<typeof keyRequest>;
 
 const keyId = z
   .string()
@@ -438,6 +453,9 @@ export const clientKey = z
     rights: rights.optional().meta({
       description:
         "For a service account: what it may do. `can` and `folder` are then only a summary. Omitted once a listing has about 2 MiB of rights: `folder` then only counts the prefixes",
+    }),
+    denied: z.array(z.string()).readonly().optional().meta({
+      description: "The folders that the key's own policy denies, if that policy consists of folders",
     }),
     exceptions: rightExceptions,
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),

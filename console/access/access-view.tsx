@@ -1,5 +1,5 @@
 /**
- * The console's Access page. A client sees its users, groups, policies, keys and public folders, a user sees their own
+ * The console's Access page. A client sees its keys, users, groups, public folders and policies, a user sees their own
  * rights and keys, and an operator sees all clients.
  */
 
@@ -33,7 +33,7 @@ export function AccessView() {
   return (
     <div class="access">
       {client.value !== undefined && <OwnAccess client={client.value} />}
-      {operator.value !== undefined && <Clients operator={operator.value} />}
+      {operator.value !== undefined && <Clients operator={operator.value} isOpen={client.value === undefined} />}
     </div>
   );
 }
@@ -50,12 +50,12 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
   const lists = { client: api, changes, onChange: () => setChanges((previous) => previous + 1) };
   return (
     <>
+      <Keys {...lists} refusals={refusals} />
       {hasFullAccess.value && <Users {...lists} refusals={refusals} />}
       {hasFullAccess.value && <Groups {...lists} />}
-      {hasFullAccess.value && <Policies {...lists} />}
       {isUser && !hasFullAccess.value && <OwnRights />}
-      <Keys {...lists} refusals={refusals} />
       {mayAnywhere("configure") && <PublicFolders changes={changes} />}
+      {hasFullAccess.value && <Policies {...lists} />}
     </>
   );
 }

@@ -18,7 +18,7 @@ import { QuotaDialog } from "./quota-dialog.tsx";
 const maxShown = 500;
 
 /** Lists the first `maxShown` clients, most recently used first. Removing a client also deletes its files. */
-export function Clients({ operator }: { readonly operator: OperatorClient }) {
+export function Clients({ operator, isOpen }: { readonly operator: OperatorClient; readonly isOpen: boolean }) {
   const { access: strings, unsafe } = text.value;
   const [changes, setChanges] = useState(0);
   const [toRemove, setToRemove] = useState<ClientEntry>();
@@ -45,12 +45,14 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
     reload();
   };
   return (
-    <section>
-      <div class="section-head">
+    <details open={isOpen}>
+      <summary>
         <h1>{strings.clients}</h1>
+      </summary>
+      <div class="section-head">
+        <p class="dim">{strings.clientsHelp}</p>
         <AddClient operator={operator} onAdded={reload} />
       </div>
-      <p class="dim">{strings.clientsHelp}</p>
       <ErrorMessage error={error ?? actionError} />
       {clients !== undefined && (
         <ActionTable
@@ -95,7 +97,7 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
           {remainingFiles !== undefined && <p role="status">{strings.removing(remainingFiles)}</p>}
         </Confirm>
       )}
-    </section>
+    </details>
   );
 }
 
@@ -112,8 +114,8 @@ function ClientRow({ client, onEditQuota, onToggleDisabled, onRemove }: ClientRo
   return (
     <tr>
       <th scope="row">
-        {label !== null && escapeUnprintable(label)}
-        <small class="mono">{clientId}</small>
+        {client.root ? strings.rootUser : escapeUnprintable(label ?? "")}
+        {!client.root && <small class="mono">{clientId}</small>}
       </th>
       <td data-title={strings.files}>{count(files)}</td>
       <td data-title={strings.size}>{bytes(size)}</td>
@@ -149,6 +151,6 @@ function Quota({ client }: { readonly client: ClientEntry }) {
   return usedQuota(client) >= quotaBytes ? <em>{usage}</em> : <>{usage}</>;
 }
 
-function nameOf({ label, clientId }: Pick<ClientEntry, "label" | "clientId">): string {
-  return escapeUnprintable(label ?? clientId);
+function nameOf({ label, clientId, root }: ClientEntry): string {
+  return root ? text.value.access.rootUser : escapeUnprintable(label ?? clientId);
 }

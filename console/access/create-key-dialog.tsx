@@ -3,19 +3,19 @@
  */
 
 import { useState } from "preact/hooks";
-import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
-import { Button } from "../components/button.tsx";
+import { presetActions } from "../../client/base/rights.ts";
+import type { CreatedKey, DepositoClient, KeyRequest } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { Choice, Field, fieldValue, Select } from "../components/form-fields.tsx";
-import { S3AddressField } from "../components/s3-address-field.tsx";
-import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
 import { type Program, programSettings, programs } from "../state/access/program-settings.ts";
+import { allFiles, keyRightsOf, rowsOf } from "../state/access/rights-draft.ts";
 import { cluster } from "../state/cluster.ts";
 import { s3Address } from "../state/s3-address.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { LeftBehindNote } from "./left-behind-note.tsx";
+import { RightsFields } from "./rights-fields.tsx";
+import { S3Connection } from "./s3-connection.tsx";
 import { ShellCommands } from "./shell-commands.tsx";
 import { ShownOnce } from "./shown-once.tsx";
 
@@ -30,73 +30,42 @@ interface CreateKeyDialogProps {
 }
 
 export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
-  const [folder, setFolder] = useState("");
-  const [can, setCan] = useState("read");
+  const [rows, setRows] = useState(rowsOf([{ prefix: "", actions: presetActions.read }]));
   const isPerson = account.value?.displayName !== undefined;
   const [days, setDays] = useState(isPerson ? String(maxPersonDays) : "");
-  const [isBrowsing, setBrowsing] = useState(false);
-  const { access: strings, actions } = text.value;
+  const { access: strings } = text.value;
   const expiryOptions = Object.entries(strings.expiryOptions).filter(
     ([value]) => !isPerson || (value !== "" && Number(value) <= maxPersonDays),
   );
-  const canBeAdmin = hasFullAccess.value && can === "write" && ["", "/"].includes(folder.trim()) && days === "";
+  const chosen = keyRightsOf(rows);
+  const canBeAdmin = hasFullAccess.value && chosen.can === "write" && chosen.folders?.includes(allFiles) && days === "";
   return (
-    <>
-      <Confirm
-        title={strings.create}
-        detail={strings.createDetail}
-        action={strings.create}
-        onClose={onClose}
-        onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
-      >
-        <Field label={strings.label} name="label" maxLength={200} />
-        <Select
-          label={strings.can}
-          options={Object.entries(strings.rights)}
-          name="can"
-          onChange={({ currentTarget }) => setCan(currentTarget.value)}
-        />
-        {/* The path can also be typed, because a key may be for a folder that does not exist yet. */}
-        <div class="field-with-button">
-          <Field
-            label={strings.folder}
-            name="folder"
-            value={folder}
-            spellcheck={false}
-            autocapitalize="none"
-            aria-describedby="folder-help"
-            onInput={({ currentTarget }) => setFolder(currentTarget.value)}
-          />
-          <Button onClick={() => setBrowsing(true)}>{actions.picker.browse}</Button>
-        </div>
-        <p id="folder-help" class="dim">
-          {strings.folderHelp}
-        </p>
-        <div role="status">
-          {folder !== "" && <LeftBehindNote prefix={folder.replace(/\/?$/, "/").replace(/^\/$/, "")} />}
-        </div>
-        <Select
-          label={strings.expires}
-          options={expiryOptions}
-          value={days}
-          name="days"
-          onChange={({ currentTarget }) => setDays(currentTarget.value)}
-        />
-        {canBeAdmin && <Choice label={strings.adminChoice} name="admin" />}
-      </Confirm>
-      {isBrowsing && (
-        <ChooseFolderDialog action={actions.picker.choose} onChoose={setFolder} onClose={() => setBrowsing(false)} />
-      )}
-    </>
+    <Confirm
+      title={strings.create}
+      detail={strings.createDetail}
+      action={strings.create}
+      isReady={rows.some(({ actions }) => actions.length > 0)}
+      onClose={onClose}
+      onConfirm={async (form) => onCreated(await client.addKey({ ...readKeyForm(form), ...chosen }))}
+    >
+      <Field label={strings.label} name="label" maxLength={200} />
+      <RightsFields rows={rows} holder="key" onChange={setRows} />
+      <Select
+        label={strings.expires}
+        options={expiryOptions}
+        value={days}
+        name="days"
+        onChange={({ currentTarget }) => setDays(currentTarget.value)}
+      />
+      {canBeAdmin && <Choice label={strings.adminChoice} name="admin" />}
+    </Confirm>
   );
 }
 
-function readKeyForm(form: HTMLFormElement): NewKey {
-  const [label, folder, days] = [fieldValue(form, "label"), fieldValue(form, "folder"), fieldValue(form, "days")];
+function readKeyForm(form: HTMLFormElement): KeyRequest {
+  const [label, days] = [fieldValue(form, "label"), fieldValue(form, "days")];
   return {
     label: label === "" ? null : label,
-    can: fieldValue(form, "can") as NewKey["can"],
-    folder: folder === "" || folder.endsWith("/") ? folder : `${folder}/`,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
     admin: new FormData(form).has("admin"),
   };
@@ -115,6 +84,7 @@ export function NewSecretDialog({ created, onClose }: { readonly created: Create
         [strings.secret, created.secret],
       ]}
     >
+      <S3Connection />
       <ProgramSettings created={created} />
     </ShownOnce>
   );
@@ -142,7 +112,6 @@ function ProgramSettings({ created }: { readonly created: CreatedKey }) {
           />
         ))}
       </fieldset>
-      <S3AddressField />
       {s3Address.value !== undefined && (
         <ShellCommands
           commands={programSettings(program, created, s3Address.value)}

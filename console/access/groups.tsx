@@ -10,7 +10,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
-import { foldersOf, policyLevels, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
+import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { folderPolicyOf, saveGroup, without } from "../state/access/save-policy.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -104,17 +104,17 @@ function GroupRow({ group, policies, onEdit, onRemove }: GroupRowProps) {
   const { groups: strings } = access;
   // Several policies can override each other. The row of each member shows the result.
   const only = group.policies.length === 1 ? policies.find((policy) => policy.name === group.policies[0]) : undefined;
+  const own = folderPolicyOf(group.name, policies);
+  const shown = own ?? only;
+  const others = group.policies.filter((each) => each !== own?.name);
   const name = escapeUnprintable(group.name);
   return (
     <tr>
       <th scope="row">{name}</th>
       <td class="wide">
-        {only !== undefined && <PolicyRights policy={only} />}
-        {group.policies.length === 0 ? (
-          <RightsList rights={[]} />
-        ) : (
-          <small>{access.users.withPolicies(escapeUnprintable(group.policies.join(", ")))}</small>
-        )}
+        {shown !== undefined && <PolicyRights policy={shown} />}
+        {group.policies.length === 0 && <RightsList rights={[]} />}
+        {others.length > 0 && <small>{access.users.withPolicies(escapeUnprintable(others.join(", ")))}</small>}
       </td>
       <td data-title={strings.members}>{group.members.join(", ")}</td>
       <td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
@@ -171,7 +171,7 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
       {group === undefined && (
         <Field label={access.label} name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />
       )}
-      <RightsFields rows={rows} levels={policyLevels} onChange={setRows} />
+      <RightsFields rows={rows} holder="policy" onChange={setRows} />
       <PolicyChoices
         all={policies.filter((policy) => policy !== folderPolicy)}
         chosen={without(group?.policies ?? [], shownAsFolders)}

@@ -1,6 +1,7 @@
 /** The table of a client's access keys on the Access page, with actions to create, check and remove keys. */
 
 import { useState } from "preact/hooks";
+import { presetActions } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClientKey, CreatedKey, DepositoClient, FailedRequestJson } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
@@ -17,6 +18,7 @@ import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 import { LastRefusal } from "./last-refusal.tsx";
 import { lastUseText } from "./last-use.ts";
 import { RightsList } from "./rights-list.tsx";
+import { S3Connection } from "./s3-connection.tsx";
 
 interface KeysProps {
   readonly client: DepositoClient;
@@ -48,12 +50,13 @@ export function Keys({ client, changes, refusals, onChange }: KeysProps) {
         )}
       </div>
       <p class="dim">{isLimited ? strings.limited : strings[isUser ? "ownHelp" : "help"]}</p>
+      <S3Connection />
       <ErrorMessage error={error} />
       {keys?.length === 0 && <p>{strings.none}</p>}
       {keys !== undefined && keys.length > 0 && (
         <ActionTable
           label={strings.title}
-          titles={[strings.name, strings.can, strings.folder, strings.expires, strings.lastUsed]}
+          titles={[strings.name, strings.users.rights, strings.expires, strings.lastUsed]}
         >
           {keys.map((key) => (
             <KeyRow
@@ -113,12 +116,15 @@ interface KeyRowProps {
 
 function KeyRow({ accessKey: key, refusal, onCheck, onRemove }: KeyRowProps) {
   const { access: strings } = text.value;
-  const { keyId, label, can, folder, endsAt, lastUsedAt, user, userDisplayName, parentKey, admin, rights } = key;
+  const { keyId, label, can, folder, endsAt, lastUsedAt, user, userDisplayName, parentKey, admin, root } = key;
+  const actions = presetActions[admin ? "full" : can];
+  const rights = key.rights ?? (key.folders ?? [folder]).map((prefix) => ({ prefix, actions }));
   return (
     <tr>
       <th scope="row">
-        {label !== null && escapeUnprintable(label)}
+        {root ? strings.rootUser : escapeUnprintable(label ?? "")}
         <small class="mono">{keyId}</small>
+        {admin && !root && <small>{strings.administrators.role}</small>}
         {user !== undefined && (
           <small>
             {strings.ofUser(escapeUnprintable(userDisplayName === undefined ? user : `${userDisplayName} (${user})`))}
@@ -127,24 +133,13 @@ function KeyRow({ accessKey: key, refusal, onCheck, onRemove }: KeyRowProps) {
         {parentKey !== undefined && <small>{strings.ofKey(parentKey)}</small>}
         {key.madeBy !== undefined && key.madeBy !== user && <small>{strings.administrators.madeBy(key.madeBy)}</small>}
       </th>
-      {rights === undefined ? (
-        <>
-          <td data-title={strings.can}>
-            {strings.rights[can]}
-            {admin === true && <small>{strings.admin}</small>}
-            {key.exceptions !== undefined && <RightsList rights={[]} exceptions={key.exceptions} />}
-          </td>
-          <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
-        </>
-      ) : (
-        <td class="wide" colSpan={2}>
-          {key.disabled ? (
-            <em>{strings.states.disabled}</em>
-          ) : (
-            <RightsList rights={rights} exceptions={key.exceptions} />
-          )}
-        </td>
-      )}
+      <td class="wide">
+        {key.disabled ? (
+          <em>{strings.states.disabled}</em>
+        ) : (
+          <RightsList rights={rights} exceptions={key.exceptions} denied={key.denied} />
+        )}
+      </td>
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>
       <td data-title={strings.lastUsed}>
         {lastUseText(lastUsedAt)}

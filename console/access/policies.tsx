@@ -55,12 +55,14 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
     start("attach", name);
   };
   return (
-    <section>
-      <div class="section-head">
+    <details>
+      <summary>
         <h1>{strings.title}</h1>
+      </summary>
+      <div class="section-head">
+        <p class="dim">{strings.help}</p>
         <Button onClick={() => setTask({ type: "add" })}>{strings.add}</Button>
       </div>
-      <p class="dim">{strings.help}</p>
       <ErrorMessage error={error ?? actionError} />
       {shown.length + ofBuckets.length > 0 && (
         <ActionTable label={strings.title} titles={titles}>
@@ -92,7 +94,7 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
           onConfirm={() => client.policies.remove(task.policy.name).then(onChange)}
         />
       )}
-    </section>
+    </details>
   );
 }
 

@@ -10,7 +10,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field } from "../components/form-fields.tsx";
-import { foldersOf, policyLevels, type RightRow, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
+import { foldersOf, type RightRow, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { isEmpty, requireUnchanged } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
 import { Effects, JsonField, policyMessageOf, usePreview } from "./policy-fields.tsx";
@@ -81,7 +81,7 @@ export function PolicyDialog({
         </>
       ) : (
         <>
-          <RightsFields rows={content} levels={policyLevels} onChange={setContent} />
+          <RightsFields rows={content} holder="policy" onChange={setContent} />
           <Button
             disabled={!isBlank && !isValid}
             onClick={() => setContent(isBlank ? "" : indented(preview?.document))}

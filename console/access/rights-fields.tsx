@@ -1,16 +1,19 @@
-/** The fields for the rights of a user, group or policy: a row with a folder and its permissions for each right. */
+/** The fields for the rights of a key, user, group or policy: one row for each folder. */
 
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { allows } from "../../client/base/rights.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import {
   allFiles,
+  conflictOf,
   foldersOf,
-  type Level,
+  type Holder,
+  isSubfolder,
   levelActions,
   levelOf,
-  presets,
+  levels,
   type RightRow,
   rightsOf,
   withNewRow,
@@ -18,19 +21,29 @@ import {
 import { readSubfolders } from "../state/files/folders.ts";
 import { text } from "../text/text.ts";
 import { LeftBehindNote } from "./left-behind-note.tsx";
-import { actionsText } from "./rights-list.tsx";
+import { actionsText, scopeText } from "./rights-list.tsx";
 
 const maxSuggestions = 200;
 
 interface RightsFieldsProps {
   readonly rows: readonly RightRow[];
-  readonly levels?: readonly Level[];
+  readonly holder: Holder;
   readonly onChange: (rows: readonly RightRow[]) => void;
 }
 
-export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsProps) {
+export function RightsFields({ rows, holder, onChange }: RightsFieldsProps) {
   const { users: strings, policies } = text.value.access;
-  const deniesSubfolder = foldersOf(rows).denied.some((prefix) => prefix.slice(0, -1).includes("/"));
+  const { rights, denied } = foldersOf(rows);
+  const deniedSubfolders = denied.filter(isSubfolder);
+  // Rights that were saved elsewhere must not block a change of the form's other fields.
+  const isEdited = useRef(rows).current !== rows;
+  const conflictText = (row: RightRow): string => {
+    const conflict = isEdited ? conflictOf(row, rows, holder) : undefined;
+    if (conflict === undefined) return "";
+    return "prefix" in conflict
+      ? strings.conflicts[conflict.type](scopeText(conflict.prefix))
+      : strings.conflicts[conflict.type];
+  };
   const helpId = useId();
   const element = useRef<HTMLFieldSetElement>(null);
   const addButton = useRef<HTMLButtonElement>(null);
@@ -51,7 +64,7 @@ export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsP
         <Row
           key={row.id}
           row={row}
-          levels={levels}
+          conflict={conflictText(row)}
           position={index + 1}
           helpId={helpId}
           onChange={(changed) => onChange(rows.with(index, changed))}
@@ -59,8 +72,11 @@ export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsP
         />
       ))}
       <div role="status">
-        {deniesSubfolder && <p class="caution">{policies.namesStayListed}</p>}
-        {rightsOf(rows)
+        {deniedSubfolders.length > 0 && <p class="caution">{policies.namesStayListed}</p>}
+        {deniedSubfolders.some((prefix) => allows(rights, "configure", prefix)) && (
+          <p class="caution">{policies.rulesAreDenied}</p>
+        )}
+        {rights
           .filter(({ actions }) => actions.includes("get"))
           .map(({ prefix }) => (
             <LeftBehindNote key={prefix} prefix={prefix} />
@@ -75,22 +91,22 @@ export function RightsFields({ rows, levels = presets, onChange }: RightsFieldsP
 
 interface RowProps {
   readonly row: RightRow;
-  readonly levels: readonly Level[];
+  /** Unless it is empty, the form cannot be submitted. */
+  readonly conflict: string;
   readonly position: number;
   readonly helpId: string;
   readonly onChange: (row: RightRow) => void;
   readonly onRemove: () => void;
 }
 
-function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
+function Row({ row, conflict, position, helpId, onChange, onRemove }: RowProps) {
   const { access } = text.value;
   const { users: strings } = access;
   const listId = useId();
   const parent = row.folder.slice(0, row.folder.lastIndexOf("/") + 1).replace(/^\/+/, "");
   // Suggestions are optional: a right may be for a folder that does not exist yet.
   const { data: folders = [] } = useQuery(parent, (signal) => readSubfolders(parent, signal));
-  const custom =
-    row.saved !== undefined && levelOf(row.saved.actions, levels) === undefined ? row.saved.actions : undefined;
+  const custom = row.saved !== undefined && levelOf(row.saved.actions) === undefined ? row.saved.actions : undefined;
   const choose = (value: string) => {
     const level = levels.find((each) => each === value);
     onChange({ ...row, actions: level === undefined ? (custom ?? []) : levelActions[level] });
@@ -116,8 +132,9 @@ function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
         {parent === "" && <option value={allFiles} label={access.allFiles} />}
       </datalist>
       <select
-        value={levelOf(row.actions, levels) ?? "custom"}
-        aria-label={`${access.can} ${position}`}
+        ref={(select) => select?.setCustomValidity(conflict)}
+        value={levelOf(row.actions) ?? "custom"}
+        aria-label={`${strings.rights} ${position}`}
         onChange={({ currentTarget }) => choose(currentTarget.value)}
       >
         {custom !== undefined && <option value="custom">{actionsText(custom)}</option>}
@@ -130,6 +147,11 @@ function Row({ row, levels, position, helpId, onChange, onRemove }: RowProps) {
       <Button class="quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>
         <Icon name="close" />
       </Button>
+      {conflict !== "" && (
+        <p class="problem" role="alert">
+          {conflict}
+        </p>
+      )}
     </div>
   );
 }

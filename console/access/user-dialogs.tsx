@@ -4,16 +4,19 @@ import { useId, useState } from "preact/hooks";
 import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
+import type { Policy } from "../../client/policy-wire.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { generatePassword } from "../state/access/generate-password.ts";
-import { rightsOf, rowsOf, withNewRow } from "../state/access/rights-draft.ts";
+import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
+import { denialPolicyOf, saveUser } from "../state/access/save-policy.ts";
 import { baseUrl } from "../state/base-url.ts";
 import { text } from "../text/text.ts";
 import { chosenNames, PolicyChoices } from "./name-choices.tsx";
+import { policyMessageOf } from "./policy-fields.tsx";
 import { RightsFields } from "./rights-fields.tsx";
 import { UserRights } from "./rights-list.tsx";
 import { ShownOnce } from "./shown-once.tsx";
@@ -35,32 +38,45 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
   const { data: all, error } = useQuery("", (signal) => client.policies.list({ signal }));
   const add = async (form: HTMLFormElement) => {
     const credentials = { name: fieldValue(form, "name"), password: fieldValue(form, "password") };
-    await client.addUser({ ...credentials, rights: rightsOf(rows), policies: chosenNames(form, "policy") });
+    const { rights, denied } = foldersOf(rows);
+    const chosen = { user: credentials.name, existing: undefined, denied, policies: chosenNames(form, "policy") };
+    await saveUser(client, chosen, async (policies) => {
+      await client.addUser({ ...credentials, rights, policies });
+    });
     onSaved(credentials);
   };
   return (
     <Confirm title={strings.add} detail={strings.addDetail} action={strings.add} onClose={onClose} onConfirm={add}>
       <Field label={label} name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
       <PasswordField />
-      <RightsFields rows={rows} onChange={setRows} />
+      <RightsFields rows={rows} holder="user" onChange={setRows} />
       <PolicyChoices all={all} chosen={[]} />
       <ErrorMessage error={error} />
     </Confirm>
   );
 }
 
-export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps<void> & { readonly user: User }) {
+interface EditRightsProps extends DialogProps<void> {
+  readonly user: User;
+  readonly policies: readonly Policy[];
+}
+
+export function EditRightsDialog({ client, user, policies: all, onClose, onSaved }: EditRightsProps) {
   const { users: strings } = text.value.access;
-  const [rows, setRows] = useState(rowsOf(user.rights));
-  const { data: all, error } = useQuery("", (signal) => client.policies.list({ signal }));
-  const save = async (form: HTMLFormElement) => {
-    const policies = chosenNames(form, "policy");
+  const existing = denialPolicyOf(user.name, all);
+  const [rows, setRows] = useState(rowsOfFolders({ rights: user.rights, denied: existing?.folders?.denied ?? [] }));
+  const { rights, denied } = foldersOf(rows);
+  const send = async (policies: readonly string[]) => {
     // Unchanged policies are not sent, so that one that was attached meanwhile stays.
+    const isChanged = policies.toSorted().join() !== user.policies.toSorted().join();
     await client.setUser(user.name, {
-      rights: rightsOf(rows),
+      rights,
       ifRights: user.rights,
-      ...(policies.join() !== user.policies.join() && { policies, ifPolicies: user.policies }),
+      ...(isChanged && { policies, ifPolicies: user.policies }),
     });
+  };
+  const save = async (form: HTMLFormElement) => {
+    await saveUser(client, { user: user.name, existing, denied, policies: chosenNames(form, "policy") }, send);
     onSaved();
   };
   return (
@@ -69,12 +85,15 @@ export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps
       detail={strings.editDetail}
       action={strings.save}
       onClose={onClose}
+      messageOf={policyMessageOf}
       onConfirm={save}
     >
-      <RightsFields rows={rows} onChange={setRows} />
-      {narrowedFolders(user.rights, rightsOf(rows)).length > 0 && <p class="caution">{strings.narrowed}</p>}
-      <PolicyChoices all={all} chosen={user.policies} />
-      <ErrorMessage error={error} />
+      <RightsFields rows={rows} holder="user" onChange={setRows} />
+      {narrowedFolders(user.rights, rights).length > 0 && <p class="caution">{strings.narrowed}</p>}
+      <PolicyChoices
+        all={all.filter((policy) => policy !== existing)}
+        chosen={user.policies.filter((name) => name !== existing?.name)}
+      />
     </Confirm>
   );
 }

@@ -3,12 +3,14 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, FailedRequestJson, User } from "../../client/index.ts";
+import type { Policy } from "../../client/policy-wire.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
+import { denialPolicyOf } from "../state/access/save-policy.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { AdministratorDialog, DisableDialog } from "./administrator-dialog.tsx";
@@ -29,7 +31,7 @@ interface UserTask {
   readonly type: "rights" | "check" | "password" | "sign-out" | "admin" | "disable" | "remove";
   readonly user: User;
 }
-type Task = { readonly type: "add" } | UserTask;
+type Task = { readonly type: "add" } | (UserTask & { readonly policies?: readonly Policy[] });
 
 interface UsersProps {
   readonly client: DepositoClient;
@@ -46,7 +48,10 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
   const [task, setTask] = useState<Task>();
   const [credentials, setCredentials] = useState<UserCredentials>();
   const { error: actionError, run } = useAction();
-  const { data: users, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.users({ signal }));
+  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) =>
+    Promise.all([client.users({ signal }), client.policies.list({ signal })]),
+  );
+  const [users, policies = []] = data ?? [];
   const toggleDisabled = ({ name, disabled }: User) =>
     run(async () => {
       const user = await client.user(name);
@@ -58,7 +63,8 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
       onChange();
     });
   // The list may be hours old, and a dialog must show the rights that it saves or puts in force.
-  const start = ({ type, user }: UserTask) => run(async () => setTask({ type, user: await client.user(user.name) }));
+  const start = ({ type, user }: UserTask) =>
+    run(async () => setTask({ type, user: await client.user(user.name), policies: await client.policies.list() }));
   const dialog = { client, onClose: () => setTask(undefined) };
   const handOver = (saved: UserCredentials) => {
     onChange();
@@ -68,9 +74,7 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        <Button class="primary" onClick={() => setTask({ type: "add" })}>
-          {strings.add}
-        </Button>
+        <Button onClick={() => setTask({ type: "add" })}>{strings.add}</Button>
       </div>
       <p class="dim">{strings.help}</p>
       <ErrorMessage error={error ?? actionError} />
@@ -81,6 +85,7 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
             <UserRow
               key={user.name}
               user={user}
+              denials={denialPolicyOf(user.name, policies)}
               refusal={refusals?.get(user.name)}
               onTask={(chosen) => void start(chosen)}
               onToggleDisabled={() => void toggleDisabled(user)}
@@ -89,7 +94,9 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
         </ActionTable>
       )}
       {task?.type === "add" && <AddUserDialog {...dialog} onSaved={handOver} />}
-      {task?.type === "rights" && <EditRightsDialog {...dialog} user={task.user} onSaved={onChange} />}
+      {task?.type === "rights" && (
+        <EditRightsDialog {...dialog} policies={task.policies ?? []} user={task.user} onSaved={onChange} />
+      )}
       {task?.type === "check" && <CheckAccessDialog {...dialog} name={task.user.name} />}
       {task?.type === "password" && <NewPasswordDialog {...dialog} user={task.user} onSaved={handOver} />}
       {task?.type === "admin" && (
@@ -113,6 +120,9 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
           onClose={dialog.onClose}
           onConfirm={async (form) => {
             await client.removeUser(task.user.name, keyChoiceIn(form));
+            const denials = denialPolicyOf(task.user.name, task.policies ?? []);
+            // The user is gone either way, and an administrator who has removed themselves can no longer tidy up.
+            if (denials !== undefined) await client.policies.remove(denials.name).catch(() => undefined);
             onChange();
           }}
         >
@@ -135,12 +145,13 @@ function nameOf({ name, person }: User): string {
 
 interface UserRowProps {
   readonly user: User;
+  readonly denials: Policy | undefined;
   readonly refusal: FailedRequestJson | undefined;
   readonly onTask: (task: UserTask) => void;
   readonly onToggleDisabled: () => void;
 }
 
-function UserRow({ user, refusal, onTask, onToggleDisabled }: UserRowProps) {
+function UserRow({ user, denials, refusal, onTask, onToggleDisabled }: UserRowProps) {
   const { access } = text.value;
   const { users: strings } = access;
   const { person } = user;
@@ -171,7 +182,7 @@ function UserRow({ user, refusal, onTask, onToggleDisabled }: UserRowProps) {
             <em>{strings.publishedPassword}</em>
           </p>
         )}
-        <UserRights user={user} />
+        <UserRights user={user} denials={denials} />
         {person !== undefined && (
           <small>{escapeUnprintable(strings.fromProvider(person.issuer, person.subject))}</small>
         )}

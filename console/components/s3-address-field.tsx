@@ -1,10 +1,12 @@
 /** Asks for the public address of S3, if the node does not know it. */
 
+import { useId } from "preact/hooks";
 import { needsS3Address, s3Address, setS3Address, typedS3Address } from "../state/s3-address.ts";
 import { text } from "../text/text.ts";
 import { Field } from "./form-fields.tsx";
 
 export function S3AddressField() {
+  const helpId = useId();
   if (!needsS3Address.value) return null;
   const strings = text.value.access.publishing;
   const isInvalid = typedS3Address.value !== "" && s3Address.value === undefined;
@@ -18,10 +20,10 @@ export function S3AddressField() {
         placeholder="https://s3.example.org"
         value={typedS3Address.value}
         aria-invalid={isInvalid}
-        aria-describedby="s3-address-help"
+        aria-describedby={helpId}
         onInput={({ currentTarget }) => setS3Address(currentTarget.value)}
       />
-      <p id="s3-address-help" class="dim">
+      <p id={helpId} class="dim">
         {isInvalid ? strings.s3AddressInvalid : strings.s3AddressHelp}
       </p>
     </>

@@ -30,10 +30,9 @@ export function SessionMenu() {
   const personName = account.value?.displayName;
   const rootName = session.value.isRoot === true ? session.value.client?.clientId : undefined;
   const label = escapeUnprintable(personName ?? user ?? rootName ?? account.value?.label ?? strings.anonymous);
-  const identities = [
-    ...(client.value === undefined ? [] : [label]),
-    ...(operator.value === undefined ? [] : [strings.operator]),
-  ];
+  // The root user and administrators are operators without a second sign-in.
+  const hasAdminToken = operator.value !== undefined && rootName === undefined;
+  const identities = [...(client.value === undefined ? [] : [label]), ...(hasAdminToken ? [strings.operator] : [])];
   return (
     <div class="session">
       <button
@@ -65,12 +64,12 @@ export function SessionMenu() {
         )}
         {client.value !== undefined && user === undefined && (
           <section>
-            <h2>{label}</h2>
+            <h2>{rootName === undefined ? label : text.value.access.rootUser}</h2>
             <p class="mono dim">{session.value.client?.clientId}</p>
             {account.value !== undefined && <p>{strings.files(account.value.files, account.value.bytes)}</p>}
           </section>
         )}
-        {operator.value !== undefined && (
+        {hasAdminToken && (
           <section>
             <h2>{strings.operator}</h2>
           </section>

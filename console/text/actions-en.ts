@@ -77,8 +77,6 @@ export const actionsEn = {
   },
   picker: {
     title: "Choose a folder",
-    browse: "Browse",
-    choose: "Choose",
     path: "Path of the destination",
     subfolders: (folder: string) => `Folders in ${folder}`,
     filter: "Filter folders",

@@ -81,8 +81,6 @@ export const actionsPt: ActionsText = {
   },
   picker: {
     title: "Escolher pasta",
-    browse: "Procurar",
-    choose: "Escolher",
     path: "Caminho do destino",
     subfolders: (folder) => `Pastas em ${folder}`,
     filter: "Filtrar pastas",

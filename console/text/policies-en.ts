@@ -2,7 +2,7 @@
 
 export const policiesEn = {
   title: "Policies",
-  help: "A policy gives the same rights to several users and groups, or keeps them out of a folder. A bucket's policy is on the Rules page.",
+  help: "A policy gives the same rights to several users and groups.",
   add: "Add policy",
   builtIn: "Built in",
   showBuiltIn: "Unused built-in policies",
@@ -43,8 +43,8 @@ export const policiesEn = {
   saveAndPublish: "Save and publish",
   anyoneCan: { reads: "Anyone can read", lists: "Anyone can list", writes: "Anyone can write" },
 
-  levels: { replace: "read, add and replace, not delete", none: "no access" },
+  onlyNames: "no access (names stay visible)",
+  rulesAreDenied: "The rules and publishing of that folder's bucket are denied too.",
   denied: (actions: string) => `denied: ${actions}`,
   limited: (actions: string) => `limited to some files or requests: ${actions}`,
-  except: "Except",
 };

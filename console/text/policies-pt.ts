@@ -4,7 +4,7 @@ import type { policiesEn } from "./policies-en.ts";
 
 export const policiesPt: typeof policiesEn = {
   title: "Políticas",
-  help: "Uma política dá os mesmos direitos a vários usuários e grupos, ou os impede de acessar uma pasta. A política de um bucket fica na página Regras.",
+  help: "Uma política dá os mesmos direitos a vários usuários e grupos.",
   add: "Adicionar política",
   builtIn: "Predefinida",
   showBuiltIn: "Políticas predefinidas sem uso",
@@ -50,8 +50,8 @@ export const policiesPt: typeof policiesEn = {
     writes: "Qualquer pessoa pode gravar",
   },
 
-  levels: { replace: "ler, adicionar e substituir, sem excluir", none: "sem acesso" },
+  onlyNames: "sem acesso (os nomes ficam visíveis)",
+  rulesAreDenied: "As regras e a publicação do bucket dessa pasta também são negadas.",
   denied: (actions) => `negado: ${actions}`,
   limited: (actions) => `limitado a alguns arquivos ou requisições: ${actions}`,
-  except: "Exceto",
 };

@@ -28,7 +28,13 @@ export const usersEn = {
   rightsOf: (name: string) => `Rights of ${name}`,
   editDetail: "Changes apply at once, also where the user is signed in.",
   noRights: "no rights",
-  full: "everything, also rules and publishing",
+  conflicts: {
+    "denied-above": (folder: string) => `“No access” for ${folder} overrides this row. Remove one of the two.`,
+    "more-above": (folder: string) =>
+      `The row for ${folder} already allows more here. Only “no access” takes rights away.`,
+    "not-in-policy": "A group or policy cannot have this right here. Choose another, or give it to each user.",
+    "not-with-denial": "A key cannot combine this right with “no access”. Choose another, or add a user instead.",
+  },
   actions: {
     list: "list",
     get: "download",

@@ -29,7 +29,13 @@ export const usersPt: typeof usersEn = {
   rightsOf: (name) => `Direitos de ${name}`,
   editDetail: "As alterações valem imediatamente, inclusive nas sessões abertas do usuário.",
   noRights: "sem direitos",
-  full: "tudo, inclusive regras e publicação",
+  conflicts: {
+    "denied-above": (folder) => `“Sem acesso” em ${folder} prevalece sobre esta linha. Remova uma das duas.`,
+    "more-above": (folder) => `A linha de ${folder} já permite mais aqui. Só “sem acesso” retira direitos.`,
+    "not-in-policy": "Um grupo ou uma política não pode ter este direito aqui. Escolha outro, ou dê-o a cada usuário.",
+    "not-with-denial":
+      "Uma chave não pode combinar este direito com “sem acesso”. Escolha outro, ou adicione um usuário.",
+  },
   actions: {
     list: "listar",
     get: "baixar",

@@ -21,11 +21,6 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     await page.getByRole("button", { name: "Create key" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name").fill("phone");
-    await dialog.getByRole("button", { name: "Browse" }).press("Enter");
-    await dialog.getByRole("button", { name: "photos" }).press("Enter");
-    await dialog.getByRole("button", { name: "Choose", exact: true }).press("Enter");
-    await page.getByRole("dialog", { name: "Choose a folder" }).waitFor({ state: "detached" });
-    assert.equal(await dialog.getByLabel("Folder").inputValue(), "photos/");
     await dialog.getByLabel("Folder").fill("photos");
     await visitor.assertAccessible();
     await dialog.getByRole("button", { name: "Create key" }).click();
@@ -33,7 +28,7 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     const [keyId = "", keySecret = ""] = await dialog.locator("code").allTextContents();
     await visitor.assertAccessible();
     await dialog.getByRole("button", { name: "I have saved it" }).click();
-    await page.getByRole("row", { name: /phone .* read only photos\/ never/ }).waitFor();
+    await page.getByRole("row", { name: /phone .* photos\/: read only never/ }).waitFor();
     const headers = { authorization: `Basic ${Buffer.from(`${keyId}:${keySecret}`).toString("base64")}` };
     const read = () => fetch(`${cluster.node("n1").api}/v1/files/photos/one.jpg`, { headers });
     assert.equal((await read()).status, 200);

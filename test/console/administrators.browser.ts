@@ -50,6 +50,7 @@ test("Console: root makes a second administrator, who manages users and clients 
   assert.deepEqual(await statuses(), [200, 200]);
 
   const ana = await signIn(key);
+  await ana.page.getByRole("heading", { name: "Clients" }).click();
   const clients = ana.page.getByRole("table", { name: "Clients" });
   await clients.waitFor();
   await addUser(ana, "bob");

@@ -84,7 +84,7 @@ test("Console: a first hour behind nginx needs only what the server printed", { 
     await dialog.getByLabel("Name").fill("ana");
     await confirm("Generate");
     await dialog.getByLabel("Folder 1").fill("holidays");
-    await dialog.getByLabel("Permissions 1").selectOption("read, write and delete");
+    await dialog.getByLabel("Rights 1").selectOption("read, write and delete");
     await owner.screenshot("first-hour-7-add-user");
     await confirm("Add user");
     await dialog.getByText(`${origin}/console`).waitFor();

@@ -29,7 +29,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
   };
   const fillFolder = async (folder: string, level: string) => {
     await dialog.getByLabel("Folder 1").fill(folder);
-    await dialog.getByLabel("Permissions 1").selectOption(level);
+    await dialog.getByLabel("Rights 1").selectOption(level);
   };
   const s3 = (id: string, method: string, url: string) =>
     server.s3(method, url, { key: { id, secret: password }, ...(method === "PUT" && { body: "new" }) });
@@ -62,6 +62,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
   });
 
   await t.test("a policy keeps the child out of a folder, and the child's row says so", async () => {
+    await page.getByRole("heading", { name: "Policies" }).click();
     await click("Add policy");
     await dialog.getByLabel("Name").fill("group-home");
     await fillFolder("family/gifts", "no access");
@@ -82,7 +83,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await click("Edit rights: child");
     await dialog.getByLabel("readwrite").check();
     await submit();
-    await row("Users", "child").getByText("Except gifts/: no access").waitFor();
+    await row("Users", "child").getByText("gifts/: no access").waitFor();
     await inspect("policies");
     await api.setUser("child", { detach: ["readwrite"] });
   });
@@ -112,7 +113,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
 
   await t.test("a group's folders are edited in the group's dialog", async () => {
     await click("Edit group home");
-    await dialog.getByLabel("Permissions 1").selectOption("read, add and replace, not delete");
+    await dialog.getByLabel("Rights 1").selectOption("read, add and replace, not delete");
     await submit();
     assert.equal(await statusOf("child", "PUT", "/family/drawing"), 200);
     assert.equal(await statusOf("child", "DELETE", "/family/drawing"), 403);
@@ -156,11 +157,82 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     );
   });
 
+  const fillWithDenial = async () => {
+    await fillFolder("family", "read, write and delete");
+    await click("Add folder");
+    await dialog.getByLabel("Folder 2").fill("family/gifts");
+    await dialog.getByText("The row for family/ already allows more here.").waitFor();
+    assert.equal(await dialog.locator("form:invalid").count(), 1);
+    await dialog.getByLabel("Rights 2").selectOption("no access");
+    await click("Add folder");
+    await dialog.getByLabel("Folder 3").fill("backups/mine");
+    await dialog.getByLabel("Rights 3").selectOption("read, write and delete");
+  };
+  const assertHolds = async (table: string, name: string, key: { id: string; secret: string }) => {
+    await row(table, name).getByText("no access").waitFor();
+    assert.deepEqual(await row(table, name).getByRole("listitem").allTextContents(), [
+      "backups/mine/: read, write and delete",
+      "family/: read, write and delete",
+      "family/gifts/: no access (names stay visible)",
+    ]);
+    const expected = { "/family/a": 200, "/family/gifts/a": 403, "/backups/mine/a": 200, "/backups/a": 403 };
+    for (const [url, status] of Object.entries(expected)) {
+      assert.equal((await server.s3("PUT", url, { key, body: "new" })).status, status, url);
+      assert.equal((await server.s3("GET", url, { key })).status, status, url);
+    }
+  };
+
+  await t.test("the same rows hold, and read back alike, for a key, a user and a group's member", async () => {
+    await click("Create key");
+    await dialog.getByLabel("Name").fill("tablet");
+    await fillWithDenial();
+    await inspect("key-rights");
+    await dialog.getByRole("button", { name: "Create key" }).click();
+    await dialog.getByText("Path style").waitFor();
+    const [id = "", secret = "", ...connection] = await dialog.locator("code").allTextContents();
+    assert.deepEqual(connection, [server.s3Url, "us-east-1"]);
+    await inspect("key-created");
+    await submit("I have saved it");
+    await assertHolds("Access keys", "tablet", { id, secret });
+
+    await click("Add user");
+    await dialog.getByLabel("Name").fill("uncle");
+    await dialog.getByLabel("Password", { exact: true }).fill(password);
+    await fillWithDenial();
+    await dialog.getByRole("button", { name: "Add user" }).click();
+    await submit("I have saved it");
+    await assertHolds("Users", "uncle", { id: "uncle", secret: password });
+
+    await click("Edit group home");
+    await click("Add folder");
+    await fillWithDenial();
+    await submit();
+    await assertHolds("Users", "mother", { id: "mother", secret: password });
+  });
+
+  await t.test("a user's denial is edited in the user's dialog, and goes with the user", async () => {
+    await click("Edit rights: uncle");
+    await dialog.getByLabel("Rights 1").selectOption("read and add new files");
+    await dialog.getByLabel("Folder 3").fill("family/taxes");
+    await submit();
+    await row("Users", "uncle").getByText("backups/mine/: read and add new files").waitFor();
+    assert.equal(await statusOf("uncle", "PUT", "/family/gifts/a"), 200);
+    assert.equal(await statusOf("uncle", "PUT", "/family/taxes/a"), 403);
+    assert.equal(await statusOf("uncle", "PUT", "/backups/mine/a"), 412);
+    await owner.choose("Actions for uncle", "Remove");
+    await submit("Remove");
+    assert.ok((await api.policies.list()).every(({ name }) => name !== "user-uncle"));
+    await page.reload();
+    await row("Access keys", "tablet").getByText("in the last hour").waitFor();
+    await inspect("access");
+  });
+
   await t.test("a bucket's policy says what becomes public before it is saved", async () => {
     const url = `${server.s3Url}/family/list.txt`;
     const reads = { Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::family/list.txt" };
     await api.policies.setForBucket("family", documentOf({ Effect: "Deny", ...reads }));
     await page.reload();
+    await page.getByRole("heading", { name: "Policies" }).click();
     await click("Edit: Policy of the bucket family");
     await dialog.getByLabel("Policy in JSON").fill(documentOf({ Effect: "Allow", ...reads }));
     await dialog.getByText("Anyone can read family/list.txt").waitFor();

@@ -11,9 +11,10 @@ test("Console: the root key signs in as client and operator, also after a reload
   const { page } = visitor;
   await visitor.signInAsClient({ clientId: root.id, secret: root.secret });
   await page.reload();
-  await page.getByRole("button", { name: `${root.id} + Operator` }).waitFor();
+  await page.getByRole("button", { name: root.id, exact: true }).waitFor();
   await page.getByRole("link", { name: "Access" }).click();
-  await page.getByRole("table", { name: "Clients" }).getByText("root").waitFor();
+  await page.getByRole("heading", { name: "Clients" }).click();
+  await page.getByRole("table", { name: "Clients" }).getByText("Root user").waitFor();
   const row = page.getByRole("row").filter({ hasText: root.id });
   await row.waitFor();
   assert.equal(await row.getByRole("button").count(), 0);

@@ -31,7 +31,7 @@ test("Console: one sign-in holds for all tabs", async (t) => {
     await waiting.getByLabel("User").waitFor();
     await user.signInAsClient({ clientId: root.id, secret: root.secret });
     await waiting.getByRole("link", { name: "probe.html" }).waitFor();
-    await waiting.getByRole("button", { name: `${root.id} + Operator` }).waitFor();
+    await waiting.getByRole("button", { name: root.id, exact: true }).waitFor();
     assert.match(await stored(), /deposito-session\./);
     assert.ok(!(await stored()).includes(root.secret));
     assert.deepEqual(await context.cookies(), []);
@@ -59,7 +59,7 @@ test("Console: one sign-in holds for all tabs", async (t) => {
 
   await t.test("signing out by keyboard in one tab signs out the others, and removes the token", async () => {
     const tab = await openTab();
-    await tab.getByRole("button", { name: `${root.id} + Operator` }).press("Enter");
+    await tab.getByRole("button", { name: root.id, exact: true }).press("Enter");
     await tab.getByText("and your temporary keys").waitFor();
     await tab.getByRole("button", { name: "Sign out" }).press("Enter");
     await user.page.getByLabel("User").waitFor();

@@ -28,7 +28,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     await dialog.locator("datalist option[value='photos/2026/']").waitFor({ state: "attached" });
     await dialog.getByRole("button", { name: "Add folder" }).press("Enter");
     await dialog.getByLabel("Folder 2").and(page.locator(":focus")).pressSequentially("inbox");
-    await dialog.getByLabel("Permissions 2").selectOption("read, write and delete");
+    await dialog.getByLabel("Rights 2").selectOption("read, write and delete");
     await owner.assertAccessible();
     await owner.screenshot("add-user");
     await dialog.getByLabel("Folder 2").press("Enter");
@@ -73,11 +73,15 @@ test("Console: the owner manages users, who see only what they may use", async (
     await ana.goTo("Access");
     await ana.page.getByText("photos/: read only").waitFor();
     assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), [
-      "Your rights",
       "Access keys",
+      "Your rights",
     ]);
     await ana.page.getByText("No access keys yet.").waitFor();
-    assert.deepEqual(await ana.page.getByRole("main").getByRole("button").allTextContents(), ["Create key"]);
+    assert.deepEqual(await ana.page.getByRole("main").getByRole("button").allTextContents(), [
+      "Create key",
+      "Copy",
+      "Copy",
+    ]);
     await ana.page.getByRole("button", { name: "ana", exact: true }).click();
     assert.equal(await ana.page.getByText("operator").count(), 0);
     await ana.assertAccessible();
@@ -90,7 +94,7 @@ test("Console: the owner manages users, who see only what they may use", async (
       const form = on.getByRole("dialog");
       await on.getByRole("button", { name: "Create key" }).click();
       await form.getByLabel("Name").fill(label);
-      await form.getByLabel("Permissions").selectOption("read, write and delete");
+      await form.getByLabel("Rights 1").selectOption("read, write and delete");
       if (tick) await form.getByLabel("Administrator").check();
       await form.getByRole("button", { name: "Create key" }).click();
       await form.getByRole("button", { name: "I have saved it" }).click();
@@ -247,6 +251,7 @@ test("Console: the owner manages users, who see only what they may use", async (
   });
 
   await t.test("an operator adds a client, and is not offered to disable or remove root", async () => {
+    await page.getByRole("heading", { name: "Clients" }).click();
     await page.getByRole("button", { name: "Add client" }).click();
     await dialog.getByLabel("Name").fill("neighbour");
     await page.keyboard.press("Enter");
@@ -263,7 +268,7 @@ test("Console: the owner manages users, who see only what they may use", async (
   });
 
   await t.test("the dialog for a new user fits a phone in Portuguese", async () => {
-    await page.getByRole("button", { name: `${root.id} + Operator` }).click();
+    await page.getByRole("button", { name: root.id, exact: true }).click();
     await page.getByLabel("Language").selectOption("pt");
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Adicionar usuário" }).click();

@@ -6,9 +6,12 @@ import type { CreatedKey } from "../../../client/index.ts";
 export const programs = ["aws", "rclone", "mc"] as const;
 export type Program = (typeof programs)[number];
 
-type Key = Pick<CreatedKey, "keyId" | "secret" | "label" | "folder">;
+/** Nodes accept any region, but some programs refuse to run without one. */
+export const region = "us-east-1";
 
-/** Returns lines for a POSIX shell. `key` is limited to at most one folder. */
+type Key = Pick<CreatedKey, "keyId" | "secret" | "label" | "folder" | "folders">;
+
+/** Returns lines for a POSIX shell. The last lists the key's first folder. */
 export function programSettings(program: Program, key: Key, endpoint: string): string {
   return commandsOf(program, key, endpoint)
     .map((words) => words.map(shellQuote).join(" "))
@@ -17,7 +20,7 @@ export function programSettings(program: Program, key: Key, endpoint: string): s
 
 function commandsOf(program: Program, key: Key, endpoint: string): readonly (readonly string[])[] {
   const { keyId, secret } = key;
-  const [name, path] = [profileName(key.label), s3Path(key.folder)];
+  const [name, path] = [profileName(key.label), s3Path(key.folders?.[0] ?? key.folder)];
   switch (program) {
     case "aws": {
       const profile = ["aws", "--profile", name];
@@ -25,8 +28,7 @@ function commandsOf(program: Program, key: Key, endpoint: string): readonly (rea
         aws_access_key_id: keyId,
         aws_secret_access_key: secret,
         endpoint_url: endpoint,
-        // Nodes accept any region, but some commands refuse to run without one.
-        region: "us-east-1",
+        region,
       };
       return [
         ...Object.entries(settings).map((setting) => [...profile, "configure", "set", ...setting]),

@@ -1,9 +1,10 @@
-/** Converts the rights of a user or a policy to and from the rows of their form. */
+/** Converts the rights of a key, user, group or policy to and from the rows of their form. */
 
-import { type Action, type Preset, presetActions, type Right } from "../../../client/base/rights.ts";
+import { type Action, allows, type Preset, presetActions, type Right } from "../../../client/base/rights.ts";
+import type { KeyRequest } from "../../../client/index.ts";
 import type { PolicyFolders } from "../../../client/policy-wire.ts";
 
-export type Level = Preset | "replace" | "none";
+type Level = Preset | "replace" | "none";
 
 /** A row with `none` denies its folder. */
 export const levelActions: Readonly<Record<Level, readonly Action[]>> = {
@@ -12,10 +13,8 @@ export const levelActions: Readonly<Record<Level, readonly Action[]>> = {
   none: [],
 };
 
-export const presets: readonly Preset[] = ["read", "add", "write", "full"];
-
-/** A policy has one action for adding and replacing, and only a policy can deny. */
-export const policyLevels: readonly Level[] = ["read", "replace", "write", "full", "none"];
+/** What every form offers. Each but the last includes those before it. */
+export const levels: readonly Level[] = ["read", "add", "replace", "write", "full", "none"];
 
 /** Stands for all files. An empty field does not, so that a forgotten one grants nothing. */
 export const allFiles = "/";
@@ -72,12 +71,47 @@ function prefixOf(folder: string): string | undefined {
 }
 
 /** The one of `levels` that has exactly these actions. */
-export function levelOf(
-  actions: readonly Action[],
-  levels: readonly Level[] = [...presets, ...policyLevels],
-): Level | undefined {
+export function levelOf(actions: readonly Action[]): Level | undefined {
   const given = new Set(actions);
   return levels.find(
     (level) => levelActions[level].length === given.size && levelActions[level].every((each) => given.has(each)),
   );
+}
+
+export function isSubfolder(prefix: string): boolean {
+  return prefix.slice(0, -1).includes("/");
+}
+
+/** Rows with one preset make a plain key, which outlasts its maker's key, and with `add` may remove restic's locks. */
+export function keyRightsOf(rows: readonly RightRow[]): Pick<KeyRequest, "can" | "folders" | "rights" | "denied"> {
+  const all = rightsOf(rows);
+  const can = (["read", "add", "write"] as const).find((each) => all.every(({ actions }) => levelOf(actions) === each));
+  const folders = all.map(({ prefix }) => prefix || allFiles);
+  return can !== undefined && folders.every((folder) => folder.endsWith("/")) ? { can, folders } : foldersOf(rows);
+}
+
+/** A group's rights are a policy. So are a key's, once they deny a folder. */
+export type Holder = "user" | "key" | "policy";
+
+type Conflict =
+  | { readonly type: "denied-above" | "more-above"; readonly prefix: string }
+  | { readonly type: "not-in-policy" | "not-with-denial" };
+
+/** Why the row would not hold as it reads. Rights only add up, and a denial overrides them all. */
+export function conflictOf(row: RightRow, rows: readonly RightRow[], holder: Holder): Conflict | undefined {
+  const [right] = rightsOf([row]);
+  const level = levelOf(row.actions);
+  if (right === undefined || level === undefined || level === "none") return undefined;
+  const { rights, denied } = foldersOf(rows);
+  const denial = denied.find((prefix) => right.prefix.startsWith(prefix));
+  if (denial !== undefined) return { type: "denied-above", prefix: denial };
+  const wider = rights.find(
+    ({ prefix, actions }) =>
+      right.prefix.startsWith(prefix) && !actions.every((each) => allows([right], each, right.prefix)),
+  );
+  if (wider !== undefined) return { type: "more-above", prefix: wider.prefix };
+  // S3 has one action for adding and replacing, and none for the rules of a subfolder.
+  if (level !== "add" && !(level === "full" && isSubfolder(right.prefix))) return undefined;
+  if (holder === "policy") return { type: "not-in-policy" };
+  return holder === "key" && denied.length > 0 ? { type: "not-with-denial" } : undefined;
 }

@@ -1,4 +1,4 @@
-/** Saves what the forms of policies and groups hold, without overwriting what somebody else has changed meanwhile. */
+/** Saves what the forms of policies, groups and users hold, without overwriting somebody else's change. */
 
 import type { DepositoClient, Group } from "../../../client/index.ts";
 import type { Policy, PolicyDraft, PolicyFolders } from "../../../client/policy-wire.ts";
@@ -37,6 +37,14 @@ export function folderPolicyOf(group: string, policies: readonly Policy[]): Poli
   );
 }
 
+/** A user's own rights cannot deny, so the folders with "no access" are stored in the same way. */
+export function denialPolicyOf(user: string, policies: readonly Policy[]): Policy | undefined {
+  return policies.find(
+    ({ name, folders, users, groups }) =>
+      name.startsWith(`user-${user}`) && folders?.rights.length === 0 && groups.length === 0 && users.join() === user,
+  );
+}
+
 interface GroupForm extends Pick<Group, "name" | "members" | "policies" | "disabled"> {
   /** Undefined if the folders were not edited. */
   readonly folders: PolicyFolders | undefined;
@@ -48,13 +56,47 @@ interface Shown {
   readonly policies: readonly Policy[];
 }
 
-/** The folders are saved first, so that no new member has the group's other policies without its denials. */
 export async function saveGroup(client: DepositoClient, shown: Shown, form: GroupForm): Promise<void> {
-  const { folders, policies } = form;
-  const saveWith = (attached: readonly string[]) => sendGroup(client, shown.group, { ...form, policies: attached });
   const existing = shown.group && folderPolicyOf(form.name, shown.policies);
-  if (folders === undefined || (existing === undefined && isEmpty(folders))) return await saveWith(policies);
   const name = existing?.name ?? freeName(`group-${form.name}`, shown.policies);
+  await saveWithFolders(client, { name, existing, folders: form.folders, policies: form.policies }, (policies) =>
+    sendGroup(client, shown.group, { ...form, policies }),
+  );
+}
+
+/** Saves a user or a group with these policies attached. */
+type SaveWith = (policies: readonly string[]) => Promise<void>;
+
+interface UserForm {
+  readonly user: string;
+  /** The user's `denialPolicyOf` that the form was filled from. */
+  readonly existing: Policy | undefined;
+  readonly denied: readonly string[];
+  /** The other policies. */
+  readonly policies: readonly string[];
+}
+
+/** A denial is lifted last, because the right that it overrides may be removed in the same change. */
+export async function saveUser(client: DepositoClient, form: UserForm, saveWith: SaveWith): Promise<void> {
+  const { user, existing, denied, policies } = form;
+  if (existing === undefined && denied.length === 0) return await saveWith(policies);
+  const name = existing?.name ?? freeName(`user-${user}`, await client.policies.list());
+  const lifted = denied.length === 0 ? [] : without(existing?.folders?.denied ?? [], denied);
+  const folders = { rights: [], denied: [...denied, ...lifted] };
+  await saveWithFolders(client, { name, existing, folders, policies }, saveWith);
+  if (lifted.length > 0) await client.policies.set(name, { folders: { rights: [], denied } });
+}
+
+interface FolderChange extends Pick<GroupForm, "folders" | "policies"> {
+  /** The name of the policy for the folders. */
+  readonly name: string;
+  readonly existing: Policy | undefined;
+}
+
+/** The folders are saved first, so that nobody has the new rights without the new denials. */
+async function saveWithFolders(client: DepositoClient, change: FolderChange, saveWith: SaveWith): Promise<void> {
+  const { name, existing, folders, policies } = change;
+  if (folders === undefined || (existing === undefined && isEmpty(folders))) return await saveWith(policies);
   await requireUnchanged(client, { name }, existing?.document ?? null);
   if (isEmpty(folders)) {
     await saveWith(without(policies, [name]));

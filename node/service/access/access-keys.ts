@@ -28,8 +28,10 @@ import { externalKeyRange, keyBySecretRange } from "../../catalog/tables/keys.ts
 import { isClientIdTaken, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
+import { documentOfFolders, foldersOfDocument, type PolicyFolders } from "../policy/folder-policy.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
+import { storedPolicy } from "../policy/stored-policy.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Grant } from "../request/grant.ts";
@@ -50,7 +52,7 @@ import {
 import { expiryOfKey, maxExternalKeys, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";
-import { checkRights, requireAccountsLevel } from "./user-input.ts";
+import { checkFolders, checkRights, requireAccountsLevel } from "./user-input.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 export const maxKeys = 1000;
@@ -68,11 +70,14 @@ const keyFields = [
   "isNotAdmin",
   "parent",
   "rights",
+  "policyDocument",
 ] as const;
 type KeySettings = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 export interface NewKey extends KeySettings {
   /** Whether the key has full access. By default, a key has it if nothing else limits it. */
   readonly isAdmin?: boolean | undefined;
+  /** Takes the place of `can` and the folders, and makes the key a service account of the caller. */
+  readonly byFolder?: PolicyFolders | undefined;
 }
 type ServiceAccountFields = Pick<
   AccessKey,
@@ -94,6 +99,8 @@ export interface ListedKey extends AccessKey {
   readonly effectiveRights?: Rights | undefined;
   /** Left out together with `effectiveRights`. Any key can have them, through the policy of a bucket. */
   readonly exceptions?: RightExceptions | undefined;
+  /** The folders that its own policy denies. Left out together with `effectiveRights`. */
+  readonly denied?: readonly string[] | undefined;
   readonly prefixCount?: number | undefined;
   /** Set for the service account of a user. */
   readonly user?: string | undefined;
@@ -120,7 +127,8 @@ export function keyOperations(options: Options) {
     client: (clientId: ClientId) => getClient(options, clientId),
     removeClient: (clientId: ClientId, context?: RemoveClientContext) => removeClient(options, clientId, context),
     /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
-    keys: (grant: Grant) => listKeys(options, grant),
+    keys: async (grant: Grant): Promise<readonly ListedKey[]> =>
+      (await listKeys(options, grant)).map((key) => uses.withPendingUse(key)),
     /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
     isKnownId: (id: string) => clientOfId(options, id) !== undefined,
     /** The client to which a known id belongs. */
@@ -176,8 +184,11 @@ async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly
     await options.ticks.acquire();
     const described = describeKey(options, grant, key);
     bytes += listedBytesOf(described.effectiveRights ?? []) + JSON.stringify(described.exceptions ?? "").length;
+    bytes += described.denied?.join().length ?? 0;
     listed.push(
-      bytes > maxListedRightsBytes ? { ...described, effectiveRights: undefined, exceptions: undefined } : described,
+      bytes > maxListedRightsBytes
+        ? { ...described, effectiveRights: undefined, exceptions: undefined, denied: undefined }
+        : described,
     );
   }
   return listed;
@@ -201,6 +212,8 @@ function describeKey(
     can: permissionLike(rights),
     effectiveRights: rights,
     exceptions,
+    denied:
+      key.isPolicyExact && key.policyDocument !== undefined ? foldersOfDocument(key.policyDocument)?.denied : undefined,
     prefixCount: rights.length,
     ...(parent?.person && { userDisplayName: parent.person.displayName }),
     ...(parent && (parent.isUser ? { user: publicIdOf(parent) } : { parentKey: publicIdOf(parent) })),
@@ -280,9 +293,11 @@ export async function requireRoomForKey(catalog: CatalogReader, grant: Grant): P
 
 type KeyFields = KeySettings & ServiceAccountFields & Pick<AccessKey, "isNotAdmin">;
 
-function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, ...given }: NewKey): KeyFields {
+function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, byFolder, ...given }: NewKey): KeyFields {
   requireManagesKeys(grant);
   const key = { ...given, ...normalizeFolders(given) };
+  if (byFolder !== undefined)
+    return { ...key, ...usesRightsOnly, ...accountFields(catalog, grant, checkFolders(byFolder)) };
   if (isAdmin === true) requireFullAccess(grant, "create an administrator's key");
   // An administrator's keys are service accounts too, so that a demotion also takes their rights.
   if (grant.key?.isUser && isAdmin !== true) {
@@ -297,6 +312,15 @@ function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, ...given 
     );
   requireAccountsLevel(catalog, "keys that write all files for ever without being administrators");
   return { ...key, isNotAdmin: true };
+}
+
+/** Only a policy can deny, but plain rights can tell adding from replacing. So a policy is used only for denials. */
+function accountFields(catalog: CatalogView, grant: Grant, folders: PolicyFolders): ServiceAccountFields {
+  requireAccountsLevel(catalog, "keys whose rights differ by folder");
+  const parent = grant.key !== undefined && canBeParent(catalog, grant.key) ? grant.keyId : grant.clientId;
+  if (folders.denied.length === 0) return { parent, rights: folders.rights };
+  const { document, rights, isExact } = storedPolicy(documentOfFolders(folders), readLevel(catalog));
+  return { parent, rights, policyDocument: document, isPolicyExact: isExact };
 }
 
 /** The caller has checked that the grant may create a key with these fields. */

@@ -9,7 +9,7 @@ import type { Job, Jobs } from "../../base/flow/job.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
-import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
+import { type AccessKey, type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { Grant } from "../request/grant.ts";
@@ -48,6 +48,12 @@ export class KeyUseRecorder {
     const at = nowMs - (nowMs % hourMs);
     this.#record(client.clientId, client.usedAt, at);
     if (key !== undefined) this.#record(key.keyId, key.usedAt, at);
+  }
+
+  /** Adds a use that this node has seen and not yet proposed, so that a key that was just tried does not look unused. */
+  withPendingUse<Key extends Pick<AccessKey, "keyId" | "usedAt">>(key: Key): Key {
+    const usedAt = this.#pending.get(key.keyId);
+    return usedAt === undefined || usedAt < (key.usedAt ?? 0) ? key : { ...key, usedAt };
   }
 
   #record(id: KeyId, recordedAt: WallMs | undefined, at: WallMs): void {

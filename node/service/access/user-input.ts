@@ -9,6 +9,7 @@ import { maxRights, maxRightsBytes, normalizeRights, type Right, type Rights } f
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { PolicyFolders } from "../policy/folder-policy.ts";
 import { isValidSecret, secretRule } from "./chosen-secrets.ts";
 
 /**
@@ -77,4 +78,10 @@ export function checkRights(given: readonly Right[]): Rights {
     "invalid-body",
     `no name can begin with ${JSON.stringify(invalid.prefix.slice(0, 100))}: give a prefix such as photos/, without a slash in front`,
   );
+}
+
+/** Like `checkRights`, for rights with denied folders. */
+export function checkFolders({ rights, denied }: PolicyFolders): PolicyFolders {
+  const checked = checkRights(denied.map((prefix) => ({ prefix, actions: ["get"] })));
+  return { rights: checkRights(rights), denied: checked.map(({ prefix }) => prefix) };
 }

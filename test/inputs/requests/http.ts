@@ -524,6 +524,11 @@ const clients = [
       withJson({ can: "read", folders: [`${bucket}/`], keyId: `key-${bucket}`, secret: "a chosen secret" }),
     { name: "chosen" },
   ),
+  route(
+    "POST /v1/keys",
+    ({ bucket }) => withJson({ rights: [{ prefix: `${bucket}/`, actions: ["get"] }], denied: [`${bucket}/closed/`] }),
+    { name: "by folder" },
+  ),
   route("DELETE /v1/keys/{id}", async (account) => {
     const { keyId = "" } = await account.setUpJson("POST /v1/keys", { can: "read" });
     return { params: { id: keyId } };

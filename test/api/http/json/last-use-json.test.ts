@@ -15,11 +15,12 @@ test("Last use: neither a client nor a key is reported as used before it was cre
   const newKey = { as, headers: { "content-type": "application/json" }, body: '{"can":"read"}' };
   const { keyId, secret } = await json<MadeKey>("POST", "/v1/keys", newKey);
   const readKey = async () => (await json<ClientKeys>("GET", "/v1/keys", { as: { clientId: keyId, secret } })).keys[0];
-  assert.equal((await readKey())?.lastUsedAt, null);
-  cluster.clock.advance(60_000);
-  await cluster.until(async () => (await readKey())?.lastUsedAt !== null, "the use is recorded");
-  const key = await readKey();
+  assert.equal((await json<ClientKeys>("GET", "/v1/keys", { as })).keys[0]?.lastUsedAt, null);
+  assert.notEqual((await readKey())?.lastUsedAt, null, "the node that saw the use reports it at once");
   const headers = { authorization: `Bearer ${operatorToken}` };
-  const client = await json<ClientEntry>("GET", `/v1/clients/${as.clientId}`, { headers });
+  const readClient = () => json<ClientEntry>("GET", `/v1/clients/${as.clientId}`, { headers });
+  cluster.clock.advance(60_000);
+  await cluster.until(async () => (await readClient()).lastUsedAt !== null, "the use is recorded");
+  const [key, client] = [await readKey(), await readClient()];
   assert.deepEqual([key?.lastUsedAt, client.lastUsedAt], [key?.createdAt, client.createdAt]);
 });

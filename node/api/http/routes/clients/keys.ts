@@ -4,12 +4,12 @@
  */
 
 import type { z } from "zod";
-import { type ClientKey, clientKey, clientKeys, createdKey, newKey } from "../../../../../client/wire.ts";
+import { type ClientKey, clientKey, clientKeys, createdKey, keyRequest } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, isFullAccess, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
-import type { ListedKey } from "../../../../service/access/access-keys.ts";
+import { type ListedKey, type NewKey, usesRightsOnly } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -39,16 +39,16 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       )
       .problems("invalid-header", "limit-reached", "name-taken")
       .headers(secretIdempotencyHeader)
-      .body(newKey, config.limits)
+      .body(keyRequest, config.limits)
       .json(201, "The new key", createdKey, async ({ exchange, grant, body }) => {
         const { request, response } = exchange;
-        const { label, can, endsAt: end, admin: isAdmin } = body;
+        const { label, endsAt: end, admin: isAdmin } = body;
         const endsAt = end === null ? undefined : Date.parse(end);
         if (endsAt !== undefined && endsAt <= clock.wallMs())
           throw new DepositoError("invalid-body", "endsAt is in the past: give a later time");
         const { key, secret } = await service.addKey(
           grant,
-          { label: label ?? undefined, can, ...foldersIn(body), endsAt, id: body.keyId, secret: body.secret, isAdmin },
+          { label: label ?? undefined, ...rightsIn(body), endsAt, id: body.keyId, secret: body.secret, isAdmin },
           {
             credentials: deriveKeyCredentials(idempotencyKeyOf(request), grant.clientId),
             isAborted: () => response.destroyed,
@@ -74,7 +74,15 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
 }
 
 /** @throws {DepositoError} `invalid-body`, `invalid-name` */
-function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "otherFolders"> {
+function rightsIn(body: z.output<typeof keyRequest>): Pick<NewKey, "can" | "folder" | "otherFolders" | "byFolder"> {
+  const { can, folder, folders, admin, rights, denied } = body;
+  if (can !== undefined && rights === undefined && denied === undefined) return { can, ...foldersIn(body) };
+  if (rights !== undefined && can === undefined && folder === "" && folders === undefined && admin !== true)
+    return { ...usesRightsOnly, byFolder: { rights, denied: denied ?? [] } };
+  throw new DepositoError("invalid-body", "give either can (with folder, folders or admin), or rights (with denied)");
+}
+
+function foldersIn(body: z.output<typeof keyRequest>): Pick<AccessKey, "folder" | "otherFolders"> {
   if (body.folders !== undefined && body.folder !== "")
     throw new DepositoError("invalid-body", "give either folder or folders, not both");
   const [folder = "", ...otherFolders] = (body.folders ?? [body.folder]).map(prefixOfFolder);
@@ -97,6 +105,7 @@ function listedKeyJson(key: ListedKey): ClientKey {
     userDisplayName,
     parentKey,
     rights,
+    denied: key.denied,
   };
 }
 

@@ -5,16 +5,13 @@ import { DepositoError } from "../../../../base/errors.ts";
 import { offsetIn, positionOf } from "../../../../base/json.ts";
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import { parseStrictJson, withoutByteOrderMark } from "../../../../s3-format/strict-json.ts";
-import { checkRights } from "../../../../service/access/user-input.ts";
+import { checkFolders } from "../../../../service/access/user-input.ts";
 import { documentOfFolders } from "../../../../service/policy/folder-policy.ts";
 import { PolicyError } from "../../../../service/policy/parse-policy.ts";
 
 /** Returns JSON of a permitted size, without repeated fields. @throws {DepositoError} `invalid-body` */
 export function documentIn({ document, folders }: PolicyContent): string {
-  if (folders !== undefined && document === undefined) {
-    const denied = checkRights(folders.denied.map((prefix) => ({ prefix, actions: ["get"] })));
-    return documentOfFolders({ rights: checkRights(folders.rights), denied: denied.map(({ prefix }) => prefix) });
-  }
+  if (folders !== undefined && document === undefined) return documentOfFolders(checkFolders(folders));
   if (folders !== undefined || document === undefined)
     throw new DepositoError("invalid-body", "give either document or folders");
   if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
