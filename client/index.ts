@@ -59,7 +59,13 @@ export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
 export type { Policies } from "./operations/policies.ts";
-export type { RemotePruning, Remotes, RemoteVerification, RemoveRemoteOptions } from "./operations/remotes.ts";
+export type {
+  BackupProgress,
+  RemotePruning,
+  Remotes,
+  RemoteVerification,
+  RemoveRemoteOptions,
+} from "./operations/remotes.ts";
 export type { Rules, RulesMoved, RulesStayReason } from "./operations/rules.ts";
 export type { Usage } from "./operations/usage.ts";
 export type {

@@ -64,7 +64,7 @@ export class OperatorClient extends ClusterView {
     const authorization =
       "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
     super(new Connection(options, authorization));
-    this.remotes = new Remotes(this.connection);
+    this.remotes = new Remotes(this.connection, (call) => this.cluster(call));
     this.webhooks = new Webhooks(this.connection);
   }
 

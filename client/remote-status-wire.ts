@@ -19,6 +19,7 @@ export const remoteStatus = z.object({
       "`refused`: the key or the bucket is wrong; `full`: readable, but it takes no more objects; " +
       "`foreign`: readable, but another cluster or a copy of this one owns it, this one was restored read-only, or its `owner` object is damaged",
   }),
+  backup: z.boolean().optional().meta({ description: "True if the remote is the cluster's backup. Omitted otherwise" }),
   draining: z.boolean().meta({ description: "Whether the remote is being emptied for its removal" }),
   files: count.meta({ description: "Files and noncurrent versions that have a replica there" }),
   bytes,

@@ -39,6 +39,12 @@ const leavesObjects = z.boolean().optional().meta({
     "Whether a removal leaves objects there, because another cluster owns them, they are unknown, or an unknown backup may need them",
 });
 
+const backup = onlyTrue.optional().meta({
+  description:
+    "The remote is the cluster's one backup. It holds a copy of every client's files on top of their replica counts, except in folders with a remote rule. " +
+    "Repeating the request that added it returns its recovery key again",
+});
+
 const settings = z.object({
   maxBytesPerSecond: count.meta({ description: "Each node's rate limit for transfers; 0 means none" }),
   scrubRequestsPerDay: count.meta({ description: "How many requests the scrub may send in a day; 0 turns it off" }),
@@ -51,7 +57,7 @@ const settings = z.object({
 
 /** The body of `POST /v1/cluster/remotes`. */
 export const addRemoteRequest = z
-  .strictObject({ name, address, ...connection.partial().shape, credentials, ...settings.partial().shape })
+  .strictObject({ name, address, ...connection.partial().shape, credentials, backup, ...settings.partial().shape })
   .meta({ id: "AddRemoteRequest" });
 export type AddRemoteRequest = z.infer<typeof addRemoteRequest>;
 
@@ -81,6 +87,7 @@ export const remoteEntry = z
     addressing: addressing.optional(),
     hasCaCertificate: z.boolean(),
     state: z.enum(["active", "draining", "lost"]).meta({ description: "`lost`: given up, and about to be forgotten" }),
+    backup,
     readOnly: onlyTrue.optional().meta({ description: "The cluster was restored to rehearse. `takeOver` ends that" }),
     keyCheck: z.string().meta({ description: "A fingerprint of the recovery key" }),
     ...settings.shape,
@@ -182,6 +189,7 @@ export const remoteRemoval = z
   .object({
     name,
     state: z.enum(["active", "draining", "lost", "removed"]).meta({ description: "The state after the request" }),
+    backup,
     stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
     onlyThere: filesAndBytes.meta({ description: "Those of them that no node holds" }),
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),

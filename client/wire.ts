@@ -117,6 +117,10 @@ export type RotatedSecret = z.infer<typeof rotatedSecret>;
 const placedReplica = z.object({
   node: nodeId,
   remote: z.boolean().optional().meta({ description: "True if the holder is a remote. `node` is then its name" }),
+  backup: z
+    .boolean()
+    .optional()
+    .meta({ description: "True for the copy on the backup, which is not one of `replicas`" }),
   state: z.enum(["present", "missing", "damaged", "away"]).meta({
     description:
       "`present`: stored durably on the node; `missing`: still to be created; `damaged`: found corrupt, absent or unreadable, and to be re-created; `away`: stored on a node that is unreachable",
@@ -805,12 +809,10 @@ export const clusterStatus = z
       description:
         "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size. Omitted by older nodes",
     }),
-    backup: backupStatus
-      .optional()
-      .meta({
-        description:
-          "For an operator, of all files; for a client, of its own. Omitted if the key may not list them all, or if they were not counted",
-      }),
+    backup: backupStatus.optional().meta({
+      description:
+        "For an operator, of all files; for a client, of its own. Omitted if the key may not list them all, or if they were not counted",
+    }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
     problems: z

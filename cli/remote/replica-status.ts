@@ -1,7 +1,7 @@
 /** Describes a file's replica health for CLI output, and implements `--wait` by polling until all replicas exist. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { fileLabelKey, type RemedyKey, remedyKey } from "../../client/display/state-labels.ts";
+import { countedReplicas, fileLabelKey, type RemedyKey, remedyKey } from "../../client/display/state-labels.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { WaitOptions } from "../options/common-options.ts";
@@ -13,7 +13,7 @@ const pollMs = 250;
 
 /** Returns the number of a file's replicas that are currently readable. */
 export function presentReplicas({ placement }: Pick<FileRecordJson, "placement">): number {
-  return placement.filter(({ state }) => state === "present").length;
+  return countedReplicas(placement).filter(({ state }) => state === "present").length;
 }
 
 export type Remedy = RemedyKey;

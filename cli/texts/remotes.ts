@@ -18,6 +18,15 @@ export const englishRemotes = {
   keepsVersions:
     "the bucket keeps versions, so what the cluster deletes there still takes space. Give it a lifecycle rule with " +
     "NoncurrentVersionExpiration after 1 day and ExpiredObjectDeleteMarker, and no rule that expires current objects.",
+  restoreWith: (command: string) => `restore with: ${command}`,
+  keepForRestore:
+    "Keep these lines away from the cluster's machines, with the store's key and any encryption key: a restore needs them.",
+  backupCovers:
+    "Every client's files are copied, except in folders with a remote rule. That goes on if this command ends.",
+  uploaded: (files: number, total: number) => `${files} of ${total} uploaded`,
+  backupGoesOn: "the backup goes on; deposito status shows what it holds",
+  endsBackup: (name: string, files: number, size: string) =>
+    `removing ${name} ends the backup of ${versionsEn(files)}, ${size}; the nodes keep their replicas`,
   oldKeyReplaced: "It replaces the previous recovery key.",
   needsOldKey: "the key is rotated, but the remote could not be told yet",
   needsOldKeyHint: (name: string) => `keep both recovery keys until deposito remote backup ${name} succeeds`,
@@ -104,6 +113,15 @@ export const portugueseRemotes: typeof englishRemotes = {
   keepsVersions:
     "o bucket guarda versões, então o que o cluster apaga lá continua ocupando espaço. Dê a ele uma regra de ciclo de " +
     "vida com NoncurrentVersionExpiration após 1 dia e ExpiredObjectDeleteMarker, e nenhuma que expire objetos atuais.",
+  restoreWith: (command) => `para restaurar: ${command}`,
+  keepForRestore:
+    "Guarde estas linhas longe das máquinas do cluster, com a chave do serviço e a de criptografia, se houver: a restauração precisa delas.",
+  backupCovers:
+    "Os arquivos de todos os clientes são copiados, exceto em pastas com regra de remoto. Isso continua se este comando terminar.",
+  uploaded: (files, total) => `${files} de ${total} enviados`,
+  backupGoesOn: "o backup continua; deposito status mostra o que ele contém",
+  endsBackup: (name, files, size) =>
+    `remover ${name} encerra o backup de ${versionsPt(files)}, ${size}; os nós mantêm suas réplicas`,
   oldKeyReplaced: "Ela substitui a chave de recuperação anterior.",
   needsOldKey: "a chave foi trocada, mas o remoto ainda não pôde ser atualizado",
   needsOldKeyHint: (name) => `guarde as duas chaves de recuperação até que deposito remote backup ${name} funcione`,

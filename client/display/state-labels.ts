@@ -20,6 +20,13 @@ export function fileLabelKey({
   return colocated === true ? "colocated" : state;
 }
 
+/** The replicas that make up a file's count. The copy on the backup comes on top. */
+export function countedReplicas<Replica extends Pick<FileRecordJson["placement"][number], "state" | "backup">>(
+  placement: readonly Replica[],
+): readonly Replica[] {
+  return placement.filter(({ backup }) => backup !== true);
+}
+
 export type RemedyKey = NonNullable<FileRecordJson["remedy"]> | "return-remote" | "return-key";
 
 /** The key of a file's remedy in `remedies`. The API has none for a remote or a key, which released programs lack. */
@@ -29,7 +36,7 @@ export function remedyKey({
   undecryptable,
 }: Pick<FileRecordJson, "remedy" | "placement" | "undecryptable">): RemedyKey | undefined {
   if (undecryptable === true) return "return-key";
-  const isRemoteAway = placement.some(({ remote, state }) => remote === true && state === "away");
+  const isRemoteAway = countedReplicas(placement).some(({ remote, state }) => remote === true && state === "away");
   return remedy === "return-node" && isRemoteAway ? "return-remote" : remedy;
 }
 

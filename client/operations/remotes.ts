@@ -1,5 +1,6 @@
 /** Implements `operator.remotes`: adds, changes, verifies and removes the S3 buckets that hold encrypted replicas. */
 
+import { sleep } from "../base/abortable.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import type {
   AddedRemote,
@@ -13,13 +14,23 @@ import type {
   RemoteRemoval,
   VerificationPage,
 } from "../remotes-wire.ts";
+import type { ClusterStatusJson } from "../wire.ts";
 
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
+const pollMs = 500;
 const remote = { name: "string", state: "string" } as const;
 
 export type RemoteVerification = Omit<VerificationPage, "next">;
 export type RemotePruning = Omit<PruningPage, "next">;
+
+/** How far the uploads to a remote are. Files include noncurrent versions. */
+export interface BackupProgress {
+  readonly files: number;
+  readonly totalFiles: number;
+  readonly bytes: number;
+  readonly totalBytes: number;
+}
 
 export interface RemoveRemoteOptions extends Abortable {
   /** Only report what the removal needs, or what it would lose. */
@@ -31,9 +42,11 @@ export interface RemoveRemoteOptions extends Abortable {
 /** The cluster's remotes, for operators. */
 export class Remotes {
   readonly #connection: Connection;
+  readonly #status: (options: Abortable) => Promise<ClusterStatusJson>;
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: Connection, status: (options: Abortable) => Promise<ClusterStatusJson>) {
+    this.#status = status;
     this.#connection = connection;
   }
 
@@ -104,6 +117,29 @@ export class Remotes {
   backUp(name: string, options: Abortable = {}): Promise<RemoteBackup> {
     const request = { method: "POST", path: pathOf(name, "/backups"), ...options };
     return this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
+  }
+
+  /**
+   * Waits until the remote has the files that it lacks now, or fails, and then backs up the metadata. `cluster().backup`
+   * then says what a restore brings back. The cluster does the same if nobody waits.
+   */
+  async completeBackup(
+    name: string,
+    { onProgress, ...options }: Abortable & { readonly onProgress?: (soFar: BackupProgress) => void } = {},
+  ): Promise<RemoteBackup> {
+    // A busy cluster always has a backlog, so the goal is fixed once all files have been given their remote.
+    let goal: number | undefined;
+    for (; ; await sleep(pollMs, options.signal)) {
+      const { remotes = [], files: all } = await this.#status(options);
+      const status = remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
+      if (status === undefined || status.draining || (status.state !== "up" && status.state !== "unknown")) break;
+      const { files, bytes, backlog } = status;
+      onProgress?.({ files, totalFiles: files + backlog.files, bytes, totalBytes: bytes + backlog.bytes });
+      if (!all.isExact) continue;
+      goal ??= files + backlog.files;
+      if (files >= goal || backlog.files <= all.unreadable) break;
+    }
+    return await this.backUp(name, options);
   }
 
   /** Starts to move the remote's replicas to the nodes. The cluster forgets the remote when it is empty. */

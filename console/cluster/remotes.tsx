@@ -4,6 +4,7 @@ import { remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
+import { RecoveryKeyButton } from "../backup/set-up-backup.tsx";
 import { TableHead } from "../components/action-table.tsx";
 import { ago, count } from "../format.ts";
 import { locale } from "../state/preferences.ts";
@@ -18,6 +19,7 @@ export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
     <section aria-labelledby="remotes-title">
       <div class="section-head">
         <h2 id="remotes-title">{title}</h2>
+        <RecoveryKeyButton />
       </div>
       <table class="nodes" aria-labelledby="remotes-title">
         <TableHead titles={Object.values(columns)} />

@@ -4,6 +4,7 @@
  */
 
 import { holderText } from "../../client/display/remote-status.ts";
+import { countedReplicas } from "../../client/display/state-labels.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { cluster, isSingleServer } from "../state/cluster.ts";
 import type { FileHealth } from "../state/files/entries.ts";
@@ -79,7 +80,7 @@ export function ReplicaMap({ record }: { readonly record: FileHealth }) {
   const { replicas, state: fileState } = record;
   const placement = placementOf(record);
   const columns = mapColumns();
-  const present = placement.filter(({ state }) => state === "present").length;
+  const present = countedReplicas(placement).filter(({ state }) => state === "present").length;
   const { fileStates, remoteStatus } = text.value;
   const states = replicaStateLabels(record, text.value);
   const stateLabels = fileState === "safe" ? [] : [fileStates[fileState]];

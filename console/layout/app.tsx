@@ -6,6 +6,7 @@ import type { RegisteredClient } from "../../client/index.ts";
 import { AccessView } from "../access/access-view.tsx";
 import { NoRights } from "../access/rights-note.tsx";
 import { ActivityView } from "../activity/activity-view.tsx";
+import { SetUpBackupDialog } from "../backup/set-up-dialog.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ProblemBanner } from "../cluster/problems.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -93,6 +94,7 @@ export function App() {
         {view === "activity" && <ActivityView />}
       </main>
       {isHelpOpen.value && <ShortcutsDialog />}
+      <SetUpBackupDialog />
     </>
   );
 }

@@ -7,6 +7,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
+import { setUpBackupEn } from "./backup/set-up-en.ts";
 import { activityEn } from "./cluster/activity-en.ts";
 import { clusterEn } from "./cluster/cluster-en.ts";
 import { filesEn } from "./files-en.ts";
@@ -31,6 +32,7 @@ export const en = {
   ...shellEn,
   access: accessEn,
   activity: activityEn,
+  setUpBackup: setUpBackupEn,
   rules: rulesEn,
   actions: actionsEn,
   connection: {

@@ -4,6 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
+import { setUpBackupPt } from "./backup/set-up-pt.ts";
 import { activityPt } from "./cluster/activity-pt.ts";
 import { clusterPt } from "./cluster/cluster-pt.ts";
 import type { Text } from "./en.ts";
@@ -29,6 +30,7 @@ export const pt: Text = {
   ...shellPt,
   access: accessPt,
   activity: activityPt,
+  setUpBackup: setUpBackupPt,
   rules: rulesPt,
   actions: actionsPt,
   connection: {

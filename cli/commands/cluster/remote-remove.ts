@@ -77,6 +77,7 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
   const staying = removal.leavesObjects === true ? [texts.objectsStay] : [texts.deletesObjects(name)];
+  if (removal.backup && onlyThere.files === 0) return [texts.endsBackup(name, stored.files, size), ...staying];
   return [
     state,
     space,

@@ -5,6 +5,7 @@ import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../
 import { ageText, timeText } from "../../../client/display/format.ts";
 import { remoteNeedsAttention } from "../../../client/display/problem-list.ts";
 import { remoteStateText } from "../../../client/display/remote-status.ts";
+import { restoreCommand } from "../../../client/display/restore-command.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
   type ClusterStatusJson,
@@ -20,6 +21,7 @@ import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { followBackup } from "./remote-backup.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
@@ -32,6 +34,11 @@ interface SettingOptions extends CommonOptions {
   /** In seconds. */
   readonly backupEvery?: number;
   readonly keepBackups?: number;
+}
+
+interface AddOptions extends SettingOptions {
+  readonly backup?: true;
+  readonly detach?: true;
 }
 
 interface SetOptions extends SettingOptions {
@@ -56,7 +63,7 @@ const settingRules = {
 export function addRemote(program: Command): void {
   const remote = program
     .command("remote")
-    .summary("keep encrypted replicas on other S3 stores")
+    .summary("back up, or keep replicas, on other S3 stores")
     .description(
       "A remote is a bucket of any S3 store. It holds encrypted replicas of the folders whose rule names it, and " +
         "backups of the metadata. Clients can list the names; all else is for operators.",
@@ -65,12 +72,18 @@ export function addRemote(program: Command): void {
     .command("add")
     .argument("<name>", "the name for rules and S3 storage classes, such as offsite", parseName)
     .argument("<address>", "URL/BUCKET[/PREFIX], such as https://s3.example.com/offsite")
-    .summary("add a remote")
+    .summary("add a remote; with --backup, back up all files to it")
     .description(
       "Adds an empty bucket or prefix as a remote, with the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The " +
         "cluster first tries every kind of request there. Prints the recovery key, once.",
-    );
-  clusterCommand(withSettings(add, " (default: AWS_REGION, or us-east-1)"), settingRules).run(addOne);
+    )
+    .option("--backup", "keep an extra copy of every client's files there, and show the progress; can be repeated")
+    .option("--detach", "with --backup: do not wait for the uploads");
+  clusterCommand(withSettings(add, " (default: AWS_REGION, or us-east-1)"), {
+    ...settingRules,
+    "--backup": "always",
+    "--detach": { needs: ["--backup"] },
+  }).run(addOne);
   clusterCommand(
     remote.command("ls").summary("list the remotes").description("Lists the remotes. Clients see only their names."),
   ).run(list);
@@ -154,7 +167,7 @@ function settingsOf({ output }: Session, options: SettingOptions): RemoteEdit {
   };
 }
 
-async function addOne(session: Session, name: string, address: string, options: SettingOptions): Promise<void> {
+async function addOne(session: Session, name: string, address: string, options: AddOptions): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts } = output.texts;
   const request = {
@@ -163,13 +176,19 @@ async function addOne(session: Session, name: string, address: string, options: 
     address: checkAddress(address),
     region: options.region ?? readRegion(process.env),
     credentials: readRemoteCredentials(process.env),
+    backup: options.backup,
   };
   const added = await session.operator().remotes.add(request, { signal });
-  output.result(added, [texts.added(added.name, added.address), texts.recoveryKey(added.recoveryKey)]);
-  output.note(texts.keepKey);
+  output.result(added, [
+    texts.added(added.name, added.address),
+    texts.recoveryKey(added.recoveryKey),
+    ...(added.backup ? [texts.restoreWith(restoreCommand(added))] : []),
+  ]);
+  output.note(added.backup ? texts.keepForRestore : texts.keepKey);
   if (added.keepsVersions)
     output.warning({ warning: "bucket-keeps-versions", remote: added.name }, texts.keepsVersions);
-  output.note(texts.nextStep(added.name));
+  output.note(added.backup ? texts.backupCovers : texts.nextStep(added.name));
+  if (added.backup && !options.detach) await followBackup(session, added.name);
 }
 
 async function change(session: Session, name: string, options: SetOptions): Promise<void> {
@@ -225,7 +244,7 @@ async function print(session: Session, remotes: readonly RemoteJson[], cluster?:
   };
   const rows = remotes.map((remote) => [
     remote.name,
-    stateOf(remote),
+    remote.backup ? `${stateOf(remote)} (backup)` : stateOf(remote),
     remote.address,
     remote.stored.files,
     sizeText(remote.stored.bytes, locale),

@@ -13,6 +13,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { orAborted } from "../../../client/base/abortable.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
+import { countedReplicas } from "../../../client/display/state-labels.ts";
 import type { DepositResult } from "../../../client/index.ts";
 import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
 import { clusterCommand } from "../../cluster-command.ts";
@@ -163,7 +164,7 @@ function isFromCommand(paths: readonly string[], { fromCommand, name }: PutOptio
  * started.
  */
 function lacksReplicaMajority({ outcome, replicas, placement }: DepositResult): boolean {
-  const existing = placement.filter(({ state }) => state === "present" || state === "away").length;
+  const existing = countedReplicas(placement).filter(({ state }) => state === "present" || state === "away").length;
   return outcome !== "replicas-changed" && existing <= Math.floor(replicas / 2);
 }
 

@@ -8,7 +8,7 @@ import { lockEndMs } from "./lock-end.ts";
 
 /** A file's replica placement and health. Files with equal values share one object, to save memory. */
 export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
-  readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "remote" | "state">[];
+  readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "remote" | "backup" | "state">[];
 }
 
 /** The fields of a file that the list needs. An entry takes a fifth of the memory of a full record. */
@@ -100,6 +100,7 @@ function internHealth({ replicas, state, remedy, placement }: FileRecordJson): F
         node: replica.node,
         state: replica.state,
         ...(replica.remote === true && { remote: true }),
+        ...(replica.backup === true && { backup: true }),
       })),
     };
     internedHealth.set(text, cached);

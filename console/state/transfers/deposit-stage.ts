@@ -3,6 +3,7 @@
  * the stages, and the deposit tray displays them.
  */
 
+import { countedReplicas } from "../../../client/display/state-labels.ts";
 import type { DepositResult, FileRecordJson, PutOptions } from "../../../client/index.ts";
 
 export type DepositStage =
@@ -83,7 +84,7 @@ export function canStop({ stage }: Deposit): boolean {
 
 /** Returns the stage of an acknowledged deposit: `replicating` until all replicas are present, then `done`. */
 export function stageOf(response: DepositResult, { replicas, placement }: FileRecordJson): DepositStage {
-  const present = placement.filter(({ state }) => state === "present").length;
+  const present = countedReplicas(placement).filter(({ state }) => state === "present").length;
   return replicationStage(response, present, replicas);
 }
 

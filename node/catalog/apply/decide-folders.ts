@@ -162,6 +162,7 @@ function inheritedRemote(draft: Draft, { clientId, folder }: CommandOf<"set-rule
 function refuseByRemote(draft: Draft, id: Rules["remote"]): Outcome | undefined {
   if (id === undefined || id === "none") return undefined;
   const remote = readRemote(draft, id);
+  if (remote?.isBackup) return refuse("forbidden", `${remote.name} is the backup, which needs no rule`);
   return remote?.state === "active" ? undefined : refuseRemoteInRule(remote?.name);
 }
 

@@ -18,7 +18,7 @@ import {
   refuseUnorderedEntries,
 } from "../model/stored-refusals.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
-import { isDamagedOnRemote } from "../placement/remote-replica.ts";
+import { isDamagedOnRemote, targetOf } from "../placement/remote-replica.ts";
 import {
   followRemoteRule,
   mayRelease,
@@ -63,7 +63,12 @@ export function decideBeginObject(draft: Draft, remote: RemoteRecord, command: C
   return done;
 }
 
-export function decideFinishObject(draft: Draft, index: LogIndex, command: CommandOf<"finish-object">): Outcome {
+export function decideFinishObject(
+  draft: Draft,
+  index: LogIndex,
+  record: RemoteRecord,
+  command: CommandOf<"finish-object">,
+): Outcome {
   const { remoteId, objectId, sizeBytes, entries, at } = command;
   const object = readObject(draft, remoteId, objectId);
   if (object?.state !== "uploading") return refuseFinishedObject();
@@ -78,7 +83,11 @@ export function decideFinishObject(draft: Draft, index: LogIndex, command: Comma
     const file = readFileByBlob(draft, entry.blobId);
     if (file === undefined || !awaits(file, remoteId, entry)) continue;
     const location = { objectId, offset: entry.offset };
-    const remote = replicaByRule(draft, { id: remoteId, state: "present", location }, rulesOfVersion(draft, file));
+    const remote = replicaByRule(
+      draft,
+      { ...targetOf(record), state: "present", location },
+      rulesOfVersion(draft, file),
+    );
     if (remote?.location === undefined) continue;
     putObjectEntry(draft, object, entry);
     draft.changeFile(file, withRemoteReplica(file, remote, draft.cluster));
@@ -110,7 +119,7 @@ function awaits({ remote }: FileRecord, remoteId: RemoteId, { from }: WrittenBlo
   return from === undefined ? remote.state === "missing" : remote.location?.objectId === from;
 }
 
-export function decideReportRemote(draft: Draft, command: CommandOf<"report-remote">): Outcome {
+export function decideReportRemote(draft: Draft, remote: RemoteRecord, command: CommandOf<"report-remote">): Outcome {
   const { remoteId: id, lost, found = [], verified, at } = command;
   const report = (blob: CheckedBlob, replicaAt: (location: RemoteLocation) => RemoteReplica) => {
     const file = readFileByBlob(draft, blob.blobId);
@@ -119,8 +128,9 @@ export function decideReportRemote(draft: Draft, command: CommandOf<"report-remo
     const replica = replicaAt(location);
     if (isDamagedOnRemote(replica) !== isDamagedOnRemote(file.remote)) setReplica(draft, file, replica);
   };
-  for (const blob of found) report(blob, (location) => ({ id, state: "present", location }));
-  for (const blob of lost) report(blob, (location) => ({ id, state: "missing", damaged: true, location }));
+  for (const blob of found) report(blob, (location) => ({ ...targetOf(remote), state: "present", location }));
+  for (const blob of lost)
+    report(blob, (location) => ({ ...targetOf(remote), state: "missing", damaged: true, location }));
   for (const objectId of verified) {
     const object = readObject(draft, id, objectId);
     if (object?.state === "stored") changeObject(draft, object, { ...object, verifiedAt: at });

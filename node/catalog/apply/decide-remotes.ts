@@ -9,13 +9,7 @@ import type { RemoteCommand } from "../commands/remote-commands.ts";
 import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
 import { refuse } from "../model/preconditions.ts";
-import {
-  maxRemoteBackups,
-  maxRemotes,
-  type RemoteId,
-  type RemoteInfo,
-  type RemoteRecord,
-} from "../model/remote-types.ts";
+import { maxRemoteBackups, maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
 import {
   refuseChangedRemote,
   refuseExpiredBackup,
@@ -33,6 +27,7 @@ import type { Outcome } from "../model/types.ts";
 import {
   countRemoteFiles,
   overtakenBackups,
+  readBackupRemote,
   readRemote,
   readRemoteByName,
   readRemoteScanDue,
@@ -54,7 +49,7 @@ import {
 } from "./decide-objects.ts";
 
 export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteCommand): Outcome {
-  if (command.type === "add-remote") return addRemote(draft, index, command.remote);
+  if (command.type === "add-remote") return addRemote(draft, index, command);
   if (command.type === "assign-remote") return decideAssignRemote(draft, command);
   if (command.type === "finish-remote-scan") {
     if (readRemoteScanDue(draft) === command.dueSince) putRemoteScanDue(draft, undefined);
@@ -81,11 +76,11 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "begin-object":
       return decideBeginObject(draft, remote, command);
     case "finish-object":
-      return decideFinishObject(draft, index, command);
+      return decideFinishObject(draft, index, remote, command);
     case "report-remote":
       if (remote.scrub !== undefined && command.verified.includes(remote.scrub.objectId))
         putRemote(draft, remote.id, { ...remote, scrub: undefined });
-      return decideReportRemote(draft, command);
+      return decideReportRemote(draft, remote, command);
     case "release-remote":
       return decideReleaseRemote(draft, command);
     case "retire-objects":
@@ -148,7 +143,7 @@ function noteUnknown(
   return { type: "done" };
 }
 
-function addRemote(draft: Draft, index: LogIndex, info: RemoteInfo): Outcome {
+function addRemote(draft: Draft, index: LogIndex, { remote: info, isBackup }: CommandOf<"add-remote">): Outcome {
   // The migration marks the capped counts of older records, without which such a file would lose its only local copy.
   if (draft.get(migrationKey) !== undefined)
     return refuse("node-busy", "the cluster is converting its catalog after an upgrade: retry when that is done");
@@ -157,7 +152,9 @@ function addRemote(draft: Draft, index: LogIndex, info: RemoteInfo): Outcome {
     return refuseTakenRemoteName(name);
   if (readRemotes(draft).length >= maxRemotes) return refuseTooManyRemotes(maxRemotes);
   const id = index as number as RemoteId;
-  return putUnlessShared(draft, { ...info, id, state: "active", changedBy: index, backups: [] });
+  const outcome = putUnlessShared(draft, { ...info, id, isBackup, state: "active", changedBy: index, backups: [] });
+  if (outcome.type === "done" && isBackup) putRemoteScanDue(draft, index);
+  return outcome;
 }
 
 function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: CommandOf<"set-remote">): Outcome {
@@ -176,13 +173,19 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   return outcome;
 }
 
-/** Two remotes cannot both own one place. */
+/** Two remotes cannot both own one place, or both be the backup. */
 function putUnlessShared(draft: Draft, remote: RemoteRecord): Outcome {
   const other = readRemotes(draft).find(
     ({ id, url, bucket, prefix }) =>
       id !== remote.id && url === remote.url && bucket === remote.bucket && prefix === remote.prefix,
   );
   if (other !== undefined) return refuseTakenRemotePrefix(other.name);
+  const backup = remote.isBackup && remote.state === "active" ? readBackupRemote(draft) : undefined;
+  if (backup !== undefined && backup.id !== remote.id)
+    return refuse(
+      "forbidden",
+      `${backup.name} is the backup already: to replace it, first run deposito remote remove ${backup.name}`,
+    );
   putRemote(draft, remote.id, remote);
   return { type: "done" };
 }

@@ -3,6 +3,7 @@
  *
  *   check quota ──► retire the replaced version ──► replica count, default retention, version id, ACL, remote ──► write the row
  */
+
 import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
 import { epochForAcl } from "../folders/public-access.ts";
 import { rulesOfClient } from "../folders/read-folders.ts";
@@ -29,9 +30,10 @@ import type {
   Outcome,
   WallMs,
 } from "../model/types.ts";
-import { mayHaveBytes } from "../placement/remote-replica.ts";
+import { countedReplica, mayHaveBytes } from "../placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
 import { followRemoteRule } from "../remotes/follow-rule.ts";
+import { readBackupRemote } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readLevel, readNoncurrentNull } from "../tables/read-rows.ts";
 import { defaultReplicaCount, type Rules } from "../tables/rules.ts";
@@ -123,7 +125,7 @@ export function initialReplicaCount(
   const defaultValue = defaultReplicaCount(rules, before, defaultReplicas);
   // The previous count is not capped: it may date from a time with more nodes, and those nodes may return.
   // A default count that includes a remote is capped again, because the new version may not get that remote.
-  if (defaultValue === before?.replicas && (before.remote === undefined || before.hasDefaultCount !== true))
+  if (defaultValue === before?.replicas && (countedReplica(before) === undefined || before.hasDefaultCount !== true))
     return pickReplicaCount({ replicas: before.replicas, hasDefaultCount: before.hasDefaultCount });
   return defaultCountOf(cappedReplicaCount(defaultValue, members), defaultValue);
 }
@@ -195,7 +197,8 @@ export function makeCurrent(
     const { name: oldName, position } = entryOf(source);
     if (oldName !== name) record.movedFrom = { name: oldName, position };
   }
-  if (rules.remote !== undefined) record = followRemoteRule(draft, record, rules);
+  if (rules.remote !== undefined || readBackupRemote(draft) !== undefined)
+    record = followRemoteRule(draft, record, rules);
   if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
   draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
   if (record.s3Version === undefined) displaceNullVersion(draft, target);

@@ -61,7 +61,7 @@ interface ByOperator {
 
 export type RemoteCommand =
   /** The remote's id is the command's log index. */
-  | ({ readonly type: "add-remote"; readonly remote: RemoteInfo } & ByOperator)
+  | ({ readonly type: "add-remote"; readonly remote: RemoteInfo; readonly isBackup?: true | undefined } & ByOperator)
   /** Changes the given fields. */
   | ({
       readonly type: "set-remote";
@@ -170,7 +170,11 @@ const settingsChange = new OptionalFields<RemoteSettingsChange>({
 
 /** Part of the table in `command-layouts.ts`, where a command's position is its type number. Never reorder. */
 export const remoteCommandLayouts = {
-  "add-remote": { level, fields: { remote: rowOf(remoteInfoLayout) }, extras: { storesResponse } },
+  "add-remote": {
+    level,
+    fields: { remote: rowOf(remoteInfoLayout) },
+    extras: { storesResponse, isBackup: { number: 2, level: featureLevels.backupRemote, ...verbatim(flagOf) } },
+  },
   "set-remote": {
     level,
     fields: { remoteId },

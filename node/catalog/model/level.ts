@@ -210,6 +210,8 @@ export const featureLevels = {
   uploadSessionLimits: 8,
   /** A change has the present time even if its name's last change has a later one (`change-times.ts`). */
   presentTimes: 8,
+  /** A remote can be the backup, which holds a copy of each file on top of its count (`countedReplica`). */
+  backupRemote: 8,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

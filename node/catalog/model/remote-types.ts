@@ -21,17 +21,21 @@ export interface RemoteLocation {
   readonly offset: number;
 }
 
+/** A remote as a file's record names it. The record repeats `isBackup`, so that its placement needs no other row. */
+export type RemoteTarget = Pick<RemoteRecord, "id" | "isBackup">;
+
 /**
  * A file's replica on a remote. One that was reported lost (`damaged`) keeps its location until it has been uploaded
  * again: the fault may pass, and the copies on the nodes may turn out to be damaged too.
  */
-export type RemoteReplica = { readonly id: RemoteId } & (
-  | { readonly state: "missing"; readonly damaged: boolean; readonly location?: RemoteLocation | undefined }
-  /** Uploaded, read back and verified. Only in this state does it count as a replica. */
-  | { readonly state: "present"; readonly location: RemoteLocation }
-  /** No rule wants it there. It is kept until the nodes have the file's replicas. */
-  | { readonly state: "leaving"; readonly location: RemoteLocation; readonly damaged?: true | undefined }
-);
+export type RemoteReplica = RemoteTarget &
+  (
+    | { readonly state: "missing"; readonly damaged: boolean; readonly location?: RemoteLocation | undefined }
+    /** Uploaded, read back and verified. Only in this state does it count as a replica. */
+    | { readonly state: "present"; readonly location: RemoteLocation }
+    /** No rule wants it there. It is kept until the nodes have the file's replicas. */
+    | { readonly state: "leaving"; readonly location: RemoteLocation; readonly damaged?: true | undefined }
+  );
 
 /**
  * - `draining`: it gets no new replicas, and its replicas return to the nodes.
@@ -132,6 +136,8 @@ export interface RemoteEvidence {
 
 export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly id: RemoteId;
+  /** It holds an extra copy of every file whose rules say nothing about remotes. This never changes. */
+  readonly isBackup?: true | undefined;
   readonly state: RemoteState;
   /** The last log entry that changed anything but `backups` and the evidence. */
   readonly changedBy: LogIndex;

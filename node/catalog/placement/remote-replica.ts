@@ -1,15 +1,21 @@
 /** What a file's replica on a remote means for its replicas on nodes, and for whether its bytes still exist. */
 
-import type { RemoteLocation, RemoteReplica } from "../model/remote-types.ts";
+import type { RemoteLocation, RemoteReplica, RemoteTarget } from "../model/remote-types.ts";
 import type { FileRecord } from "../model/types.ts";
 
+/** The file's replica on a remote, if it is one of the file's count. A copy on the backup comes on top of the count. */
+export function countedReplica({ remote }: Pick<FileRecord, "remote">): RemoteReplica | undefined {
+  return remote?.isBackup ? undefined : remote;
+}
+
 /** How many replicas nodes should hold. It is 0 for a cold file, whose only replica is on a remote. */
-export function nodeReplicaCount({ replicas, remote }: Pick<FileRecord, "replicas" | "remote">): number {
-  return remote?.state === "present" ? replicas - 1 : replicas;
+export function nodeReplicaCount(file: Pick<FileRecord, "replicas" | "remote">): number {
+  return countedReplica(file)?.state === "present" ? file.replicas - 1 : file.replicas;
 }
 
 /** Whether a remote holds one of the file's replicas or is about to, which allows a count above the number of nodes. */
-export function hasRemoteReplica({ remote }: Pick<FileRecord, "remote">): boolean {
+export function hasRemoteReplica(file: Pick<FileRecord, "remote">): boolean {
+  const remote = countedReplica(file);
   return remote !== undefined && remote.state !== "leaving";
 }
 
@@ -30,4 +36,9 @@ export function hasReplica(file: Pick<FileRecord, "holders" | "remote">): boolea
 /** Like `hasReplica`, but a replica that was reported lost counts too, because a remote's fault may pass. */
 export function mayHaveBytes(file: Pick<FileRecord, "holders" | "remote">): boolean {
   return hasReplica(file) || file.remote?.location !== undefined;
+}
+
+/** The part of a replica that stays when its state changes. */
+export function targetOf({ id, isBackup }: RemoteTarget): RemoteTarget {
+  return isBackup ? { id, isBackup } : { id };
 }

@@ -9,16 +9,22 @@ import { rulesOf } from "../folders/read-folders.ts";
 import type { StoredReplicaCount } from "../model/file-metadata.ts";
 import { isLocked } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
-import type { RemoteId, RemoteReplica } from "../model/remote-types.ts";
+import type { RemoteReplica, RemoteTarget } from "../model/remote-types.ts";
 import type { CatalogView, ClusterState, FileRecord, WallMs } from "../model/types.ts";
 import { countSettled, growHolders, presentNodes, trimHolders, withoutMoves } from "../placement/holders.ts";
 import { placementMembers, storingMembers } from "../placement/members.ts";
 import { rankAdditional } from "../placement/rank-nodes.ts";
-import { hasRemoteReplica, isDamagedOnRemote, nodeReplicaCount } from "../placement/remote-replica.ts";
+import {
+  countedReplica,
+  hasRemoteReplica,
+  isDamagedOnRemote,
+  nodeReplicaCount,
+  targetOf,
+} from "../placement/remote-replica.ts";
 import { dueReplicaCount, maxDefaultCount } from "../placement/replica-count.ts";
 import { readMembers } from "../tables/read-rows.ts";
 import type { Rules } from "../tables/rules.ts";
-import { readRemote, remoteByRule } from "./read-remotes.ts";
+import { readRemote, uploadTarget } from "./read-remotes.ts";
 
 /** The rules that decide a version's remote. Those of a noncurrent version are the rules of the name that it had. */
 export function rulesOfVersion(view: CatalogView, { clientId, name }: Pick<FileRecord, "clientId" | "name">): Rules {
@@ -31,18 +37,21 @@ export function replicaByRule(
   replica: RemoteReplica | undefined,
   rules: Pick<Rules, "remote">,
 ): RemoteReplica | undefined {
-  const wanted = remoteByRule(view, rules);
+  const wanted = uploadTarget(view, rules);
   if (replica === undefined) return toUpload(wanted);
   const { id, state, location } = replica;
-  if (id === wanted && state !== "leaving") return replica;
+  if (id === wanted?.id && state !== "leaving") return replica;
   if (location === undefined || readRemote(view, id)?.state === "lost") return toUpload(wanted);
   const damaged = isDamagedOnRemote(replica);
-  if (id === wanted) return damaged ? { id, state: "missing", damaged, location } : { id, state: "present", location };
-  return state === "leaving" ? replica : { id, state: "leaving", location, ...(damaged && { damaged }) };
+  if (id === wanted?.id)
+    return damaged ? { ...wanted, state: "missing", damaged, location } : { ...wanted, state: "present", location };
+  return state === "leaving"
+    ? replica
+    : { ...targetOf(replica), state: "leaving", location, ...(damaged && { damaged }) };
 }
 
-function toUpload(id: RemoteId | undefined): RemoteReplica | undefined {
-  return id === undefined ? undefined : { id, state: "missing", damaged: false };
+function toUpload(target: RemoteTarget | undefined): RemoteReplica | undefined {
+  return target && { ...target, state: "missing", damaged: false };
 }
 
 /** The file with the replica that these rules call for. Returns `file` itself if it has that one. */
@@ -66,14 +75,15 @@ export function withRemoteReplica(
   { count = file, ranking }: { readonly count?: StoredReplicaCount; readonly ranking?: readonly NodeId[] } = {},
 ): FileRecord {
   const { remote: _, cappedFrom: __, ...kept } = file;
-  const changed = { ...kept, ...countWith(file, count, remote, cluster), ...(remote && { remote }) };
+  const [before, after] = [countedReplica(file), countedReplica({ remote })];
+  const changed = { ...kept, ...countWith(file, count, after, cluster), ...(remote && { remote }) };
   const wanted = nodeReplicaCount(changed);
   if (wanted === nodeReplicaCount(file)) return changed;
   const trimmed = trimHolders(withoutMoves(file.holders), wanted, cluster, ranking);
-  const isRepair = file.remote?.state === "present" && (remote === undefined || isDamagedOnRemote(remote));
+  const isRepair = before?.state === "present" && (after === undefined || isDamagedOnRemote(after));
   const holders = growHolders(trimmed, wanted, {
     ranking:
-      file.remote === undefined && ranking !== undefined ? ranking : [...(ranking ?? []), ...rankByBlob(file, cluster)],
+      before === undefined && ranking !== undefined ? ranking : [...(ranking ?? []), ...rankByBlob(file, cluster)],
     members: cluster.members,
     lane: isRepair ? "repair" : "change",
   });
@@ -88,7 +98,7 @@ function countWith(
   { members }: ClusterState,
 ): Pick<FileRecord, "replicas" | "cappedFrom"> {
   const wanted = cappedFrom ?? replicas;
-  const losesPlace = file.remote !== undefined && remote === undefined && hasDefaultCount === true;
+  const losesPlace = countedReplica(file) !== undefined && remote === undefined && hasDefaultCount === true;
   const due =
     losesPlace && replicas === maxDefaultCount(members) + 1
       ? ((replicas - 1) as ReplicaCount)

@@ -15,6 +15,7 @@ import type {
   RemoteLocation,
   RemoteObject,
   RemoteRecord,
+  RemoteTarget,
   RemoteTask,
   RemoteTotals,
 } from "../model/remote-types.ts";
@@ -72,6 +73,18 @@ export function readRemoteByName(view: CatalogView, name: string): RemoteRecord 
 export function remoteByRule(view: CatalogView, { remote }: Pick<Rules, "remote">): RemoteId | undefined {
   if (remote === undefined || remote === "none") return undefined;
   return readRemote(view, remote)?.state === "active" ? remote : undefined;
+}
+
+/** The cluster's backup, unless it is being removed. There is at most one. */
+export function readBackupRemote(view: CatalogView): RemoteRecord | undefined {
+  return readRemotes(view).find(({ isBackup, state }) => isBackup && state === "active");
+}
+
+/** Where the files under these rules are uploaded to: their rule's remote or, without such a rule, the backup. */
+export function uploadTarget(view: CatalogView, rules: Pick<Rules, "remote">): RemoteTarget | undefined {
+  const isBackup = rules.remote === undefined;
+  const id = isBackup ? readBackupRemote(view)?.id : remoteByRule(view, rules);
+  return id === undefined ? undefined : { id, ...(isBackup && { isBackup }) };
 }
 
 export function readRemoteTotals(view: CatalogView, id: RemoteId): RemoteTotals {

@@ -113,9 +113,9 @@ const remoteColumns = columnsOf({
   changedBy: logIndex,
   ...remoteInfoLayout,
   backups: repeated(backupField),
-} satisfies Layout<Omit<RemoteRecord, keyof RemoteEvidence>>);
+} satisfies Layout<Omit<RemoteRecord, keyof RemoteEvidence | "isBackup">>);
 const level = featureLevels.remoteEvidence;
-const evidenceFields = new OptionalFields<RemoteEvidence>({
+const remoteExtras = new OptionalFields<RemoteEvidence & Pick<RemoteRecord, "isBackup">>({
   mark: { number: 1, level, ...markField },
   markedAt: { number: 2, level, ...logIndex },
   isReadOnly: { number: 3, level, ...verbatim(flagOf) },
@@ -126,14 +126,15 @@ const evidenceFields = new OptionalFields<RemoteEvidence>({
   isForeign: { number: 8, level, ...verbatim(flagOf) },
   provenInTerm: { number: 9, level: featureLevels.provenOwner, ...integer },
   contestedAt: { number: 10, level: featureLevels.provenOwner, ...logIndex },
+  isBackup: { number: 11, level: featureLevels.backupRemote, ...verbatim(flagOf) },
 });
 
 export const remotesRow = repeated<RemoteRecord>({
-  write: (remote) => evidenceFields.appendTo(writeRow(remoteColumns, remote), remote),
+  write: (remote) => remoteExtras.appendTo(writeRow(remoteColumns, remote), remote),
   read(value) {
     const { length } = remoteColumns;
     const list = fieldsOf(value, listOf(value).length > length ? length + 1 : length);
-    return evidenceFields.readTrailing(list[length], readRow(remoteColumns, list, {})) as RemoteRecord;
+    return remoteExtras.readTrailing(list[length], readRow(remoteColumns, list, {})) as RemoteRecord;
   },
 });
 
@@ -177,26 +178,31 @@ export const remoteRuleField: Field<RemoteId | "none"> = {
 };
 
 const replicaCodes = ["missing", "present", "leaving", "missing damaged", "leaving damaged"] as const;
+/** Added to the state code of a copy on the backup. */
+const backupCodeOffset = 16;
 
 /** `[id, state code]`, followed by the object and the offset if the replica has a location. */
 export const remoteReplicaField: Field<RemoteReplica> = {
   write(replica) {
     const { id, location } = replica;
     const isDamaged = replica.state !== "present" && replica.damaged === true;
-    const code = replicaCodes.indexOf(isDamaged ? `${replica.state} damaged` : replica.state);
+    const code =
+      (replica.isBackup ? backupCodeOffset : 0) +
+      replicaCodes.indexOf(isDamaged ? `${replica.state} damaged` : replica.state);
     return location === undefined ? [id, code] : [id, code, uuidField(location.objectId), location.offset];
   },
   read(value) {
     const [remoteId, code] = listOf(value);
-    const id = remoteIdField.read(remoteId);
-    const state = choiceOf(code, replicaCodes);
+    const isBackup = integerOf(code) >= backupCodeOffset;
+    const target = { id: remoteIdField.read(remoteId), ...(isBackup && { isBackup }) };
+    const state = choiceOf(integerOf(code) - (isBackup ? backupCodeOffset : 0), replicaCodes);
     if (listOf(value).length === 2 && (state === "missing" || state === "missing damaged"))
-      return { id, state: "missing", damaged: state !== "missing" };
+      return { ...target, state: "missing", damaged: state !== "missing" };
     const [, , objectId, offset] = fieldsOf(value, 4);
     const location = { objectId: objectIdField.read(objectId), offset: integerOf(offset) };
-    if (state === "present") return { id, state, location };
-    if (state === "leaving") return { id, state, location };
-    if (state === "leaving damaged") return { id, state: "leaving", location, damaged: true };
-    return { id, state: "missing", damaged: state !== "missing", location };
+    if (state === "present") return { ...target, state, location };
+    if (state === "leaving") return { ...target, state, location };
+    if (state === "leaving damaged") return { ...target, state: "leaving", location, damaged: true };
+    return { ...target, state: "missing", damaged: state !== "missing", location };
   },
 };

@@ -11,6 +11,7 @@ import { decodeFolder } from "../folders/folder.ts";
 import { putFolder } from "../folders/write-folders.ts";
 import { originalName } from "../model/names.ts";
 import type { CatalogReader, CatalogView, FileRecord } from "../model/types.ts";
+import { targetOf } from "../placement/remote-replica.ts";
 import { objectOfRow, readObject, readObjectEntry, readRemote } from "../remotes/read-remotes.ts";
 import { changeObject, putObjectEntry, putRemoteScanDue } from "../remotes/write-remotes.ts";
 import { decodeAccessKey } from "../tables/access-keys.ts";
@@ -189,7 +190,7 @@ function addRemoteReplica(draft: Draft, { remote, blob }: FileRecord, { source }
   const object = readObject(draft, remote.id, remote.location.objectId);
   const entry = readObjectEntry(source, remote.id, remote.location);
   if (object?.state !== "stored" || entry?.blobId !== blob.blobId)
-    return remote.state === "leaving" ? undefined : { id: remote.id, state: "missing", damaged: false };
+    return remote.state === "leaving" ? undefined : { ...targetOf(remote), state: "missing", damaged: false };
   putObjectEntry(draft, object, entry);
   const live = { liveBlobs: object.liveBlobs + 1, liveBytes: object.liveBytes + entry.sealedBytes };
   changeObject(draft, object, { ...object, ...live, deadAtIndex: undefined });

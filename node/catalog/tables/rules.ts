@@ -62,7 +62,7 @@ export interface Rules {
   readonly filtered?: readonly FilteredRule[] | undefined;
   /** The bucket's S3 lifecycle configuration in S3's own terms, for the S3 API to read. */
   readonly lifecycle?: string | undefined;
-  /** The remote that holds one replica of each file and version; `none` exempts a subfolder. See `remoteByRule`. */
+  /** The remote that holds one replica of each file and version; `none` exempts a folder. See `uploadTarget`. */
   readonly remote?: RemoteId | "none" | undefined;
   /** New files are encrypted. Read it with `defaultEncryption`. */
   readonly encryption?: ServerSealKind | undefined;
@@ -160,10 +160,11 @@ export function readRules(view: CatalogView, client: ClientRecord | undefined): 
   return value === undefined ? [] : decodeCache.getOrDecode(value, () => decodeRules(value));
 }
 
-/** Resolves the effective rules for a name. No rules apply to hidden files, which are internal. */
+/** Resolves the effective rules for a name. No rules apply to hidden files, which are internal and stay on the nodes. */
 export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRules {
+  if (isHidden(name)) return { remote: "none" };
   let rules: FileRules = {};
-  if (ruleList.length === 0 || isHidden(name)) return rules;
+  if (ruleList.length === 0) return rules;
   for (const row of ruleList) if (name.startsWith(row.folder)) rules = inheritRules(rules, row);
   return rules;
 }

@@ -17,7 +17,7 @@ import type {
   NoncurrentTotals,
   Replica,
 } from "../model/types.ts";
-import { hasRemoteReplica, hasReplica, isDamagedOnRemote } from "../placement/remote-replica.ts";
+import { countedReplica, hasRemoteReplica, hasReplica, isDamagedOnRemote } from "../placement/remote-replica.ts";
 import {
   type BucketTotals,
   bucketOfFile,
@@ -132,7 +132,8 @@ export class TotalsDelta {
  * `unplaced` is the remainder. A replica that awaits its upload is missing only if no node stands in for it.
  */
 export function totalsOf(record: FileRecord): FileTotals {
-  const { replicas, holders, remote } = record;
+  const { replicas, holders } = record;
+  const remote = countedReplica(record);
   const onRemote = remote?.state === "present" ? 1 : 0;
   const awaited = remote?.state === "missing" && holders.length < replicas ? remote : undefined;
   const placed = holders.length + onRemote + (awaited === undefined ? 0 : 1);

@@ -17,7 +17,7 @@
  * that was capped for lack of nodes is judged as raised from the moment that nodes join (`dueReplicaCount`).
  *
  * A remote is one more holder, and a failure domain of its own. Like that of a draining node, its replica counts for as
- * long as it is readable.
+ * long as it is readable. A copy on the backup keeps a file readable too, but only its count makes a file safe.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { isUploadFile } from "../../catalog/model/multipart-names.ts";
@@ -25,7 +25,12 @@ import { type FileName, originalName } from "../../catalog/model/names.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
-import { hasRemoteReplica, intactLocation, nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
+import {
+  countedReplica,
+  hasRemoteReplica,
+  intactLocation,
+  nodeReplicaCount,
+} from "../../catalog/placement/remote-replica.ts";
 import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
 import type { KeyView } from "./key-state.ts";
@@ -138,14 +143,15 @@ export function replicaConditionOf(
   const onRemote = remote === undefined || intactLocation({ remote }) === undefined ? "gone" : reachability(remote.id);
   let reachable = onRemote === "here" ? 1 : 0;
   let away = onRemote === "away" ? 1 : 0;
-  const onNodes = replicas - reachable;
+  const onNodes = countedReplica(file) === undefined ? replicas : replicas - reachable;
+  const needed = onNodes + reachable;
   for (const { node, state } of holders) {
     if (state !== "present") continue;
     const nodeState = reachability(node);
     if (nodeState === "here") reachable += 1;
     if (nodeState === "away") away += 1;
   }
-  if (reachable >= replicas) return isColocated(onNodes, holders, reachability, members) ? "colocated" : "safe";
+  if (reachable >= needed) return isColocated(onNodes, holders, reachability, members) ? "colocated" : "safe";
   if (reachable > 0) return reachable === 1 ? "at-risk" : "short";
   return away > 0 ? "unreachable" : "lost";
 }

@@ -29,11 +29,13 @@
  *   a silent node is removed    the leader gets the proof for it; the position is the leader's when it proposes
  *   the upload was read back    that is no proof: a node may get to its deletion days later, so it reads for itself
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { BlobInfo, FileRecord, MemberRecord } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
+import { countedReplica } from "../../catalog/placement/remote-replica.ts";
 import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { maxBlobsPerRead } from "../../peers/types.ts";
@@ -197,10 +199,11 @@ export class ReplicaProofs {
     return isPresent && this.#eligibleProvers().some(({ id }) => id === node);
   }
 
-  /** The file's replica on a remote, if it is present and the remote is not being drained. */
+  /** The file's replica on a remote, if it is present and the remote is not being drained. The backup replaces no node. */
   #keptReplicaOf(file: FileRecord): RemoteBlob | undefined {
-    if (file.remote?.state !== "present") return undefined;
-    const isActive = readRemote(this.#options.replication.catalog, file.remote.id)?.state === "active";
+    const remote = countedReplica(file);
+    if (remote?.state !== "present") return undefined;
+    const isActive = readRemote(this.#options.replication.catalog, remote.id)?.state === "active";
     return isActive ? remoteBlobOf(file) : undefined;
   }
 

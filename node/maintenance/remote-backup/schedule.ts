@@ -2,7 +2,7 @@
 
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { objectOfRow, readRemote, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { objectOfRow, readRemote, readRemoteScanDue, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { allRowsRange } from "../../catalog/tables/keys.ts";
@@ -25,6 +25,8 @@ export class BackupSchedule {
   readonly #remoteId: RemoteId;
   readonly #rewrittenAt: () => number | undefined;
   #hadBacklog = false;
+  /** Set while the cluster's backup may lack a metadata backup from after its first uploads. */
+  #awaitsFiles: boolean | undefined;
   /** Set from a rewrite by the encryption job until the backup that follows the job and its uploads. */
   #followsRewrite = false;
   /** Set until a backup succeeds, so that retries do not scan the catalog again. */
@@ -49,10 +51,15 @@ export class BackupSchedule {
     if (record?.state !== "active") return pollMs;
     await completeTakeOver(this.#options, record, signal);
     if (record.settings.backupEveryMs === 0) return pollMs;
-    const { missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
+    const { presentFiles, missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
     this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
     const hasDrained = this.#hadBacklog && missingFiles === 0;
     const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
+    this.#awaitsFiles ??= record.backups.filter(isFinished).length <= 1;
+    this.#awaitsFiles ||= presentFiles === 0;
+    const isUploaded = presentFiles > 0 && missingFiles === 0 && readRemoteScanDue(replication.catalog) === undefined;
+    // Until then a restore would bring back no file, however few they are.
+    const isFirst = record.isBackup === true && this.#awaitsFiles && isUploaded;
     // A peer may have reported an entry that this node has not applied.
     const reported = this.#rewrittenAt() ?? 0;
     this.#followsRewrite ||=
@@ -62,10 +69,11 @@ export class BackupSchedule {
       this.#followsRewrite = false;
       this.#isWanted = true;
     }
-    if (!this.#isWanted && this.#isDue(record, intervalMs)) {
+    if (!this.#isWanted && (isFirst || this.#isDue(record, intervalMs))) {
       const { applied } = replication;
       this.#isWanted = applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal));
       if (!this.#isWanted) this.#unchanged = { atMs: clock.monotonicMs(), applied };
+      if (isFirst) this.#awaitsFiles = false;
       if (hasDrained) this.#hadBacklog = false;
       if (!this.#isWanted) (await remotes.open(record)).noteBackupCurrent();
     }

@@ -14,7 +14,7 @@ import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
-import { readRemote, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
+import { readRemote, remoteByRule, uploadTarget } from "../../catalog/remotes/read-remotes.ts";
 import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
@@ -219,11 +219,12 @@ class RemotePlanner {
       tally.files += 1;
       tally.bytes += blob.sizeBytes;
     };
-    const wanted = remoteByRule(this.#catalog, rules);
-    const isThere = remote?.state === "present" && remote.id === wanted;
+    const wanted = uploadTarget(this.#catalog, rules);
+    const isThere = remote?.state === "present" && remote.id === wanted?.id;
     if (remote?.state === "present" && !isThere) count(this.#counts.returned);
     if (wanted === undefined) return;
-    if (remote?.id !== wanted) count(this.#counts.uploaded);
+    if (remote?.id !== wanted.id) count(this.#counts.uploaded);
+    if (wanted.isBackup) return;
     const isCold = isThere && replicas === 1;
     if ((newCount ?? cappedFrom ?? replicas) === 1 && !isCold) count(this.#counts.onlyThere);
   }

@@ -28,7 +28,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import { compareNames, type FileName } from "../../catalog/model/names.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
-import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
+import { readBackupRemote, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
@@ -253,6 +253,11 @@ async function checkChange(
   const remote = remoteByRule(catalog, rulesFor(patchRules(enclosing, folder, { remote: change.remote }), folder));
   if (typeof change.remote === "number" && remote === undefined)
     throw new DepositoError("precondition-failed", "the remote is being removed: name another one");
+  if (remote !== undefined && remote === readBackupRemote(catalog)?.id)
+    throw new DepositoError(
+      "precondition-failed",
+      "this remote is the backup, which covers every folder that has no remote rule: remove that rule instead",
+    );
   if (change.remote === "none" && isLegacyLevel(options))
     throw new DepositoError(
       "remote-unknown",

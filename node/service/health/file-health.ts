@@ -120,7 +120,12 @@ function computeHealth(nodes: ClusterView, reach: (holder: HolderId) => Reachabi
 
 function remoteHealth(nodes: ClusterView, reachability: Reachability, replica: RemoteReplica): ReplicaHealth {
   const name = nodes.remoteOf(replica.id)?.record.name ?? `remote-${replica.id}`;
-  const holder = { node: name, isRemote: true, verifiedAt: undefined } as const;
+  const holder = {
+    node: name,
+    isRemote: true,
+    ...(replica.isBackup && { isBackup: replica.isBackup }),
+    verifiedAt: undefined,
+  } as const;
   if (isDamagedOnRemote(replica) || reachability === "gone") return { ...holder, state: "damaged" };
   if (replica.state === "missing") return { ...holder, state: "missing" };
   return { ...holder, state: reachability === "here" ? "present" : "away" };

@@ -141,6 +141,7 @@ function replicaTotals(
   const absent = nodes.members.filter(({ id }) => reachabilityOf(nodes, id) !== "here");
   const onRemotes = remotes
     .filter((remote) => reachabilityOfRemote(remote) !== "here")
+    .filter(({ record }) => !record.isBackup)
     .reduce((sum, { record }) => sum + readRemoteTotals(catalog, record.id).presentFiles, 0);
   const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), onRemotes);
   const { wanted, present, missing, damaged, unplaced } = totals;

@@ -11,6 +11,7 @@ export interface ReplicaHealth {
   /** A node's id, or a remote's name. */
   readonly node: string;
   readonly isRemote?: true;
+  readonly isBackup?: true;
   readonly state: "present" | "missing" | "damaged" | "away";
   /** The start of the scrub pass that last verified this replica; undefined if none has, or if that is unknown. */
   readonly verifiedAt: WallMs | undefined;

@@ -7,6 +7,7 @@ import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { ObjectId, RemoteId, RemoteReplica } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder } from "../../catalog/model/types.ts";
+import { targetOf } from "../../catalog/placement/remote-replica.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { isReadOnly, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import { checkRemoteReplicas, type RemoteReplicaOptions, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
@@ -100,8 +101,11 @@ async function readReplicas(
 
 function checkedReplica(replica: RemoteReplica | undefined, isIntact: boolean): RemoteReplica | undefined {
   if (replica?.location === undefined) return replica;
-  const { id, location } = replica;
-  return isIntact ? { id, state: "present", location } : { id, state: "missing", damaged: true, location };
+  const { location } = replica;
+  const target = targetOf(replica);
+  return isIntact
+    ? { ...target, state: "present", location }
+    : { ...target, state: "missing", damaged: true, location };
 }
 
 /**

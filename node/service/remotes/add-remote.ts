@@ -3,15 +3,18 @@
  * off leaves no `owner` object whose key nobody has.
  */
 
+import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
+import { logIndex } from "../../base/ids.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
-import { readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { takeOwnership } from "../../maintenance/remote/ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
-import type { Deletion } from "../../remote/types.ts";
+import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
@@ -35,10 +38,18 @@ export async function addRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["add"]> {
   const { replication, remotes, random, logger } = options;
-  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate } = request;
+  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup } = request;
   const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
+  const settings = { ...defaultSettings, ...request.settings };
+  const repeated = isBackup && (await findSameBackup(options, { name, ...address, settings }, credentials));
+  if (repeated) {
+    const { keys } = await inStep("open the remote", () => remotes.open(repeated));
+    const seen = await tryAgain(options, { address, credentials });
+    return { ...summaryOf(replication.catalog, repeated), recoveryKey: formatRecoveryKey(keys), ...seen };
+  }
   let deletion: Deletion | undefined;
   const earlier = await changeOnce(replication, context, ["add-remote", request], async () => {
+    if (isBackup) requireNoBackup(options);
     requireFreeName(options, name);
     refuseOverlap(options, address);
     deletion = await tryStore(options, { address, credentials, isThorough: true }, async (store, signal, seen) => {
@@ -48,8 +59,11 @@ export async function addRemote(
     });
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
     const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
-    const settings = { ...defaultSettings, ...request.settings };
-    return { type: "add-remote", remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings } };
+    return {
+      type: "add-remote",
+      remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
+      isBackup,
+    };
   });
   const record = findRemote(replication.catalog, name);
   requireUnchanged(record, earlier);
@@ -62,13 +76,55 @@ export async function addRemote(
     // If only the log was slow, the leader claims the prefix, and may have written a backup that needs this key.
     if (asExpectedError(error).code === "remote-unusable" && (await undo(options, record))) throw error;
   }
-  // A retry has skipped the trial. It needs the warning too, but it needs the recovery key whatever the store does.
-  deletion ??= await tryStore(options, { address, credentials }, async (_store, _signal, seen) => seen).catch(
-    (error: unknown) => void asExpectedError(error),
-  );
-  const keepsVersions = deletion?.keepsVersions ?? false;
+  const { keepsVersions } = deletion ?? (await tryAgain(options, { address, credentials }));
   logger.info({ remote: name, url, bucket, prefix, keepsVersions }, "added a remote");
   return { ...summaryOf(replication.catalog, record), recoveryKey: formatRecoveryKey(remote.keys), keepsVersions };
+}
+
+/** A retry has skipped the trial. It needs the warning too, but it needs the recovery key whatever the store does. */
+async function tryAgain(options: ServiceOptions, trial: Parameters<typeof tryStore>[1]): Promise<Deletion> {
+  const deletion = await tryStore(options, trial, async (_store, _signal, seen) => seen).catch(
+    (error: unknown) => void asExpectedError(error),
+  );
+  return { keepsVersions: deletion?.keepsVersions ?? false };
+}
+
+/**
+ * The backup that an identical request has set up. A backup fills by itself, so an operator whose first attempt broke
+ * off must be able to get its recovery key. The store's secret key takes the place of an idempotency key.
+ */
+async function findSameBackup(
+  { replication, remotes }: ServiceOptions,
+  fields: Partial<RemoteRecord>,
+  credentials: RemoteCredentials,
+): Promise<RemoteRecord | undefined> {
+  await replication.barrier();
+  const backup = readBackupRemote(replication.catalog);
+  if (backup === undefined || backup.isReadOnly) return undefined;
+  if (!Object.entries(fields).every(([field, value]) => isDeepStrictEqual(backup[field as keyof RemoteRecord], value)))
+    return undefined;
+  const stored = await inStep("open the remote", async () =>
+    (await remotes.secrets()).openCredentials(backup.sealedCredentials),
+  );
+  // Digests, so that the time of the comparison says nothing about the secret.
+  const digest = (key: RemoteCredentials) => hash("sha256", `${key.accessKeyId} ${key.secretAccessKey}`);
+  if (digest(stored) !== digest(credentials)) return undefined;
+  requireUnchanged(backup, logIndex(backup.id));
+  return backup;
+}
+
+function requireNoBackup({ replication: { catalog } }: ServiceOptions): void {
+  if (!hasFeature(readLevel(catalog), "backupRemote"))
+    throw new DepositoError(
+      "node-mismatch",
+      "a backup needs cluster level 8: upgrade every node, and then run deposito node raise-level",
+    );
+  const name = readBackupRemote(catalog)?.name;
+  if (name !== undefined)
+    throw new DepositoError(
+      "name-taken",
+      `the remote ${name} is the backup already, with another name, address, key or setting: change it with deposito remote set ${name}, or first run deposito remote remove ${name}`,
+    );
 }
 
 /** Returns false if the remote is in use already. It then stays, and its operator needs the recovery key. */

@@ -9,7 +9,10 @@ import type { RemoteOperations } from "./types.ts";
 export function remoteOperations(options: ServiceOptions): RemoteOperations {
   const { replication } = options;
   return {
-    names: () => readRemotes(replication.catalog).map(({ id, name, state }) => ({ id, name, state })),
+    names: () =>
+      readRemotes(replication.catalog)
+        .filter(({ isBackup }) => !isBackup)
+        .map(({ id, name, state }) => ({ id, name, state })),
     resolve: (name) => (name.toLowerCase() === "none" ? "none" : findRemote(replication.catalog, name).id),
     async list() {
       await replication.barrier();

@@ -87,10 +87,11 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
   return {
     name: record.name,
     state: record.state,
+    ...(record.isBackup && { backup: record.isBackup }),
     stored,
     onlyThere: { files: totals.onlyFiles, bytes: totals.onlyBytes },
-    // A single node cannot take a second replica. Leaving replicas are assigned to nodes already.
-    neededBytes: nodes.length === 1 ? totals.onlyBytes : totals.presentBytes + assignedBytes,
+    // A single node cannot take a second replica, and the backup has replaced none. Leaving replicas are assigned to nodes already.
+    neededBytes: nodes.length === 1 || record.isBackup ? totals.onlyBytes : totals.presentBytes + assignedBytes,
     freeBytes,
     leavesObjects,
     ruleCount: totals.rules,

@@ -19,6 +19,7 @@ export interface ConnectionChange extends Pick<RemoteRecord, "addressing"> {
 
 export interface NewRemote extends RemotePlace, ConnectionChange {
   readonly name: string;
+  readonly isBackup?: true | undefined;
   readonly credentials: RemoteCredentials;
   readonly settings?: SettingsChange;
 }
@@ -57,6 +58,7 @@ export interface RemovalRequest extends MembershipContext {
 export interface Removal {
   readonly name: string;
   readonly state: RemoteRecord["state"] | "removed";
+  readonly backup?: true;
   readonly stored: FilesAtStake;
   readonly onlyThere: FilesAtStake;
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
@@ -80,7 +82,7 @@ export interface VerifiedPage extends FilesAtStake {
  * `remote-unknown` for a wrong name, and `remote-unusable` if the store fails.
  */
 export interface RemoteOperations {
-  /** All that clients may know of the remotes. */
+  /** The remotes that a rule or a storage class can name, which the backup is not. */
   names(): readonly RemoteName[];
   /** Returns the value of a folder's rule for a name, or for `none`. */
   resolve(name: string): RemoteId | "none";

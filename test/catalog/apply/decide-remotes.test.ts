@@ -39,7 +39,7 @@ function remoteRows(catalog: TestCatalog): number {
   return [...catalog.rows.values()].filter(({ key }) => tables.includes(key[0] ?? 0)).length;
 }
 
-test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, and a proof level 6", () => {
+test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, a proof level 6, and the backup level 8", () => {
   const remote = 5 as RemoteId;
   const isEvidence = (command: Command) =>
     ["mark-remote", "note-unknown", "note-scrub", "note-owner"].includes(command.type) || "damaged" in command;
@@ -50,7 +50,11 @@ test("Remotes: every command about remotes, and every rule that names one, needs
     { type: "set-rules", clientId: ann, folder: "", remote: null },
   ];
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
-    assert.equal(levelOfCommand(command), isProof(command) ? 6 : isEvidence(command) ? 5 : 4, command.type);
+    assert.equal(
+      levelOfCommand(command),
+      "isBackup" in command ? 8 : isProof(command) ? 6 : isEvidence(command) ? 5 : 4,
+      command.type,
+    );
 });
 
 test("Remotes: none can be added until the catalog of an upgraded cluster is converted", () => {

@@ -15,11 +15,11 @@ import { allFiles, checkCatalog } from "../support/invariant-checker.ts";
 import { commandOf, walkMembers } from "../support/random-commands.ts";
 import { changeMembers, isMemberStep } from "../support/random-members.ts";
 import { remoteCommandsOf, remoteWalk } from "../support/random-remotes.ts";
-import { withRemote } from "../support/remote-fixture.ts";
+import { addRemote, applyAll, withRemote } from "../support/remote-fixture.ts";
 
-function newCatalog(): TestCatalog {
+function newCatalog(seed: number): TestCatalog {
   const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
-  withRemote(catalog, "other");
+  applyAll(catalog, { ...addRemote("other"), isBackup: seed % 2 === 1 || undefined });
   return setRules(catalog, "", { remote: withRemote(catalog), restorableMs: 7 });
 }
 
@@ -52,7 +52,7 @@ function checkChange(catalog: TestCatalog, command: Command, before: FileRecord,
 test("Remotes: tasks, entries, live counts and totals always agree with the records, and no last replica is given up", () => {
   const seen = new Set<string>();
   for (const { seed, steps } of walks(12, 100)) {
-    const catalog = newCatalog();
+    const catalog = newCatalog(seed);
     try {
       for (const [at, step] of steps.entries()) {
         const serial = 1000 + at;
@@ -97,7 +97,7 @@ test("Remotes: tasks, entries, live counts and totals always agree with the reco
 
 test("Remotes: the rows do not depend on how entries are batched", () => {
   for (const { seed, steps } of walks(6, 40)) {
-    const [oneByOne, batched] = [newCatalog(), newCatalog()];
+    const [oneByOne, batched] = [newCatalog(seed), newCatalog(seed)];
     const entries: Entry[] = [];
     for (const [at, step] of steps.entries()) {
       if (step.type !== "remote" && isMemberStep(step)) continue;

@@ -72,7 +72,8 @@ export function remoteCommandsOf(catalog: TestCatalog, step: RemoteStep, serial:
     return chosen;
   };
   const remoteId = choose(readRemotes(catalog))?.id;
-  if (step.action === "add" || remoteId === undefined) return [addRemote(`remote-${serial}`)];
+  if (step.action === "add" || remoteId === undefined)
+    return [{ ...addRemote(`remote-${serial}`), isBackup: choose([true as const, undefined]) }];
   return (
     clientCommands(catalog, { ...step, choose, remoteId, serial }) ??
     leaderCommands(catalog, { ...step, choose, remoteId, serial })

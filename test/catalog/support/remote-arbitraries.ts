@@ -48,7 +48,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
         settings: record(settings),
       }),
     },
-    { storesResponse },
+    { storesResponse, isBackup: fc.constant(true) },
   ),
   command(
     "set-remote",

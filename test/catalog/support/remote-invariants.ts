@@ -7,6 +7,7 @@ import { replicaByRule, rulesOfVersion } from "../../../node/catalog/remotes/fol
 import {
   entryOfRow,
   objectOfRow,
+  readRemote,
   readRemoteScanDue,
   readRemotes,
   readRemoteTotals,
@@ -21,6 +22,8 @@ export function checkRemotes(catalog: TestCatalog, files: readonly FileRecord[],
   const objects = allObjects(catalog);
   for (const id of [...files.flatMap(({ remote }) => remote?.id ?? []), ...objects.map(({ remoteId }) => remoteId)])
     assert.ok(ids.includes(id), `a row refers to the removed remote ${id}`);
+  for (const { name, remote } of files)
+    assert.equal(remote?.isBackup, remote && readRemote(catalog, remote.id)?.isBackup, `${name} mistakes its remote`);
   checkTasks(catalog, files);
   checkEntries(catalog, files, objects);
   for (const id of ids) assert.deepEqual(readRemoteTotals(catalog, id), totalsOf(id, files, objects, folders));

@@ -89,7 +89,7 @@ test("Rules: for each kind of rule, the innermost folder that has one wins", () 
   const keeps = (ms: number) => ({ s3VersionsMs: ms, trashMs: ms });
   assert.deepEqual(rulesFor(all, "a/b/c"), { replicas: 2, removeAfterMs: 5, ...keeps(0) });
   assert.deepEqual(rulesFor(all, "a/b"), { replicas: 2, removeAfterMs: 5, ...keeps(7) });
-  assert.deepEqual(rulesFor(all, "\u0001s3/parts/1"), {}, "no rule applies to hidden files");
+  assert.deepEqual(rulesFor(all, "\u0001s3/parts/1"), { remote: "none" }, "no rule applies to hidden files");
 });
 
 test("Rules: a replica count above the number of nodes is refused", () => {

@@ -54,9 +54,10 @@ export function healthJson({
     ...(isColocated && { colocated: true }),
     ...(isUndecryptable && { undecryptable: true }),
     ...(remedy === undefined ? {} : { remedy }),
-    placement: placement.map(({ node, isRemote, state: replicaState, verifiedAt }) => ({
+    placement: placement.map(({ node, isRemote, isBackup, state: replicaState, verifiedAt }) => ({
       node,
       ...(isRemote && { remote: true }),
+      ...(isBackup && { backup: true }),
       state: replicaState,
       ...(verifiedAt === undefined ? {} : { verifiedAt: isoTime(verifiedAt) }),
     })),

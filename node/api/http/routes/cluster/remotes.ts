@@ -81,6 +81,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           ...connectionOf(body),
           credentials,
           settings: settingsOf(body),
+          ...(body.backup && { isBackup: body.backup }),
         };
         const { recoveryKey, keepsVersions, ...remote } = await service.remotes.add(
           request,
@@ -249,6 +250,7 @@ function remoteJson({ record, stored, pending, leavesObjects }: RemoteSummary): 
     addressing,
     hasCaCertificate: record.caCertificate !== undefined,
     state,
+    backup: record.isBackup,
     readOnly: record.isReadOnly,
     keyCheck,
     ...settings,

@@ -118,6 +118,7 @@ function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson
   return {
     name: record.name,
     state: condition,
+    ...(record.isBackup && { backup: true }),
     draining: record.state !== "active",
     files: stored.files,
     bytes: sizeOf(stored.bytes),

@@ -1,0 +1,32 @@
+/** The button that sets up the backup. The app renders its dialog, which must outlive the button. */
+
+import { computed, signal } from "@preact/signals";
+import { Button } from "../components/button.tsx";
+import { cluster } from "../state/cluster.ts";
+import { operator } from "../state/session.ts";
+import { text } from "../text/text.ts";
+
+export const isSettingUpBackup = signal(false);
+export const backupName = computed(
+  () => cluster.value?.remotes?.find(({ backup, draining }) => backup && !draining)?.name,
+);
+
+/** Renders nothing for somebody who is no operator, or if the cluster has its backup. */
+export function SetUpBackupButton() {
+  if (operator.value === undefined || backupName.value !== undefined) return null;
+  return <OpenSetUp label={text.value.setUpBackup.title} />;
+}
+
+/** Repeating the set-up shows the recovery key again, for an operator whose first attempt broke off. */
+export function RecoveryKeyButton() {
+  return operator.value === undefined || backupName.value === undefined ? null : (
+    <OpenSetUp label={text.value.setUpBackup.recoveryKey} />
+  );
+}
+
+function OpenSetUp({ label }: { readonly label: string }) {
+  const open = () => {
+    isSettingUpBackup.value = true;
+  };
+  return <Button onClick={open}>{label}</Button>;
+}

@@ -1,0 +1,25 @@
+/** The Portuguese strings of the dialog that sets up the backup. */
+
+import { count } from "../../format.ts";
+import type { setUpBackupEn } from "./set-up-en.ts";
+
+export const setUpBackupPt: typeof setUpBackupEn = {
+  title: "Configurar backup",
+  detail:
+    "Mantém uma cópia extra e criptografada de todos os arquivos em um bucket vazio de outro serviço S3. Pastas com regra de Remoto seguem essa regra.",
+  repeatDetail: "Para rever a chave de recuperação, repita o endereço e a chave com que o backup foi configurado.",
+  show: "Mostrar",
+  address: "Endereço do bucket",
+  accessKey: "Chave de acesso",
+  secretKey: "Chave secreta",
+  region: "Região",
+  start: "Testar e iniciar",
+  keyTitle: "Guarde a chave de recuperação",
+  keyDetail:
+    "Guarde esta chave e o comando longe deste servidor, com a chave do bucket e a de criptografia, se houver. A restauração precisa deles.",
+  recoveryKey: "Chave de recuperação",
+  restoreCommand: "Comando de restauração",
+  keepsVersions: "Este bucket guarda versões. Faça-as expirar lá, ou arquivos apagados continuarão ocupando espaço.",
+  uploaded: (files, total) => `${count(files)} de ${count(total)} copiados.`,
+  goesOn: "O backup continua se você fechar esta janela.",
+};

@@ -1,0 +1,70 @@
+/** Sets up a backup in the console, destroys the server, and restores it with what the console said to keep. */
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
+import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
+import { runDeposito } from "../support/run-deposito.ts";
+import { temporaryFolder } from "../support/serve.ts";
+import { ServerProcess } from "../support/server-process.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+import { root, startServer } from "./support/root-server.ts";
+
+const variables = { DEPOSITO_ROOT_USER: root.id, DEPOSITO_ROOT_PASSWORD: root.secret };
+const credentials = { clientId: root.id, secret: root.secret };
+
+test("Console: the backup that it sets up, even in a second attempt, brings back every file", async (t) => {
+  const store = await startServer(t, { DEPOSITO_BUCKETS: "lent" });
+  const [server, directory] = [await ServerProcess.create(t), temporaryFolder(t)];
+  await server.start([directory], { variables });
+  const client = () => new DepositoClient({ endpoints: [server.apiUrl], ...credentials });
+  const files = new Map([0, 10, 3e6].map((size) => [`photos/${size}`, randomBytes(size)]));
+  for (const [name, bytes] of files) await client().put(name, bytes);
+  const user = await ConsoleUser.open(await openBrowser(t), server.apiUrl);
+  const { page } = user;
+  const dialog = page.getByRole("dialog");
+  const send = async (secret: string, action: string) => {
+    await dialog.getByLabel("Address of the bucket").fill(`http://127.0.0.1:${store.s3Port}/lent`);
+    await dialog.getByLabel("Access key").fill(root.id);
+    await dialog.getByLabel("Secret key").fill(secret);
+    await dialog.getByRole("button", { name: action }).click();
+  };
+  const look = async (name: string) => {
+    await user.assertAccessible();
+    await user.screenshot(`set-up-backup-${name}`);
+  };
+  await user.signInAsClient(credentials);
+  await user.goTo("Cluster");
+
+  await page.getByRole("button", { name: "Set up backup" }).click();
+  await send("a wrong secret", "Test and start");
+  await dialog.getByRole("alert").waitFor();
+  await look("refused");
+  await send(root.secret, "Test and start");
+  const recoveryKey = await dialog.locator("dd code").innerText();
+  await page.getByRole("button", { name: "Set up backup" }).waitFor({ state: "detached" });
+  await look("key");
+
+  await page.reload();
+  await page.getByRole("button", { name: "Recovery key" }).click();
+  await send(root.secret, "Show");
+  assert.equal(await dialog.locator("dd code").innerText(), recoveryKey);
+  const [, , , ...flags] = (await dialog.locator("pre").innerText()).trim().split(" ");
+  await dialog.getByRole("button", { name: /saved/ }).click();
+  await dialog.getByText(/^Backed up until/).waitFor();
+  await look("done");
+
+  await page.close();
+  await server.stop("SIGKILL");
+  rmSync(directory, { recursive: true });
+  const restored = await runDeposito(["restore", directory, ...flags, "--take-over"], {
+    AWS_ACCESS_KEY_ID: root.id,
+    AWS_SECRET_ACCESS_KEY: root.secret,
+    DEPOSITO_RECOVERY_KEY: recoveryKey,
+  });
+  assert.equal(restored.code, 0, restored.stderr);
+  await server.start([directory], { variables });
+  for (const [name, bytes] of files)
+    assert.ok(bytes.equals(await new Response((await client().get(name)).stream).bytes()), name);
+});
