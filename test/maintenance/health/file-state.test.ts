@@ -34,6 +34,7 @@ const remoteId = 7 as RemoteId;
 const location = { objectId: "object" as ObjectId, offset: 0 };
 const onRemote = {
   present: { id: remoteId, state: "present", location },
+  backup: { id: remoteId, isBackup: true, state: "present", location },
   leaving: { id: remoteId, state: "leaving", location },
   missing: { id: remoteId, state: "missing", damaged: false },
   damaged: { id: remoteId, state: "missing", damaged: true, location },
@@ -154,6 +155,13 @@ const situations: readonly (readonly [string, Situation, string])[] = [
     { wanted: 2, holders: "n1 n2?", remote: "damaged" },
     "at-risk: wait",
   ],
+  ["the backup is down", { wanted: 1, holders: "n1", remote: "backup", condition: "unreachable" }, "safe"],
+  [
+    "the backup does not make up for a node's replica",
+    { wanted: 2, holders: "n1 n2?", remote: "backup" },
+    "short: wait",
+  ],
+  ["only the backup has the file", { wanted: 1, holders: "n1?", remote: "backup" }, "at-risk: wait"],
   ["a single node waits for the upload", { wanted: 2, holders: "n1", remote: "missing", members: 1 }, "at-risk: wait"],
   [
     "a single node waits for a remote that is down",

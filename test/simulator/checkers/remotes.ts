@@ -5,7 +5,7 @@ import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts
 import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
-import { readObject, readRemotes, remoteByRule } from "../../../node/catalog/remotes/read-remotes.ts";
+import { readObject, readRemotes, uploadTarget } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readFileByBlob, readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { sealedSize } from "../../../node/remote/format/sealed-blob.ts";
@@ -221,7 +221,7 @@ export class RemoteChecks {
 }
 
 function followsRule(catalog: CatalogView, file: FileRecord): boolean {
-  const wanted = remoteByRule(catalog, rulesOfVersion(catalog, file));
+  const wanted = uploadTarget(catalog, rulesOfVersion(catalog, file))?.id;
   return file.remote === undefined
     ? wanted === undefined
     : file.remote.id === wanted && file.remote.state === "present";

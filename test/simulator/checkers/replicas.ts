@@ -219,7 +219,9 @@ export class ReplicaChecks {
       );
       const currentPresent = presentCount(current);
       // A remote replica that has a location may have been present at some point of this batch.
-      const onRemote = [record, current].some(({ remote }) => remote?.location !== undefined) ? 1 : 0;
+      const onRemote = [record, current].some(({ remote }) => remote?.location !== undefined && !remote.isBackup)
+        ? 1
+        : 0;
       // An upload may have finished, and made a node's replica surplus, before an edit in this batch raised the count.
       const atUpload = onRemote === 1 && record.remote?.state !== "present" ? record.replicas : current.replicas;
       const count = Math.min(current.replicas, atUpload, minCounts.get(current.name) ?? current.replicas);

@@ -12,9 +12,12 @@ export const remoteCredentials = { accessKeyId: "simulated", secretAccessKey: "t
 /** Adds each bucket that is not a remote. Below level 4, the cluster refuses. */
 export async function runRemoteOperator(world: World, isDone: () => boolean): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "remote operator");
+  // Scenarios need cold files on the first bucket, and a fork needs them on all.
+  const backup = world.plan.seed % 2 === 1 && world.plan.fork === undefined ? world.buckets[1]?.name : undefined;
   for (; !isDone(); await world.timeline.sleep(pollIntervalMs))
     for (const { name } of world.buckets)
-      if (!world.checks.remotes.records.some((record) => record.name === name)) await addRemote(world, name, random);
+      if (!world.checks.remotes.records.some((record) => record.name === name))
+        await addRemote(world, name, random, { isBackup: name === backup });
 }
 
 /** Without `schedule`, backups and scrubs are frequent enough for a run of a few seconds. */
@@ -22,7 +25,10 @@ export function addRemote(
   world: World,
   name: string,
   random: SeededRandom,
-  schedule?: { readonly backupEveryMs: number; readonly scrubRequestsPerDay: number },
+  {
+    isBackup,
+    ...schedule
+  }: { readonly isBackup?: boolean; readonly backupEveryMs?: number; readonly scrubRequestsPerDay?: number } = {},
 ): Promise<CallResult<unknown>> {
   // A removal leaves `owner` behind if an object has arrived after its deletion, and nobody can add such a bucket.
   const bucket = world.bucket(name);
@@ -36,19 +42,21 @@ export function addRemote(
     ...schedule,
   };
   const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
-  const request = { name, ...address, credentials: remoteCredentials, settings };
+  const request = { name, ...address, credentials: remoteCredentials, settings, ...(isBackup && { isBackup }) };
   return callNode(world, random.pick(world.nodes).id, ({ remotes }) => remotes.add(request));
 }
 
-/** Sets the remote of a folder. `null` removes the rule. */
+/** Sets the remote of a folder. `null` removes the rule, which is also how a folder gets the backup. */
 export function setRemoteRule(
   client: SimulatedClient,
   folder: string,
   remote: string | null,
 ): Promise<CallResult<unknown>> {
-  return client.call((service, grant) =>
-    service.rules.set(grant, folder, { remote: remote === null ? null : service.remotes.resolve(remote) }),
-  );
+  return client.call((service, grant) => {
+    const id = remote === null ? null : service.remotes.resolve(remote);
+    const isBackup = typeof id === "number" && !service.remotes.names().some((each) => each.id === id);
+    return service.rules.set(grant, folder, { remote: isBackup ? null : id });
+  });
 }
 
 /** Now and then points the rule for all of a client's files to one of the remotes. */

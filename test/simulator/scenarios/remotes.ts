@@ -65,7 +65,8 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
   await repairRemotes(world, coordinator);
   await awaitRemoteReplicas(world);
   await readTieredFiles(world, tiering, coordinator);
-  const [bucket] = activeBuckets(world);
+  const backup = world.checks.remotes.records.find(({ isBackup }) => isBackup);
+  const bucket = activeBuckets(world).find(({ name }) => name !== backup?.name);
   // Latent damage may end a node at any time, which delays a deposit too.
   if (bucket !== undefined && !world.hasDamage) {
     const client = await SimulatedClient.register(world, random, () => false);

@@ -39,10 +39,10 @@ export async function hasWantedReplicas(
   if (members.some(({ id }) => isPlaceable(id) === isExpectedGone(id))) return false;
   const hasLostNode = world.nodes.some(({ isLost }) => isLost);
   return files.every(({ record: { name, blob, holders, replicas: count, remote }, healthState }) => {
-    const replicas = remote?.state === "present" ? count - 1 : count;
+    const replicas = remote?.state === "present" && !remote.isBackup ? count - 1 : count;
     const present = holders.filter(({ node, state }) => state === "present" && isPlaceable(node));
     // A replica that is leaving its remote keeps the file safe until a node has taken it over.
-    const safeWith = remote?.state === "leaving" && !remote.damaged ? count - 1 : replicas;
+    const safeWith = remote?.state === "leaving" && !remote.damaged && !remote.isBackup ? count - 1 : replicas;
     assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= safeWith, () => {
       return `${coordinator} reports ${name} as safe, with ${present.length} of ${safeWith} replicas on available nodes`;
     });
