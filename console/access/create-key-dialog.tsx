@@ -3,13 +3,13 @@
  */
 
 import { useState } from "preact/hooks";
-import { presetActions } from "../../client/base/rights.ts";
+import { allows, presetActions } from "../../client/base/rights.ts";
 import type { CreatedKey, DepositoClient, KeyRequest } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { Choice, Field, fieldValue, Select } from "../components/form-fields.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
 import { type Program, programSettings, programs } from "../state/access/program-settings.ts";
-import { allFiles, keyRightsOf, rowsOf } from "../state/access/rights-draft.ts";
+import { foldersOf, keyRightsOf, type RightRow, rowsOf } from "../state/access/rights-draft.ts";
 import { cluster } from "../state/cluster.ts";
 import { s3Address } from "../state/s3-address.ts";
 import { account } from "../state/session.ts";
@@ -37,8 +37,8 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
   const expiryOptions = Object.entries(strings.expiryOptions).filter(
     ([value]) => !isPerson || (value !== "" && Number(value) <= maxPersonDays),
   );
-  const chosen = keyRightsOf(rows);
-  const canBeAdmin = hasFullAccess.value && chosen.can === "write" && chosen.folders?.includes(allFiles) && days === "";
+  const { rights, denied } = foldersOf(rows);
+  const canBeAdmin = hasFullAccess.value && allows(rights, "delete", "") && denied.length === 0 && days === "";
   return (
     <Confirm
       title={strings.create}
@@ -46,7 +46,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
       action={strings.create}
       isReady={rows.some(({ actions }) => actions.length > 0)}
       onClose={onClose}
-      onConfirm={async (form) => onCreated(await client.addKey({ ...readKeyForm(form), ...chosen }))}
+      onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form, rows)))}
     >
       <Field label={strings.label} name="label" maxLength={200} />
       <RightsFields rows={rows} holder="key" onChange={setRows} />
@@ -62,12 +62,12 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
   );
 }
 
-function readKeyForm(form: HTMLFormElement): KeyRequest {
+function readKeyForm(form: HTMLFormElement, rows: readonly RightRow[]): KeyRequest {
   const [label, days] = [fieldValue(form, "label"), fieldValue(form, "days")];
   return {
     label: label === "" ? null : label,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
-    admin: new FormData(form).has("admin"),
+    ...(new FormData(form).has("admin") ? { can: "write", admin: true } : { ...keyRightsOf(rows), admin: false }),
   };
 }
 

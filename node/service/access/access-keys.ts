@@ -137,6 +137,11 @@ export function keyOperations(options: Options) {
     rootClientId: (): ClientId | undefined => readRootKey(options.replication.catalog)?.clientId,
     /** Records that a request was admitted, to update `usedAt`. */
     recordUse: (grant: Grant): void => uses.add(grant),
+    /** When a user was last used, counting the uses that only this node knows yet. */
+    lastUseOf(name: string): AccessKey["usedAt"] {
+      const user = readKeyByPublicId(options.replication.catalog, name);
+      return user && uses.withPendingUse(user).usedAt;
+    },
     /**
      * Creates a key. A user gets a service account, which `can` and the folders limit further. The secret is returned
      * only to the caller. Pass `credentials` derived from the request to make retries create the same key.

@@ -28,9 +28,11 @@ const path = "/v1/users";
 const userParameter = restOfPath(user.shape.name, (name) => ({ name }));
 
 export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
+  const withLastUse = (described: User): UserJson =>
+    userJson({ ...described, usedAt: service.lastUseOf(described.name) });
   const withLastingKeys = async (grant: Grant, described: User): Promise<UserJson> => {
     const lastingKeys = await service.users.lastingKeys(grant, described.name);
-    return { ...userJson(described), ...(lastingKeys.length > 0 && { lastingKeys }) };
+    return { ...withLastUse(described), ...(lastingKeys.length > 0 && { lastingKeys }) };
   };
   return [
     clientRoute("listUsers", "get", path, [])
@@ -38,7 +40,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .query(usersQuery)
       .largeJson("One page of users", userList, async ({ grant, query }) => {
         const { users, next } = await service.users.page(grant, query.after);
-        return { users: users.map(userJson), next };
+        return { users: users.map(withLastUse), next };
       }),
     clientRoute("addUser", "post", path, [])
       .describe("Add a user, who shares the client's files and quota. Without rights or policies, it may do nothing")

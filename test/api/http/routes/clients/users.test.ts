@@ -44,7 +44,10 @@ describe("Users", async () => {
 
     const { user, keyId, rights, fullAccess } = await ana.account();
     assert.deepEqual([user, keyId, rights, fullAccess], [name, name, readPhotos, false]);
-    assert.deepEqual([await ana.users(), await ana.user(name), await owner.keys()], [[added], added, []]);
+    const { lastUsedAt } = await ana.user(name);
+    assert.notEqual(lastUsedAt, null);
+    const used = { ...added, lastUsedAt };
+    assert.deepEqual([await ana.users(), await ana.user(name), await owner.keys()], [[used], used, []]);
     await assert.rejects(ana.user("other"), { slug: "forbidden" });
     await assert.rejects(ana.setUser(name, { policies: ["readwrite"] }), { slug: "forbidden" });
     await assert.rejects(owner.addUser({ name, password }), { slug: "name-taken" });
