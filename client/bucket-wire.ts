@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { bucketNameRule } from "./base/bucket-names.ts";
 import { backupStatus } from "./remote-status-wire.ts";
-import { maxDays } from "./rules-wire.ts";
+import { historyLimits, maxDays, rulesPlan } from "./rules-wire.ts";
 import { pageLimit, partialMark, time } from "./wire.ts";
 
 const count = z.number().int().nonnegative();
@@ -97,9 +97,24 @@ export type BucketVersioning = z.infer<typeof bucketVersioning>;
 
 /** The body of `PUT /v1/bucket-versioning/{name}`. As in S3, there is no way back to `off`. */
 export const versioningEdit = z
-  .strictObject({ status: z.enum(["enabled", "suspended"]) })
+  .strictObject({
+    status: z.enum(["enabled", "suspended"]),
+    keep: z
+      .strictObject({ days: z.number().positive().max(maxDays).optional(), newest: z.int().min(1).max(100).optional() })
+      .optional()
+      .meta({
+        description:
+          "With `enabled`: keep noncurrent versions for `days`, or the `newest` of each file, or with neither all of them. It applies to existing versions too. It replaces the bucket's period, and the lifecycle rules that only limit all its versions by age or by number",
+      }),
+  })
   .meta({ id: "VersioningEdit" });
 export type VersioningEdit = z.infer<typeof versioningEdit>;
+
+/** The response to `POST /v1/bucket-versioning-plans/{name}`. */
+export const versioningPlan = rulesPlan
+  .extend({ history: historyLimits.meta({ description: "How a replaced or deleted file would be kept afterwards" }) })
+  .meta({ id: "VersioningPlan" });
+export type VersioningPlan = z.infer<typeof versioningPlan>;
 
 /** JSON can carry a lone surrogate, which the catalog cannot store. */
 const text = (maxLength: number) =>

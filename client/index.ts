@@ -38,6 +38,8 @@ export type {
   NewBucket,
   SubscriptionJson,
   SubscriptionsEdit,
+  VersioningEdit,
+  VersioningPlan,
 } from "./bucket-wire.ts";
 export type { UnsafeFilesOptions } from "./cluster-view.ts";
 export type { Abortable, ConnectionOptions } from "./connection/connection.ts";

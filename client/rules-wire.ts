@@ -275,10 +275,18 @@ const filteredSummary = periodSummary.extend({
     .meta({ description: "The lifecycle rules that can delete something in the folder before its period ends" }),
 });
 
+/** What limits the earlier versions of every file in a folder. */
+export const historyLimits = z.object({
+  days: periodSummary.shape.days,
+  keepsNewest: z.int().optional().meta({ description: "Only this many earlier versions of each file are kept" }),
+});
+
 /** The response to `GET /v1/rule-summary`. */
 export const rulesSummary = z
   .object({
-    history: filteredSummary.meta({ description: "How long a replaced or deleted file is kept; 0 means not at all" }),
+    history: filteredSummary
+      .extend(historyLimits.shape)
+      .meta({ description: "How long a replaced or deleted file is kept; 0 means not at all" }),
     expiry: filteredSummary.meta({ description: "The age at which files are deleted; 0 means never" }),
     uploads: z
       .object({ age: periodSummary, idle: periodSummary })

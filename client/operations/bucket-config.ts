@@ -7,6 +7,7 @@ import type {
   BucketVersioning,
   SubscriptionsEdit,
   VersioningEdit,
+  VersioningPlan,
 } from "../bucket-wire.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { rulesPlan } from "../connection/response-checks.ts";
@@ -29,9 +30,23 @@ export class BucketConfig {
     return this.#request<BucketVersioning>(read("versioning", bucket, options), { status: "string" });
   }
 
-  /** Deletes nothing. @throws {DepositoProblem} `precondition-failed` if Object Lock forbids suspending */
-  setVersioning(bucket: string, status: VersioningEdit["status"], options: Abortable = {}): Promise<BucketVersioning> {
-    return this.#request<BucketVersioning>(write("versioning", bucket, { status }, options), { status: "string" });
+  /**
+   * Deletes nothing, unless `keep` limits the versions.
+   * @throws {DepositoProblem} `precondition-failed` if Object Lock forbids suspending
+   */
+  setVersioning(
+    bucket: string,
+    status: VersioningEdit["status"],
+    options: Abortable & Pick<VersioningEdit, "keep"> = {},
+  ): Promise<BucketVersioning> {
+    const request = write("versioning", bucket, { status, keep: options.keep }, options);
+    return this.#request<BucketVersioning>(request, { status: "string" });
+  }
+
+  /** A dry run of `setVersioning`: reports what it would delete now, and what the bucket would keep from then on. */
+  planVersioning(bucket: string, edit: VersioningEdit, options: Abortable = {}): Promise<VersioningPlan> {
+    const request = { ...read("versioning-plans", bucket, options), method: "POST", json: edit };
+    return this.#request<VersioningPlan>(request, { files: "number" });
   }
 
   lifecycle(bucket: string, options: Abortable = {}): Promise<BucketLifecycle> {

@@ -44,6 +44,7 @@ import type {
 } from "./options.ts";
 import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
+import { limitVersions, planVersioning, type VersioningRequest } from "./versioning-steps.ts";
 
 interface SubscriptionsEdit {
   readonly seen: string;
@@ -139,6 +140,12 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
      */
     setVersioning: (grant: Grant, bucket: string, change: VersioningChange, context: SettingContext = {}) =>
       setVersioning(options, grant, bucket, change, context),
+    /** Enables versioning and replaces the limit on versions. @throws the same errors as `RuleOperations.set` */
+    limitVersions: (grant: Grant, request: VersioningRequest, contextFor: (step: string) => SettingContext) =>
+      limitVersions(options, grant, request, contextFor),
+    /** A dry run of `setVersioning` or `limitVersions`. */
+    planVersioning: (grant: Grant, request: VersioningRequest, context: Pick<SettingContext, "isAborted">) =>
+      planVersioning(options, grant, request, context),
     /** The status that S3 reports; undefined if versioning was never set. */
     versioningStatus({ clientId }: Grant, bucket: string): S3Versions | undefined {
       const row = readFolder(catalog, clientId, bucket);

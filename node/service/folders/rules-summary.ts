@@ -21,6 +21,19 @@ export interface FilteredSummary extends PeriodSummary {
   readonly filtered: readonly { readonly folder: string; readonly rule: FilteredRule }[];
 }
 
+/** What limits the history of a file that is replaced or deleted now, whatever its tags and size. */
+export interface HistoryLimits {
+  readonly periodMs: number;
+  readonly keepsNewest: number | undefined;
+}
+
+export function historyLimitsOf(rules: FileRules): HistoryLimits {
+  const counts = (rules.s3Versions === "enabled" ? (rules.filtered ?? []) : [])
+    .filter((rule) => rule.afterMs === 0 && (rule.tags ?? rule.largerThanBytes ?? rule.smallerThanBytes) === undefined)
+    .flatMap(({ keepsNewest }) => keepsNewest ?? []);
+  return { periodMs: restorableMsOf(rules), keepsNewest: counts.length === 0 ? undefined : Math.min(...counts) };
+}
+
 /** A prefix and what is in force there. */
 interface Place {
   readonly folder: string;
@@ -51,11 +64,11 @@ export async function summarizeRules(catalog: CatalogReader, grant: Grant, folde
     .filter((prefix) => prefix !== folder && prefix.startsWith(folder));
   const visible = await filterPaced(grant.pacer, inside, (prefix) => seesRulesOf(grant, prefix));
   const places: Places = [placeOf(folder), ...visible.map(placeOf)];
-  const restorableMs = restorableMsOf(places[0].rules);
+  const limits = historyLimitsOf(places[0].rules);
   return {
     history: {
-      periodMs: restorableMs,
-      shorterIn: shorterThan(restorableMs, places, shortestHistoryMs),
+      ...limits,
+      shorterIn: shorterThan(limits.periodMs, places, shortestHistoryMs),
       filtered: filteredIn(places, deletesVersionsEarlier),
     },
     expiry: {

@@ -72,7 +72,7 @@ export interface ChangePlan extends RulesPlan {
   /** The change is refused without `acceptsEarlierExpiry`. */
   readonly expiresEarlier: boolean;
 }
-type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
+export type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
 
 /** `list` and all changes require the action `configure` on the folder or bucket. */
 export type RuleOperations = ReturnType<typeof ruleOperations>;
@@ -217,7 +217,12 @@ function withChange(
 }
 
 /** The rules that `decide` finds, and what it stores in the folder's row. */
-function prepareChange(options: FolderOptions, rules: readonly FolderRules[], folder: string, change: RulesChange) {
+export function prepareChange(
+  options: FolderOptions,
+  rules: readonly FolderRules[],
+  folder: string,
+  change: RulesChange,
+) {
   const level = readLevel(options.replication.catalog);
   const rows = change.s3Versions === undefined ? rules : withSeparateTrash(level, rules, folder);
   const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => rows.find((row) => row.folder === prefix));
@@ -440,7 +445,8 @@ async function planReplacement(
   return { ...plan, expiresEarlier: false };
 }
 
-async function replaceRules(
+/** Implements `RuleOperations.replace`. */
+export async function replaceRules(
   options: FolderOptions,
   grant: Grant,
   bucket: string,

@@ -71,6 +71,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["delete", "/v1/buckets/{name}", "client"],
   ["get", "/v1/bucket-versioning/{name}", "client"],
   ["put", "/v1/bucket-versioning/{name}", "client"],
+  ["post", "/v1/bucket-versioning-plans/{name}", "client"],
   ["get", "/v1/bucket-lifecycle/{name}", "client"],
   ["put", "/v1/bucket-lifecycle/{name}", "client"],
   ["get", "/v1/bucket-subscriptions/{name}", "client"],

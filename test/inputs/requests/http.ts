@@ -322,6 +322,18 @@ const settings = [
     const { params } = await bucketToConfigure(account, "versioning");
     return withJson({ status: "enabled" }, { params });
   }),
+  ...["PUT /v1/bucket-versioning/{name}", "POST /v1/bucket-versioning-plans/{name}"].flatMap((line) =>
+    [{ days: 30 }, { newest: 3 }].map((keep) =>
+      route(
+        line,
+        async (account) => {
+          const { params } = await bucketToConfigure(account, "versioning");
+          return withJson({ status: "enabled", keep }, { params });
+        },
+        { name: `keep ${Object.keys(keep).join()}` },
+      ),
+    ),
+  ),
   ...lifecycleRules.map((rule) =>
     route(
       "PUT /v1/bucket-lifecycle/{name}",

@@ -265,6 +265,10 @@ const settings = {
     request: ({ bucket }) => http("PUT", `bucket-versioning/${bucket}`, { status: "enabled" }),
     rule: onBucket("configure"),
   },
+  planVersioning: {
+    request: ({ bucket }) => http("POST", `bucket-versioning-plans/${bucket}`, { status: "enabled" }),
+    rule: all(onBucket("configure"), enough(onBucket("list"))),
+  },
   setLifecycle: { request: replacesConfig("lifecycle", { rules: [] }), rule: onBucket("configure") },
   setSubscriptions: { request: replacesConfig("subscriptions", { subscriptions: [] }), rule: onBucket("bucket") },
   limitBucket: {

@@ -5,15 +5,19 @@
 
 import { hash } from "node:crypto";
 import { z } from "zod";
+import { isVersionLimit } from "../../../../../client/base/version-limits.ts";
 import {
   type BucketLifecycle,
   type BucketSubscriptions,
   bucketLifecycle,
   bucketSubscriptions,
   bucketVersioning,
+  type LifecycleRuleJson,
   type SubscriptionJson,
   subscriptionsEdit,
+  type VersioningEdit,
   versioningEdit,
+  versioningPlan,
 } from "../../../../../client/bucket-wire.ts";
 import { rulesPlan } from "../../../../../client/rules-wire.ts";
 import { editQuery } from "../../../../../client/wire.ts";
@@ -27,8 +31,9 @@ import { S3Error } from "../../../../s3-format/errors.ts";
 import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
 import { requireBucketWrite, seesSubscriptions, setVersioningStatus } from "../../../../service/folders/buckets.ts";
 import { findConfiguration, type S3Rule } from "../../../../service/folders/lifecycle/configuration.ts";
-import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
+import { dayMs, toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
+import type { VersioningRequest } from "../../../../service/folders/versioning-steps.ts";
 import type { S3Action } from "../../../../service/policy/actions.ts";
 import { forbiddenAction } from "../../../../service/request/missing-right.ts";
 import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
@@ -47,7 +52,7 @@ type BucketCall = ClientCall & { readonly folder: FileName };
 
 interface ConfigRoute {
   readonly id: string;
-  readonly method: "get" | "put";
+  readonly method: "get" | "put" | "post";
   readonly path: string;
   readonly action: S3Action;
   readonly summary: string;
@@ -74,6 +79,7 @@ function configRoute({ service }: ApiOptions, { id, method, path, action, summar
       await findBucket(service, grant.ofClient(), name);
     });
   if (method === "get") return route.problems(...problems);
+  if (method === "post") return route.problems(...problems, "precondition-failed", "limit-reached");
   return route
     .problems(...problems, "invalid-header", "precondition-failed", "limit-reached")
     .headers(idempotencyHeader);
@@ -111,18 +117,77 @@ function versioningRoutes(options: ApiOptions): readonly Route[] {
       method: "put",
       path,
       action: "s3:PutBucketVersioning",
-      summary: "Enable or suspend a bucket's S3 versioning. Existing versions stay",
+      summary: "Enable or suspend a bucket's S3 versioning. Existing versions stay, unless `keep` limits them",
       requireRight({ grant, folder }) {
         if (!grant.may("configure", folder)) requireBucketWrite(grant, folder);
       },
     })
       .body(versioningEdit, options.config.limits)
       .json(200, "The status", bucketVersioning, async (call) => {
-        const { grant, folder, name, body } = call;
+        const { exchange, grant, folder, name, body } = call;
+        if (body.keep !== undefined) {
+          await buckets.limitVersions(grant, versioningRequestOf(options, call, body), (step) =>
+            requestContextOf(exchange, grant, {
+              name: parseFileName(`versioning/${folder}${step}`),
+              operation: "set",
+              fingerprint: JSON.stringify(body),
+            }),
+          );
+          return read(call);
+        }
         if (await setVersioningStatus(buckets, grant, folder, body.status, () => contextOf(call))) return read(call);
         throw new DepositoError("precondition-failed", `${name} has Object Lock, so its versioning must stay enabled`);
       }),
+    versioningPlanRoute(options),
   ];
+}
+
+/** Not a `dryRun` of the edit, whose released response has only one type. */
+function versioningPlanRoute(options: ApiOptions): Route {
+  return configRoute(options, {
+    id: "planBucketVersioning",
+    method: "post",
+    path: "/v1/bucket-versioning-plans/{name}",
+    action: "s3:PutBucketVersioning",
+    summary: "Report what a change of a bucket's versioning would delete now, and keep afterwards. Changes nothing",
+    requireRight: ({ grant, folder }) => requireConfigure(grant, folder, "change a bucket's versioning"),
+  })
+    .body(versioningEdit, options.config.limits)
+    .slowJson("The effect", versioningPlan, async (call) => {
+      const request = versioningRequestOf(options, call, call.body);
+      const isAborted = () => call.exchange.response.destroyed;
+      const { history, ...plan } = await options.service.buckets.planVersioning(call.grant, request, { isAborted });
+      return {
+        ...planJson({ ...plan, expiresEarlier: false }),
+        history: { days: history.periodMs / dayMs, keepsNewest: history.keepsNewest },
+      };
+    });
+}
+
+/** @throws {DepositoError} `invalid-body` */
+function versioningRequestOf(
+  options: ApiOptions,
+  call: BucketCall,
+  { status, keep }: VersioningEdit,
+): VersioningRequest {
+  const { folder: bucket } = call;
+  if (keep === undefined) return { bucket, status };
+  const { days, newest } = keep;
+  if (status !== "enabled") throw new DepositoError("invalid-body", "keep: needs the status enabled");
+  if (days !== undefined && newest !== undefined)
+    throw new DepositoError("invalid-body", "keep: send either days or newest");
+  const replaceLimits = (limits: readonly LifecycleRuleJson[]) => (rows: readonly FolderRules[]) => {
+    const stored = toS3Rules(rows, bucket, options.service.remotes.names());
+    const others = stored.map(lifecycleRuleJson).filter((rule) => !isVersionLimit(rule));
+    if (others.length === stored.length && limits.length === 0) return rows;
+    return withLifecycle(options, call, rows, { rules: [...others, ...limits], revision: revisionOf(stored) });
+  };
+  const limit = {
+    periodMs: days && Math.round(days * dayMs),
+    withoutRules: replaceLimits([]),
+    withCountRule: newest === undefined ? undefined : replaceLimits([{ id: "", enabled: true, keepsNewest: newest }]),
+  };
+  return { bucket, status, limit };
 }
 
 function lifecycleRoutes(options: ApiOptions): readonly Route[] {

@@ -155,7 +155,7 @@ function summaryRoute({ service }: Pick<ApiOptions, "service">): Route {
       if (folder.endsWith("/")) parseFileName(folder);
       const { history, expiry, uploadAge, idleUploads, isPartial } = await service.rules.summary(grant, folder);
       return {
-        history: filteredSummaryJson(history),
+        history: { ...filteredSummaryJson(history), keepsNewest: history.keepsNewest },
         expiry: filteredSummaryJson(expiry),
         uploads: { age: periodJson(uploadAge), idle: periodJson(idleUploads) },
         ...(isPartial && { isPartial }),

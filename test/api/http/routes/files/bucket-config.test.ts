@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { DepositoClient, type LifecycleRuleJson } from "../../../../../client/index.ts";
+import { DepositoClient, type LifecycleRuleJson, type VersioningEdit } from "../../../../../client/index.ts";
 import { LifecycleScanner } from "../../../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { UploadExpiry } from "../../../../../node/maintenance/leader/upload-expiry.ts";
 import { VersionExpiry } from "../../../../../node/maintenance/leader/version-expiry.ts";
@@ -210,7 +210,91 @@ test("Bucket configuration: each route needs the action of its S3 operation, and
         action === allowed ? 200 : 403,
         `${line} with ${allowed}`,
       );
+    const limit = await user("PUT /v1/bucket-versioning/guarded", { body: { status: "enabled", keep: { days: 1 } } });
+    assert.equal(limit.status, 403, `a limit on versions needs two actions, not only ${allowed}`);
   }
+});
+
+test("Bucket configuration: a dry run of versioning tells which period applies afterwards", async () => {
+  await client.createBucket("foretold", { trashDays: 30 });
+  for (const [edit, history] of [
+    [
+      { status: "enabled", keep: { newest: 3 } },
+      { days: 36_500, keepsNewest: 3 },
+    ],
+    [{ status: "suspended" }, { days: 30 }],
+    [{ status: "enabled", keep: { days: 0.5 } }, { days: 0.5 }],
+    [{ status: "enabled", keep: {} }, { days: 36_500 }],
+    [{ status: "suspended" }, { days: 30 }],
+    [{ status: "enabled" }, { days: 36_500 }],
+  ] as [VersioningEdit, object][]) {
+    assert.deepEqual((await config.planVersioning("foretold", edit)).history, history);
+    await config.setVersioning("foretold", edit.status, edit);
+    assert.partialDeepStrictEqual((await client.rules.summary("foretold/")).history, history);
+  }
+});
+
+test("Bucket configuration: a new limit on versions deletes what its dry run said, even if jobs run after each step", async (t) => {
+  const limits = [{ days: 3.5 }, { newest: 3 }, {}];
+  const oldRules = [[], [{ keepsNewest: 1 }], [{ deleteVersionsAfterDays: 90 }]];
+  for (const [index, [keep, old]] of limits.flatMap((to) => oldRules.map((from) => [to, from] as const)).entries()) {
+    const bucket = `limit-${index}`;
+    await owner(`PUT /${bucket}`);
+    await config.setVersioning(bucket, "enabled");
+    for (let day = 0; day < 6; day++) {
+      await owner(`PUT /${bucket}/a`);
+      cluster.clock.advance(86_400_000);
+    }
+    // This period would return when the rule of 90 days goes.
+    await client.rules.set({ folder: `${bucket}/`, keepVersionsDays: 1 });
+    const rules = old.map((rule) => ({ id: "old", enabled: true, ...rule }));
+    await config.setLifecycle(bucket, await editOf(bucket, ...rules));
+
+    const plan = await config.planVersioning(bucket, { status: "enabled", keep });
+    const propose = replication.propose.bind(replication);
+    const { mock } = t.mock.method(replication, "propose", async (...call: Parameters<typeof propose>) => {
+      const outcome = await propose(...call);
+      if (call[0].type.endsWith("-rules")) await runJobs();
+      return outcome;
+    });
+    await config.setVersioning(bucket, "enabled", { keep });
+    mock.restore();
+    const deleted = 6 - (await listed(`/${bucket}?versions`, "VersionId")).length;
+    const expected = Object.keys(keep).length === 0 ? 0 : 2;
+    assert.deepEqual([plan.versions?.deleted, deleted], [expected, expected], JSON.stringify({ old, keep }));
+  }
+});
+
+test("Bucket configuration: a limit on versions leaves every rule that does more, or is refused", async () => {
+  await owner("PUT /mixed");
+  const others = [
+    { id: "logs", enabled: true, prefix: "logs/", keepsNewest: 1 },
+    { id: "both", enabled: true, keepsNewest: 2, deleteVersionsAfterDays: 5 },
+    { id: "large", enabled: true, largerThanBytes: 0, keepsNewest: 9 },
+    { id: "off", enabled: false, keepsNewest: 1 },
+    { id: "markers", enabled: true, deleteLoneMarkers: true },
+    { id: "uploads", enabled: true, endUploadsAfterDays: 2 },
+  ];
+  await config.setLifecycle("mixed", await editOf("mixed", ...others));
+  for (const keep of [{ newest: 3 }, { days: 9 }]) await config.setVersioning("mixed", "enabled", { keep });
+  assert.deepEqual((await config.lifecycle("mixed")).rules, others);
+
+  const tidy = { id: "tidy", enabled: true, deleteVersionsAfterDays: 7, deleteLoneMarkers: true };
+  const before = await config.setLifecycle(
+    "mixed",
+    await editOf("mixed", tidy, { id: "few", enabled: true, keepsNewest: 2 }),
+  );
+  await assert.rejects(config.setVersioning("mixed", "enabled", { keep: { days: 9 } }), /change that rule/);
+  assert.deepEqual(await config.lifecycle("mixed"), before);
+});
+
+test("Bucket configuration: a late retry of a limit on versions undoes no later change", async () => {
+  await owner("PUT /retried");
+  const request = { body: { status: "enabled", keep: { newest: 1 } }, headers: { "idempotency-key": randomUUID() } };
+  await owner("PUT /v1/bucket-versioning/retried", request);
+  await config.setVersioning("retried", "enabled", { keep: { newest: 5 } });
+  assert.equal((await owner("PUT /v1/bucket-versioning/retried", request)).status, 200);
+  assert.equal((await client.rules.summary("retried/")).history.keepsNewest, 5);
 });
 
 test("Bucket configuration: the idle uploads that a dry run counts are then aborted", async () => {
