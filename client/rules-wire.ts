@@ -291,6 +291,15 @@ export const rulesSummary = z
     uploads: z
       .object({ age: periodSummary, idle: periodSummary })
       .meta({ description: "An unfinished upload is aborted at whichever limit it reaches first; 0 means no limit" }),
+    replicas: z
+      .object({
+        count: replicas,
+        defaultCount: replicas.meta({ description: "What `count` would be if no rule set it" }),
+        remote: z.string().optional().meta({ description: "The remote that holds one of these replicas" }),
+        backup: z.string().optional().meta({ description: "The remote that holds a copy on top of them" }),
+      })
+      .optional()
+      .meta({ description: "What a new file gets unless its request names a count. Omitted by older nodes" }),
     isPartial: z
       .boolean()
       .optional()

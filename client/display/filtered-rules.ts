@@ -17,7 +17,6 @@ const en = {
   onDate: (day: string) => `from ${day} on`,
   keepsNewest: (count: number) => `except the newest ${count} of each name`,
   whileAmongNewest: (count: number) => `while among the newest ${count}`,
-  keptAmongNewest: (count: number) => `but kept while among the newest ${count}`,
   atMostUntil: "at most until",
   atDestination: (rule: string) => `a lifecycle rule applies at the new name: ${rule}`,
 };
@@ -35,7 +34,6 @@ const pt: typeof en = {
   keepsNewest: (count) => `exceto ${count === 1 ? "a mais recente" : `as ${count} mais recentes`} de cada nome`,
   whileAmongNewest: (count) =>
     `enquanto ${count === 1 ? "for a mais recente" : `estiver entre as ${count} mais recentes`}`,
-  keptAmongNewest: (count) => `mas mantida ${pt.whileAmongNewest(count)}`,
   atMostUntil: "no máximo até",
   atDestination: (rule) => `uma regra de ciclo de vida vale para o novo nome: ${rule}`,
 };

@@ -1,21 +1,19 @@
-/** The rows of the settings panel that only a bucket has: its S3 keys, idle uploads, quota and policy. */
+/** The rows of the settings panel that only a bucket has: its S3 keys, quota and policy. */
 
 import { useState } from "preact/hooks";
-import type { BucketDetails, BucketEdit, BucketEditPlan } from "../../client/index.ts";
+import type { BucketDetails, BucketEdit } from "../../client/index.ts";
 import { BucketPolicyDialog } from "../access/policy-dialog.tsx";
 import { QuotaInputs } from "../access/quota-dialog.tsx";
 import { useAction } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice } from "../components/form-fields.tsx";
-import { bytes, period } from "../format.ts";
+import { bytes } from "../format.ts";
 import { hasFullAccess, may } from "../state/access/own-key.ts";
 import { parseQuota, quotaFields } from "../state/access/quota.ts";
-import { daysOf, maxAmount, periodOf, units } from "../state/rules/draft.ts";
 import { readSettings } from "../state/rules/rules.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { ReviewedForm, type ReviewLine } from "./reviewed-form.tsx";
-import { PeriodFields } from "./setting-editor.tsx";
+import { ReviewedForm } from "./reviewed-form.tsx";
 import { type BucketRowProps, Row } from "./setting-row.tsx";
 
 export function KeysRow({ bucket, ...disclosure }: BucketRowProps) {
@@ -30,22 +28,6 @@ export function KeysRow({ bucket, ...disclosure }: BucketRowProps) {
       action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}
     >
       {(close) => <KeysForm bucket={bucket} onClose={close} />}
-    </Row>
-  );
-}
-
-export function IdleUploadsRow({ bucket, ...disclosure }: BucketRowProps) {
-  if (bucket === undefined) return null;
-  const strings = text.value.rules.bucket.idleUploads;
-  return (
-    <Row
-      {...disclosure}
-      title={strings.title}
-      value={bucket.idleUploadsDays > 0 ? strings.after(period(bucket.idleUploadsDays)) : strings.never}
-      notes={[]}
-      action={may("configure", `${bucket.name}/`) ? text.value.rules.change : undefined}
-    >
-      {(close) => <IdleUploadsForm bucket={bucket} onClose={close} />}
     </Row>
   );
 }
@@ -118,55 +100,6 @@ function KeysForm({ bucket, ...form }: FormProps) {
           checked={minioKeys}
           onChange={() => setMinioKeys(true)}
         />
-      </fieldset>
-    </ReviewedForm>
-  );
-}
-
-function IdleUploadsForm({ bucket: { name, idleUploadsDays: before }, ...form }: FormProps) {
-  const shown = periodOf(before || 7);
-  const [draft, setDraft] = useState({ isOn: before > 0, amount: String(shown.amount), unit: shown.unit });
-  const { bucket, fields, effects } = text.value.rules;
-  const strings = bucket.idleUploads;
-  const days = draft.isOn ? daysOf(draft) : 0;
-  const isShorter = days !== undefined && days > 0 && (before === 0 || days < before);
-  const review = (_: BucketEdit, plan: BucketEditPlan | undefined): readonly ReviewLine[] => {
-    if (plan !== undefined && plan.uploads > 0)
-      return [{ line: effects["abort-uploads"](plan.uploads), tone: "grave" }];
-    return isShorter ? [{ line: strings.warning(period(days)), tone: "caution" }] : [];
-  };
-  return (
-    <ReviewedForm
-      {...form}
-      edit={days === undefined ? undefined : { idleUploadsDays: days }}
-      problem={fields.invalid(maxAmount(draft.unit))}
-      dryRun={(edit, signal) => client.peek()?.planBucketEdit(name, { ...edit, signal })}
-      review={review}
-      onApply={saveTo(name)}
-    >
-      <p class="dim">{strings.help}</p>
-      <fieldset aria-label={strings.title}>
-        <Choice
-          type="radio"
-          name="choice"
-          label={strings.never}
-          checked={!draft.isOn}
-          onChange={() => setDraft({ ...draft, isOn: false })}
-        />
-        <Choice
-          type="radio"
-          name="choice"
-          label={strings.set}
-          checked={draft.isOn}
-          onChange={() => setDraft({ ...draft, isOn: true })}
-        />
-        <div class="setting-fields">
-          <PeriodFields
-            draft={draft}
-            units={units}
-            onChange={(typed) => setDraft({ ...draft, ...typed, isOn: true })}
-          />
-        </div>
       </fieldset>
     </ReviewedForm>
   );

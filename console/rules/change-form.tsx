@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { acceptedEdit } from "../../client/display/folder-rules.ts";
-import type { FolderRulesJson, RulesEdit } from "../../client/index.ts";
+import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { changeRules, rules } from "../state/rules/rules.ts";
 import { cautionsOf, isIrreversible } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
@@ -18,17 +18,26 @@ interface ChangeFormProps {
 }
 
 export function ChangeForm({ folders, ...form }: ChangeFormProps) {
-  const cautions = (edit: RulesEdit): readonly ReviewLine[] =>
-    cautionsOf(folders, edit, rules.value?.defaultEncryption !== undefined).map((caution) => ({
-      line: describeCaution(caution),
-      tone: isIrreversible(caution) ? "grave" : "caution",
-    }));
   return (
     <ReviewedForm
       {...form}
       dryRun={(edit, signal) => client.peek()?.rules.plan(edit, { signal })}
-      review={(edit, plan) => [...describePlan(plan, edit), ...cautions(edit)]}
+      review={(edit, plan) => reviewChange(folders, edit, plan)}
       onApply={(edit, plan) => plan && changeRules(acceptedEdit(edit, plan))}
     />
   );
+}
+
+export function reviewChange(
+  folders: readonly FolderRulesJson[],
+  edit: RulesEdit,
+  plan: RulesPlanJson | undefined,
+): readonly ReviewLine[] {
+  const cautions = cautionsOf(folders, edit, rules.value?.defaultEncryption !== undefined).map(
+    (caution): ReviewLine => ({
+      line: describeCaution(caution),
+      tone: isIrreversible(caution) ? "grave" : "caution",
+    }),
+  );
+  return [...describePlan(plan, edit), ...cautions];
 }

@@ -4,12 +4,12 @@ import { noRemote } from "../../client/base/remote-address.ts";
 import { effectsOf, isRisky, type RuleEffect } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
-import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
+import type { FolderRulesJson, RulesEdit, RulesPlanJson, VersioningPlan } from "../../client/index.ts";
 import { period } from "../format.ts";
 import { mayLackAllRightsIn } from "../state/access/own-key.ts";
 import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
 import { rules } from "../state/rules/rules.ts";
-import type { Caution, SettingKind } from "../state/rules/settings.ts";
+import { type Caution, maxDays, type SettingKind } from "../state/rules/settings.ts";
 import { text } from "../text/text.ts";
 import type { ReviewLine } from "./reviewed-form.tsx";
 
@@ -23,6 +23,7 @@ export function describeValue(effective: FolderRulesJson, kind: SettingKind): st
   const { replicas = rules.value?.defaultReplicas, later, remote = noRemote, lock } = effective;
   switch (kind) {
     case "keepVersionsDays":
+      return describeHistory({ days: effective[kind] ?? 0 });
     case "deleteAfterDays":
     case "endUploadsAfterDays": {
       const days = effective[kind] ?? 0;
@@ -40,6 +41,13 @@ export function describeValue(effective: FolderRulesJson, kind: SettingKind): st
       if (lock?.retention === undefined) return lock === undefined ? values.lock.off : values.lock.onRequest;
       return values.lock.on(period(Math.ceil(lock.retention.days)), lock.retention.mode);
   }
+}
+
+export function describeHistory({ days, keepsNewest }: VersioningPlan["history"]): string {
+  const { versions } = text.value.rules.config;
+  if (days === 0) return versions.none;
+  if (keepsNewest === undefined) return days < maxDays ? period(days) : versions.all;
+  return days < maxDays ? versions.atMost(versions.newest(keepsNewest), period(days)) : versions.newest(keepsNewest);
 }
 
 /** Says where a setting of `folder` comes from. `source` is the folder that sets it, if any does. */

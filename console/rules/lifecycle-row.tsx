@@ -1,6 +1,7 @@
 /** A bucket's S3 lifecycle rules in the settings panel, and the form for one rule. */
 
 import { useState } from "preact/hooks";
+import { isVersionLimit } from "../../client/base/version-limits.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { LifecycleRuleJson } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
@@ -33,11 +34,17 @@ export function LifecycleRow({ bucket, ...disclosure }: BucketRowProps) {
       items={bucket.lifecycle.rules}
       revision={bucket.lifecycle.revision}
       canChange={may("configure", `${bucket.name}/`)}
+      isElsewhere={(rule) => isInVersionsRow(bucket, rule)}
       describe={describeRule}
     >
       {(form) => <RuleForm {...form} bucket={bucket} />}
     </ListRow>
   );
+}
+
+/** Whether the row for earlier versions shows the rule as its answer. */
+export function isInVersionsRow({ versioning }: ConfiguredBucket, rule: LifecycleRuleJson): boolean {
+  return versioning?.status === "enabled" && isVersionLimit(rule);
 }
 
 /** `Files starting with logs/, larger than 1 KiB: delete after 7 days (tidy)` */
@@ -109,7 +116,7 @@ interface FieldsProps {
   readonly onChange: (fields: Partial<LifecycleDraft>) => void;
 }
 
-const usualFields = ["keepsNewest", "deleteVersionsAfterDays", "deleteAfterDays", "prefix"] as const;
+const usualFields = ["prefix", "deleteAfterDays", "keepsNewest", "deleteVersionsAfterDays"] as const;
 const rareFields = [
   "largerThanBytes",
   "smallerThanBytes",

@@ -22,12 +22,14 @@ interface ListRowProps<Item> extends Disclosure {
   readonly canChange: boolean;
   /** Why no item can be added. */
   readonly obstacle?: string | undefined;
+  /** Whether another row shows the item. It stays in the list. */
+  readonly isElsewhere?: (item: Item) => boolean;
   readonly describe: (item: Item) => string;
   readonly children: (form: ItemFormProps<Item>) => ComponentChildren;
 }
 
 export function ListRow<Item>(props: ListRowProps<Item>) {
-  const { strings, items, revision, canChange, obstacle, describe, isOpen, onToggle, children } = props;
+  const { strings, items, revision, canChange, obstacle, isElsewhere, describe, isOpen, onToggle, children } = props;
   const { change, config } = text.value.rules;
   // The form keeps the list that the user saw. The node refuses its revision if the list has changed since.
   const [form, setForm] = useState<Omit<ItemFormProps<Item>, "onClose">>();
@@ -36,7 +38,8 @@ export function ListRow<Item>(props: ListRowProps<Item>) {
     setForm({ item: items[index], isRemoval, listWith });
     onToggle(true);
   };
-  const entries = items.map(describe).map((line, index) => (
+  const shown = items.flatMap((item, index) => (isElsewhere?.(item) ? [] : { line: describe(item), index }));
+  const entries = shown.map(({ line, index }) => (
     <li key={line}>
       <span>{line}</span>
       {canChange &&
@@ -56,7 +59,7 @@ export function ListRow<Item>(props: ListRowProps<Item>) {
   return (
     <Row
       title={strings.title}
-      value={strings.count(items.length)}
+      value={strings.count(shown.length)}
       notes={canChange ? [obstacle] : []}
       entries={entries}
       // Above an open form, "Add" would look like the button that saves it.

@@ -2,7 +2,7 @@
 
 import { useId, useState } from "preact/hooks";
 import { ruleFor } from "../../client/display/folder-rules.ts";
-import type { FolderRulesJson } from "../../client/index.ts";
+import type { FolderRulesJson, RulesSummary } from "../../client/index.ts";
 import { maxReplicas } from "../state/cluster.ts";
 import { changesNothing, type Draft, draftOf, editOf, maxAmount, type Unit, units } from "../state/rules/draft.ts";
 import { rules } from "../state/rules/rules.ts";
@@ -16,12 +16,14 @@ interface EditorProps {
   readonly folder: string;
   readonly kind: SettingKind;
   readonly remotes: readonly string[];
+  readonly summary: RulesSummary | undefined;
   readonly onClose: () => void;
 }
 
-export function SettingEditor({ folders, folder, kind, remotes, onClose }: EditorProps) {
+export function SettingEditor({ folders, folder, kind, remotes, summary, onClose }: EditorProps) {
+  const defaultCount = summary?.replicas?.defaultCount ?? rules.peek()?.defaultReplicas;
   const [initial] = useState(() =>
-    draftOf(folders, folder, kind, { replicas: rules.peek()?.defaultReplicas ?? 1, remote: remotes[0] ?? "" }),
+    draftOf(folders, folder, kind, { replicas: defaultCount ?? 1, remote: remotes[0] ?? "" }),
   );
   const [draft, setDraft] = useState(initial);
   const group = useId();
@@ -59,7 +61,7 @@ export function SettingEditor({ folders, folder, kind, remotes, onClose }: Edito
         {kind !== "lock" &&
           option(
             "inherit",
-            describeValue(inherited, kind),
+            describeValue({ ...inherited, replicas: inherited.replicas ?? defaultCount }, kind),
             source === folder ? strings.sources.versioning : describeSource(folder, source),
           )}
         {canTurnOff && kind !== "lock" && option("off", describeValue({ folder }, kind))}

@@ -20,13 +20,15 @@ interface RowProps extends Disclosure {
   readonly notes: readonly (string | undefined)[];
   /** The `<li>` elements of a list below the value. */
   readonly entries?: readonly ComponentChildren[];
+  /** Follows the form. */
+  readonly footer?: ComponentChildren;
   /** The label of the button that opens the form. Undefined if the setting cannot be changed. */
   readonly action: string | undefined;
   /** Omitted if the form is a dialog of its own. */
   readonly children?: (close: () => void) => ComponentChildren;
 }
 
-export function Row({ title, value, notes, entries = [], action, isOpen, onToggle, children }: RowProps) {
+export function Row({ title, value, notes, entries = [], footer, action, isOpen, onToggle, children }: RowProps) {
   const button = useRef<HTMLButtonElement>(null);
   // An entry's buttons disappear when one of them opens the form.
   useLayoutEffect(() => {
@@ -57,6 +59,7 @@ export function Row({ title, value, notes, entries = [], action, isOpen, onToggl
       )}
       {entries.length > 0 && <ul>{entries}</ul>}
       {isOpen && children && <div class="setting-form">{children(close)}</div>}
+      {footer}
     </section>
   );
 }

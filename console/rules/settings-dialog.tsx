@@ -1,5 +1,6 @@
 /** The panel with all settings of one folder. Each row shows what applies and where it comes from, and opens a form. */
 
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { removalOf, ruleFor } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
@@ -12,6 +13,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { PublishForm } from "../files/actions/publish-dialog.tsx";
 import { list, period } from "../format.ts";
 import { may } from "../state/access/own-key.ts";
+import { maxReplicas } from "../state/cluster.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
 import { type ConfiguredBucket, readBucket, readSummary } from "../state/rules/folder-details.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
@@ -25,16 +27,17 @@ import {
 } from "../state/rules/settings.ts";
 import { client, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { IdleUploadsRow, KeysRow, PolicyRow, QuotaRow } from "./bucket-settings.tsx";
+import { KeysRow, PolicyRow, QuotaRow } from "./bucket-settings.tsx";
 import { ChangeForm } from "./change-form.tsx";
 import { describePublic, describeSource, folderName, publicSourceOf } from "./describe.ts";
 import { FilteredRules } from "./filtered-rules.tsx";
-import { LifecycleRow } from "./lifecycle-row.tsx";
+import { isInVersionsRow, LifecycleRow } from "./lifecycle-row.tsx";
 import { SettingEditor } from "./setting-editor.tsx";
 import { type Disclosure, Row } from "./setting-row.tsx";
 import { SubscriptionsRow } from "./subscriptions-row.tsx";
 import { describeSetting } from "./summaries.ts";
-import { VersioningRow } from "./versioning-row.tsx";
+import { UploadsForm } from "./uploads-form.tsx";
+import { type BucketHistory, VersioningSwitch, VersionsForm } from "./versions-forms.tsx";
 
 const maxExceptionsShown = 3;
 
@@ -100,7 +103,8 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
   const [open, setOpen] = useState<string | undefined>(canChange === false ? undefined : initial);
   const strings = text.value.rules;
   const effective = effectiveRules(folders, folder);
-  const [hadRareRules] = useState(!isOff(effective.later) || !isOff(effective.remote));
+  // A row does not move while the panel is open, because it would lose the focus.
+  const [inUse] = useState(() => rareRowsInUse(all, folder, bucket));
   const resettable = ownKinds(folders, folder).filter((kind) => kind !== "encryption");
   const intro = useRef<HTMLParagraphElement>(null);
   // A reset removes its own row, which had the focus.
@@ -114,22 +118,36 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
       if (!isOpen) onFormClosed();
     },
   });
-  const rule = (kind: SettingKind) => (
-    <RuleRow {...{ all, folder, kind, remotes, summary, canChange }} {...disclosure(kind)} />
+  const rule = (kind: SettingKind, footer?: ComponentChildren) => (
+    <RuleRow key={kind} {...{ all, folder, kind, remotes, summary, bucket, canChange, footer }} {...disclosure(kind)} />
   );
+  const history = historyOf(bucket, summary);
+  const rare: Readonly<Record<RareRow, ComponentChildren>> = {
+    lifecycle: <LifecycleRow key="lifecycle" bucket={bucket} {...disclosure("lifecycle")} />,
+    events: <SubscriptionsRow key="events" bucket={bucket} {...disclosure("events")} />,
+    // An older node reports no locks, so their absence means nothing.
+    lock: canChange !== undefined && (inUse.lock || isLockable(folder)) && rule("lock"),
+    encryption: rule("encryption"),
+    later: (inUse.later || remotes.length > 0 || maxReplicas.value > 1) && rule("later"),
+    remote: (inUse.remote || remotes.length > 0) && rule("remote"),
+  };
   return (
     <>
       <p ref={intro} tabIndex={-1} class={canChange === false ? "read-only" : "dim"}>
         {canChange === false ? strings.readOnly : strings.scope}
       </p>
-      <VersioningRow bucket={bucket} isLocked={effective.lock !== undefined} {...disclosure("versioning")} />
-      {rule("keepVersionsDays")}
+      {rule(
+        "keepVersionsDays",
+        history && (
+          <VersioningSwitch
+            bucket={history}
+            canChange={canChange === true && effective.lock === undefined}
+            {...disclosure("versioning")}
+          />
+        ),
+      )}
       {rule("deleteAfterDays")}
       {rule("endUploadsAfterDays")}
-      <LifecycleRow bucket={bucket} {...disclosure("lifecycle")} />
-      {/* An older node reports no locks, so their absence means nothing. */}
-      {canChange !== undefined && rule("lock")}
-      {rule("encryption")}
       {rule("replicas")}
       <QuotaRow bucket={bucket} {...disclosure("quota")} />
       <Row
@@ -141,57 +159,78 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
       >
         {(close) => <PublishForm folder={folder} onClose={close} />}
       </Row>
-      <SubscriptionsRow bucket={bucket} {...disclosure("events")} />
-      <details open={hadRareRules}>
+      {rareRows.map((row) => inUse[row] && rare[row])}
+      <details>
         <summary>{strings.config.more}</summary>
+        {rareRows.map((row) => !inUse[row] && rare[row])}
         <PolicyRow bucket={bucket} {...disclosure("policy")} />
-        {rule("later")}
-        {rule("remote")}
-        <IdleUploadsRow bucket={bucket} {...disclosure("idleUploads")} />
         <KeysRow bucket={bucket} {...disclosure("keys")} />
+        {canChange !== false && resettable.length > 0 && (
+          <Row
+            title={strings.ownRules}
+            value={list(resettable.map((kind) => strings.kinds[kind].title))}
+            notes={[]}
+            action={strings.reset}
+            {...disclosure("reset")}
+          >
+            {(close) => (
+              <ChangeForm folders={folders} edit={removalOf(folders, folder, resettable)} onClose={close}>
+                <p class="dim">{strings.resetHelp}</p>
+              </ChangeForm>
+            )}
+          </Row>
+        )}
       </details>
-      {canChange !== false && resettable.length > 0 && (
-        <Row
-          title={strings.ownRules}
-          value={list(resettable.map((kind) => strings.kinds[kind].title))}
-          notes={[]}
-          action={strings.reset}
-          {...disclosure("reset")}
-        >
-          {(close) => (
-            <ChangeForm folders={folders} edit={removalOf(folders, folder, resettable)} onClose={close}>
-              <p class="dim">{strings.resetHelp}</p>
-            </ChangeForm>
-          )}
-        </Row>
-      )}
       {summary === undefined && <FilteredRules folders={folders} folder={folder} />}
     </>
   );
 }
 
-interface RuleRowProps extends Disclosure, Pick<PanelProps, "all" | "folder" | "remotes" | "summary"> {
-  readonly kind: SettingKind;
-  readonly canChange: boolean | undefined;
+/** These rows are folded away unless they are in use. */
+const rareRows = ["lifecycle", "events", "lock", "encryption", "later", "remote"] as const;
+type RareRow = (typeof rareRows)[number];
+
+function rareRowsInUse(all: AllRules, folder: string, bucket: ConfiguredBucket | undefined): Record<RareRow, boolean> {
+  const effective = effectiveRules(all.folders, folder);
+  const isSet = (kind: SettingKind) => !isOff(effective[kind]) || exceptionsIn(all.folders, folder, kind).length > 0;
+  return {
+    lifecycle: bucket?.lifecycle?.rules.some((rule) => !isInVersionsRow(bucket, rule)) === true,
+    // Whoever has just added a webhook looks for this row next.
+    events: Boolean(bucket?.events?.subscriptions.length || bucket?.events?.webhooks.length),
+    lock: isSet("lock"),
+    encryption: isSet("encryption") || all.defaultEncryption !== undefined,
+    later: isSet("later"),
+    // A rule of "none" takes the folder out of the backup.
+    remote: isSet("remote") || effective.remote !== undefined,
+  };
 }
 
-function RuleRow({ all: { folders }, folder, kind, remotes, summary, canChange, ...disclosure }: RuleRowProps) {
+function historyOf(bucket: ConfiguredBucket | undefined, summary: RulesSummary | undefined): BucketHistory | undefined {
+  if (bucket?.versioning === undefined || summary === undefined) return undefined;
+  return { name: bucket.name, status: bucket.versioning.status, history: summary.history };
+}
+
+interface RuleRowProps extends Disclosure, Pick<PanelProps, "all" | "folder" | "remotes" | "summary" | "bucket"> {
+  readonly kind: SettingKind;
+  readonly canChange: boolean | undefined;
+  readonly footer: ComponentChildren;
+}
+
+function RuleRow({ all: { folders }, folder, kind, remotes, summary, bucket, canChange, ...row }: RuleRowProps) {
   const strings = text.value.rules;
   const { value, earlier } = describeSetting(effectiveRules(folders, folder), kind, summary);
   const source = ruleFor(folders, folder, kind)?.folder;
-  const isImplied = source === folder && kind !== "lock" && !ownKinds(folders, folder).includes(kind);
-  // The source is that of the age limit, and says nothing of the limit on idle time.
-  const hasSource = kind !== "endUploadsAfterDays" || source !== undefined;
+  const versions = kind === "keepVersionsDays" ? historyOf(bucket, summary) : undefined;
   const history = kind === "keepVersionsDays" ? folders.find((each) => each.folder === folder) : undefined;
   const obstacle = obstacleTo(kind, folder, remotes);
   return (
     <Row
-      {...disclosure}
+      {...row}
       title={strings.kinds[kind].title}
       value={value}
       notes={[
-        isImplied ? strings.sources.versioning : hasSource ? describeSource(folder, source) : undefined,
-        history?.trashDays ? strings.trash(period(history.trashDays)) : undefined,
+        describeInherited(folder, source),
+        history?.trashDays && bucket?.usage?.trash.files !== 0 ? strings.trash(period(history.trashDays)) : undefined,
         history?.s3VersionsDays ? strings.config.summary.suspended(period(history.s3VersionsDays)) : undefined,
         describeExceptions(exceptionsIn(folders, folder, kind), folder),
         obstacle,
@@ -199,9 +238,18 @@ function RuleRow({ all: { folders }, folder, kind, remotes, summary, canChange, 
       entries={abridged(earlier).map((line) => <li key={line}>{line}</li>)}
       action={canChange === false || obstacle !== undefined ? undefined : strings.change}
     >
-      {(close) => <SettingEditor {...{ folders, folder, kind, remotes }} onClose={close} />}
+      {(close) => {
+        if (versions !== undefined) return <VersionsForm bucket={versions} folders={folders} onClose={close} />;
+        if (kind === "endUploadsAfterDays" && bucket !== undefined && summary !== undefined)
+          return <UploadsForm bucket={bucket} uploads={summary.uploads} onClose={close} />;
+        return <SettingEditor {...{ folders, folder, kind, remotes, summary }} onClose={close} />;
+      }}
     </Row>
   );
+}
+
+function describeInherited(folder: string, source: string | undefined): string | undefined {
+  return source === undefined || source === folder ? undefined : describeSource(folder, source);
 }
 
 function obstacleTo(kind: SettingKind, folder: string, remotes: readonly string[]): string | undefined {
@@ -223,5 +271,5 @@ function describeExceptions(inner: readonly string[], folder: string): string | 
 function publicNotes(folder: string): readonly (string | undefined)[] {
   const published = (publicFolders.value ?? []).filter((each) => publicPartOf(each, folder) !== undefined);
   const inner = published.map((each) => each.folder).filter((name) => !folder.startsWith(name));
-  return [describeSource(folder, publicSourceOf(folder)), describeExceptions(inner, folder)];
+  return [describeInherited(folder, publicSourceOf(folder)), describeExceptions(inner, folder)];
 }

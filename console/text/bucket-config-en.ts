@@ -12,8 +12,8 @@ export const bucketConfigEn = {
   remove: "Remove",
   removes: (item: string) => `To be removed: “${item}”`,
   summary: {
-    unless: (value: string) => `${value}, unless another rule deletes earlier`,
-    bothLimits: (age: string, idle: string) => `Discarded after ${age}, or after ${idle} without a part`,
+    unless: (value: string) => `${value}, except:`,
+    bothLimits: (age: string, idle: string) => `Discarded after ${age}, or when idle for ${idle}`,
     suspended: (period: string) => `Existing S3 versions have a period of ${period}`,
   },
   scope: {
@@ -24,22 +24,31 @@ export const bucketConfigEn = {
     larger: (size: string) => `larger than ${size}`,
     smaller: (size: string) => `smaller than ${size}`,
   },
+  versions: {
+    none: "Not kept",
+    all: "All, with no time limit",
+    newest: (versions: number) => `The newest ${count(versions)}`,
+    atMost: (newest: string, period: string) => `${newest}, for at most ${period}`,
+    keepNewest: "Keep the newest",
+    number: "Number of versions",
+    ofEachFile: "of each file, besides the current one",
+    hourly: "Further versions are deleted about once an hour.",
+    becomes: (before: string, after: string) => `Earlier versions from now on: “${after}” instead of “${before}”.`,
+  },
   versioning: {
-    title: "Versioning",
-    help: "Keeps each replaced or deleted file as a version that S3 programs can list and read. To keep only a few versions, add a lifecycle rule afterwards.",
-    states: { off: "Off", enabled: "Enabled", suspended: "Suspended" },
+    title: "S3 versioning",
+    help: "Lets S3 programs list and read earlier versions.",
+    states: { off: "off", enabled: "enabled", suspended: "suspended" },
     enable: "Enable",
     suspend: "Suspend",
-    locked: "The lock keeps it enabled",
     cautions: {
       enabled:
-        "Versioning can later be suspended, but not turned off. Versions count towards the quota, and stay until History or a lifecycle rule limits them.",
-      suspended:
-        "Existing versions stay. A file that is uploaded from now on leaves no S3 version when it is replaced or deleted.",
+        "This enables S3 versioning, which can be suspended but not turned off. Its versions count towards the quota, and stay when the disk is full. Those already in the trash keep their period.",
+      suspended: "Existing versions stay. S3 programs will see no earlier versions of new files.",
     },
   },
   lifecycle: {
-    title: "Lifecycle rules",
+    title: "Other lifecycle rules",
     count: (rules: number) => counted(rules, "rule"),
     help: "Fill in at least one thing for the rule to do, and leave the rest empty. The current file does not count as an earlier version. Rules run about once an hour, so extra versions can stay until then.",
     more: "More filters and actions",
@@ -82,7 +91,7 @@ export const bucketConfigEn = {
     },
     fromNowOn: (rule: string) => `From now on, this happens without asking. ${rule}`,
     noHistory: "This bucket keeps no history, so the deleted files cannot be restored.",
-    noVersions: "Versioning is off. Enable it, or the bucket has no S3 versions to keep.",
+    noVersions: "S3 versioning is off. Enable it, or the bucket has no S3 versions to keep.",
   },
   events: {
     title: "Events",

@@ -13,8 +13,8 @@ export const bucketConfigPt: BucketConfigText = {
   remove: "Remover",
   removes: (item) => `Será removida: “${item}”`,
   summary: {
-    unless: (value) => `${value}, a menos que outra regra exclua antes`,
-    bothLimits: (age, idle) => `Descartados após ${age}, ou após ${idle} sem uma parte`,
+    unless: (value) => `${value}, exceto:`,
+    bothLimits: (age, idle) => `Descartados após ${age}, ou se parados por ${idle}`,
     suspended: (period) => `As versões do S3 existentes têm um prazo de ${period}`,
   },
   scope: {
@@ -25,22 +25,31 @@ export const bucketConfigPt: BucketConfigText = {
     larger: (size) => `maiores que ${size}`,
     smaller: (size) => `menores que ${size}`,
   },
+  versions: {
+    none: "Não mantidas",
+    all: "Todas, sem prazo",
+    newest: (versions) => (versions === 1 ? "A mais recente" : `As ${count(versions)} mais recentes`),
+    atMost: (newest, period) => `${newest}, por no máximo ${period}`,
+    keepNewest: "Manter as mais recentes",
+    number: "Número de versões",
+    ofEachFile: "de cada arquivo, além da atual",
+    hourly: "As versões a mais são excluídas cerca de uma vez por hora.",
+    becomes: (before, after) => `Versões anteriores de agora em diante: “${after}” em vez de “${before}”.`,
+  },
   versioning: {
-    title: "Versionamento",
-    help: "Mantém cada arquivo substituído ou excluído como uma versão que programas S3 podem listar e ler. Para manter só algumas versões, adicione depois uma regra de ciclo de vida.",
-    states: { off: "Desativado", enabled: "Ativado", suspended: "Suspenso" },
+    title: "Versionamento do S3",
+    help: "Permite que programas S3 listem e leiam as versões anteriores.",
+    states: { off: "desativado", enabled: "ativado", suspended: "suspenso" },
     enable: "Ativar",
     suspend: "Suspender",
-    locked: "O bloqueio o mantém ativado",
     cautions: {
       enabled:
-        "O versionamento poderá ser suspenso, mas não desativado. As versões contam para a cota, e ficam até que o Histórico ou uma regra de ciclo de vida as limite.",
-      suspended:
-        "As versões existentes ficam. Um arquivo enviado de agora em diante não deixa uma versão do S3 ao ser substituído ou excluído.",
+        "Ativa o versionamento do S3, que pode ser suspenso, mas não desativado. Suas versões contam para a cota, e ficam mesmo com o disco cheio. As que já estão na lixeira mantêm seu prazo.",
+      suspended: "As versões existentes ficam. Programas S3 não verão versões anteriores de arquivos novos.",
     },
   },
   lifecycle: {
-    title: "Ciclo de vida",
+    title: "Outras regras de ciclo de vida",
     count: (rules) => counted(rules, "regra", "regras"),
     help: "Preencha ao menos uma ação para a regra, e deixe o resto vazio. O arquivo atual não conta como versão anterior. As regras são aplicadas cerca de uma vez por hora, e versões a mais podem ficar até lá.",
     more: "Mais filtros e ações",

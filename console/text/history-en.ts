@@ -13,6 +13,7 @@ export const historyEn = {
     noDocument: "Download this version to open it.",
     retention: {
       kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
+      answer: (kept: string) => `Earlier versions of each file: ${kept.toLowerCase()}.`,
       none: "No rule keeps this folder's deleted or replaced files. What you delete from now on cannot be restored.",
       some: "Only some of the folders here keep deleted and replaced files.",
       all: (period: string) => `Every folder here keeps deleted and replaced files for at least ${period}.`,
@@ -31,6 +32,9 @@ export const historyEn = {
     sum: (number: number, size: string) => `${files(number)}, ${size}`,
     deleted: "Deleted",
     expires: "Expires",
+    afterNewer: (newest: number) => `After ${count(newest)} newer ${newest === 1 ? "version" : "versions"}`,
+    notBefore: "not before",
+    atLatest: "at the latest",
     never: "Never",
     locked: "locked",
     purge: "Delete permanently",

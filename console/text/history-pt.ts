@@ -15,6 +15,7 @@ export const historyPt: HistoryText = {
     noDocument: "Baixe esta versão para abri-la.",
     retention: {
       kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
+      answer: (kept) => `Versões anteriores de cada arquivo: ${kept.toLowerCase()}.`,
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta. O que você excluir de agora em diante não poderá ser restaurado.",
       some: "Só algumas das pastas daqui mantêm arquivos excluídos e substituídos.",
       all: (period) => `Todas as pastas daqui mantêm arquivos excluídos e substituídos por pelo menos ${period}.`,
@@ -33,6 +34,9 @@ export const historyPt: HistoryText = {
     sum: (number, size) => `${files(number)}, ${size}`,
     deleted: "Excluído",
     expires: "Expira",
+    afterNewer: (newest) => `Após ${count(newest)} ${newest === 1 ? "versão mais nova" : "versões mais novas"}`,
+    notBefore: "não antes de",
+    atLatest: "no máximo",
     never: "Nunca",
     locked: "bloqueado",
     purge: "Excluir de vez",

@@ -27,7 +27,7 @@ export const rulesEn = {
   noRemotes: "An operator must add a remote first",
   lockTopLevel: "Can be set only on a top-level folder",
   except: (folders: string) => `Set separately in ${folders}`,
-  trash: (period: string) => `Files from before S3 versioning stay in the trash for ${period}`,
+  trash: (period: string) => `Those from before S3 versioning stay for ${period}`,
   others: (amount: number) => `${count(amount)} more`,
   sources: {
     own: "Set here",
@@ -44,14 +44,14 @@ export const rulesEn = {
       s3: "Keep leading slashes, as Amazon S3 does",
       minio: "Drop leading slashes, as MinIO does",
     },
-    idleUploads: {
-      title: "Idle uploads",
-      help: "An S3 program that is interrupted can leave an unfinished upload, whose parts take space.",
-      never: "No limit on idle time",
-      set: "Abort an upload that gets no part for",
-      after: (period: string) => `Aborted after ${period} without a part`,
-      warning: (period: string) =>
-        `Unfinished uploads that have already been idle for ${period} are aborted too. Their parts cannot be restored.`,
+    uploads: {
+      idle: "Discard when idle for",
+      age: "Discard when older than",
+      afterIdle: (period: string) => `Discarded when idle for ${period}`,
+      byRule: "A lifecycle rule limits their age.",
+      noneNow: "No upload is discarded now.",
+      atMost: (uploads: number) =>
+        `Up to ${counted(uploads, "unfinished upload")} will be discarded. This cannot be undone.`,
     },
     quota: {
       title: "Quota",
@@ -62,9 +62,9 @@ export const rulesEn = {
 
   kinds: {
     keepVersionsDays: {
-      title: "History",
-      help: "How long you can restore a file after it was replaced or deleted. While S3 versioning is enabled, this is how long S3 versions are kept.",
-      set: "Keep replaced and deleted files for",
+      title: "Earlier versions",
+      help: "They let you restore a file that was replaced or deleted.",
+      set: "Keep for",
     },
     deleteAfterDays: {
       title: "Expiry",
@@ -88,7 +88,7 @@ export const rulesEn = {
     },
     endUploadsAfterDays: {
       title: "Unfinished uploads",
-      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded. The bucket's period for idle uploads, under More settings, may discard them earlier.",
+      help: "An S3 program that is interrupted can leave parts of an upload behind, which take space.",
       set: "Discard them after",
     },
     encryption: {
@@ -103,10 +103,11 @@ export const rulesEn = {
     },
   },
   values: {
-    keepVersionsDays: { off: "Not kept", on: (period: string) => `Kept for ${period}` },
     deleteAfterDays: { off: "Never", on: (period: string) => `Deleted after ${period}` },
     endUploadsAfterDays: { off: "No age limit", on: (period: string) => `Discarded after ${period}` },
     replicas: (replicas: number) => counted(replicas, "replica"),
+    onRemote: (replicas: number, name: string) => `${replicas === 1 ? "only" : "one of them"} on ${name}`,
+    andBackup: (name: string) => `and a backup on ${name}`,
     clusterDefault: "The cluster's default",
     later: {
       off: "No change",
@@ -181,7 +182,7 @@ export const rulesEn = {
     "no-encryption": "From now on, new files are stored unencrypted. Existing files do not change.",
     "one-replica": "A file with 1 replica is lost if its disk fails.",
     "lock-stays":
-      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless you set this folder's history again afterwards.",
+      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless you limit them afterwards.",
     governance: "A locked file cannot be moved or erased. A key that may write can end its lock early, through S3.",
     compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor an operator.",
   },

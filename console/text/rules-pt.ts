@@ -29,7 +29,7 @@ export const rulesPt: RulesText = {
   noRemotes: "Um operador precisa adicionar um remoto antes",
   lockTopLevel: "Só pode ser definido em uma pasta de primeiro nível",
   except: (folders) => `Definido à parte em ${folders}`,
-  trash: (period) => `Arquivos de antes do versionamento do S3 ficam na lixeira por ${period}`,
+  trash: (period) => `As de antes do versionamento do S3 ficam por ${period}`,
   others: (amount) => `mais ${count(amount)}`,
   sources: {
     own: "Definido aqui",
@@ -46,14 +46,14 @@ export const rulesPt: RulesText = {
       s3: "Manter as barras iniciais, como o Amazon S3",
       minio: "Descartar as barras iniciais, como o MinIO",
     },
-    idleUploads: {
-      title: "Envios parados",
-      help: "Um programa S3 que é interrompido pode deixar um envio inacabado, cujas partes ocupam espaço.",
-      never: "Sem limite de tempo parado",
-      set: "Cancelar um envio que fica sem receber partes por",
-      after: (period) => `Cancelados após ${period} sem uma parte`,
-      warning: (period) =>
-        `Envios inacabados que já estão parados há ${period} também são cancelados. Suas partes não podem ser restauradas.`,
+    uploads: {
+      idle: "Descartar se parados por",
+      age: "Descartar se iniciados há mais de",
+      afterIdle: (period) => `Descartados se parados por ${period}`,
+      byRule: "Uma regra de ciclo de vida limita a idade deles.",
+      noneNow: "Nenhum envio é descartado agora.",
+      atMost: (uploads) =>
+        `Descarta até ${counted(uploads, "envio inacabado", "envios inacabados")}. Isto não pode ser desfeito.`,
     },
     quota: {
       title: "Cota",
@@ -64,9 +64,9 @@ export const rulesPt: RulesText = {
 
   kinds: {
     keepVersionsDays: {
-      title: "Histórico",
-      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído. Com o versionamento do S3 ativado, é o tempo pelo qual as versões do S3 são mantidas.",
-      set: "Manter arquivos substituídos e excluídos por",
+      title: "Versões anteriores",
+      help: "Permitem restaurar um arquivo que foi substituído ou excluído.",
+      set: "Manter por",
     },
     deleteAfterDays: {
       title: "Expiração",
@@ -90,7 +90,7 @@ export const rulesPt: RulesText = {
     },
     endUploadsAfterDays: {
       title: "Envios inacabados",
-      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas. O prazo do bucket para envios parados, em Mais configurações, pode descartá-las antes.",
+      help: "Um programa S3 interrompido pode deixar para trás partes de um envio, que ocupam espaço.",
       set: "Descartá-los após",
     },
     encryption: {
@@ -105,10 +105,11 @@ export const rulesPt: RulesText = {
     },
   },
   values: {
-    keepVersionsDays: { off: "Não mantido", on: (period) => `Mantido por ${period}` },
     deleteAfterDays: { off: "Nunca", on: (period) => `Excluídos após ${period}` },
     endUploadsAfterDays: { off: "Sem limite de idade", on: (period) => `Descartados após ${period}` },
     replicas: (replicas) => counted(replicas, "réplica"),
+    onRemote: (replicas, name) => `${replicas === 1 ? "só" : "uma delas"} em ${name}`,
+    andBackup: (name) => `e um backup em ${name}`,
     clusterDefault: "O padrão do cluster",
     later: { off: "Sem mudança", on: (replicas, period) => `${counted(replicas, "réplica")} após ${period}` },
     remote: { off: "Nenhum", on: (name) => `Uma réplica em ${name}` },
@@ -179,7 +180,7 @@ export const rulesPt: RulesText = {
       "A partir de agora, os arquivos novos são gravados sem criptografia. Os arquivos existentes não mudam.",
     "one-replica": "Um arquivo com 1 réplica é perdido se o disco dele falhar.",
     "lock-stays":
-      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você defina o histórico desta pasta de novo depois.",
+      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você as limite depois.",
     governance:
       "Um arquivo bloqueado não pode ser movido nem apagado. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
     compliance: "Até o fim do bloqueio, ninguém pode mover nem apagar um arquivo bloqueado: nem você, nem um operador.",

@@ -3,13 +3,17 @@
 import { useState } from "preact/hooks";
 import { describeFilteredRule, filteredRulesAround } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
-import type { FolderRulesJson } from "../../client/index.ts";
+import type { FolderRulesJson, RulesSummary } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
+import { describeHistory } from "../rules/describe.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
+import { isTheAnswer } from "../rules/summaries.ts";
 import { may } from "../state/access/own-key.ts";
 import { restorableDays } from "../state/files/restorable-days.ts";
 import { locale } from "../state/preferences.ts";
+import { readSummary } from "../state/rules/folder-details.ts";
+import { maxDays } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -24,11 +28,13 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const { data } = useQuery(`${isOpen}`, (signal) => readRetention(folder, signal));
   const { retention: strings } = text.value.versions;
   if (data === undefined) return null;
-  const { rules, leastDays } = data;
+  const { rules, history, leastDays } = data;
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
   const isOff = days === 0 && !hasExceptions;
+  const isPeriod = history === undefined || (history.keepsNewest === undefined && days < maxDays);
+  const others = filteredRulesAround(rules, folder).filter((rule) => isPeriod || !isTheAnswer(rule, folder, history));
   const summary =
     days > 0
       ? strings.kept(period(days))
@@ -45,9 +51,9 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   return (
     <div class={isOff ? "history-note warning" : "history-note"}>
       <p>
-        {summary} {days > 0 && hasExceptions && strings.exceptions}{" "}
-        {expiryDays > 0 && strings.expiry(period(expiryDays))}
-        {filteredRulesAround(rules, folder).map((rule) => ` ${describeFilteredRule(rule, locale.value)}.`)}
+        {isPeriod ? summary : strings.answer(describeHistory(history))}{" "}
+        {days > 0 && hasExceptions && strings.exceptions} {expiryDays > 0 && strings.expiry(period(expiryDays))}
+        {others.map((rule) => ` ${describeFilteredRule(rule, locale.value)}.`)}
       </p>
       {may("configure", folder) && (
         <button type="button" class={isOff ? "button" : "button quiet"} onClick={() => setOpen(true)}>
@@ -61,6 +67,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
 
 interface Retention {
   readonly rules: readonly FolderRulesJson[];
+  readonly history: RulesSummary["history"] | undefined;
   /** The shortest period of the folder's present entries; 0 if there are too many to tell. */
   readonly leastDays: number;
 }
@@ -69,8 +76,10 @@ async function readRetention(folder: string, signal: AbortSignal): Promise<Reten
   const api = client.peek();
   if (api === undefined) return undefined;
   const { folders: rules } = await api.rules.overview({ signal });
-  if (!may("list", folder)) return { rules, leastDays: 0 };
+  // Without versioning, the period says all.
+  const history = ruleFor(rules, folder, "versioned") && (await readSummary(folder, signal))?.history;
+  if (!may("list", folder)) return { rules, history, leastDays: 0 };
   const { records, prefixes, next } = await api.page({ prefix: folder, delimiter: "/", limit: 1000, signal });
   const entries = [...records.filter(({ name }) => name !== folder), ...prefixes.map((name) => ({ name }))];
-  return { rules, leastDays: next === null ? (restorableDays(entries, rules) ?? 0) : 0 };
+  return { rules, history, leastDays: next === null ? (restorableDays(entries, rules) ?? 0) : 0 };
 }

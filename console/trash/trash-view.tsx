@@ -2,7 +2,6 @@
 
 import { useMemo, useState } from "preact/hooks";
 import type { Action } from "../../client/base/rights.ts";
-import { filteredRuleLabels } from "../../client/display/filtered-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
@@ -19,7 +18,6 @@ import { lockEndMs } from "../state/files/lock-end.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
 import { fileCount, keptAmongNewest, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
-import { locale } from "../state/preferences.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
 import { take } from "../state/take.ts";
@@ -116,16 +114,25 @@ function columns(): readonly Column<TrashRow>[] {
     {
       title: strings.expires,
       kind: "state",
-      cell: ({ expiresMs, files: versions }) => {
+      cell: ({ deletedMs, expiresMs, files: versions }) => {
         const kept = keptAmongNewest(versions);
-        const labels = filteredRuleLabels(locale.value);
         return (
           <>
-            {Number.isFinite(expiresMs) ? <Time at={expiresMs} /> : strings.never}
-            {kept !== undefined && <em>, {labels.keptAmongNewest(kept.count)}</em>}
+            {kept !== undefined ? (
+              strings.afterNewer(kept.count)
+            ) : Number.isFinite(expiresMs) ? (
+              <Time at={expiresMs} />
+            ) : (
+              strings.never
+            )}
+            {kept !== undefined && expiresMs > Math.max(deletedMs, Date.now()) && Number.isFinite(expiresMs) && (
+              <em>
+                , {strings.notBefore} <Time at={expiresMs} />
+              </em>
+            )}
             {kept !== undefined && Number.isFinite(kept.atMostMs) && (
               <em>
-                , {labels.atMostUntil} <Time at={kept.atMostMs} />
+                , {strings.atLatest} <Time at={kept.atMostMs} />
               </em>
             )}
             {versions.some((each) => lockEndMs(each) > Date.now()) && <em>, {strings.locked}</em>}

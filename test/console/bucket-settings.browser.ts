@@ -47,7 +47,7 @@ test("Console: a bucket is configured in its settings", async (t) => {
   t.after(() => receiver.close().closeAllConnections());
   const url = `http://127.0.0.1:${await listenOnFreePort(receiver)}/`;
   await operator.webhooks.set("thumbs", { url, clientId: credentials.clientId });
-  await s3("PUT", "/photos");
+  await client.createBucket("photos", { trashDays: 30 });
   await s3("PUT", "/photos/a.txt", "0");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
@@ -56,25 +56,30 @@ test("Console: a bucket is configured in its settings", async (t) => {
   await page.getByText("a.txt").waitFor();
   await user.choose("Folder", "Settings");
   const setting = (name: string) => page.getByRole("dialog").getByRole("region", { name, exact: true });
-  const lifecycle = setting("Lifecycle rules");
+  const lifecycle = setting("Other lifecycle rules");
+  const earlier = setting("Earlier versions");
+
+  await t.test("enabling versioning says that the period ends", async () => {
+    await shows(earlier, "30 days");
+    await inspect(user, "rows", page.getByRole("dialog").getByRole("heading").first());
+    await press(earlier, "Enable");
+    await shows(earlier, "“All, with no time limit” instead of “30 days”");
+    await apply(earlier);
+    await shows(earlier, "S3 versioning: enabled");
+  });
 
   await t.test("it keeps three versions, after showing what that deletes", async () => {
-    await press(setting("Versioning"), "Enable");
-    await apply(setting("Versioning"));
-    await shows(setting("Versioning"), "Enabled");
     for (const content of "12345") await s3("PUT", "/photos/a.txt", content);
-    await press(lifecycle, "Add");
-    await lifecycle.getByLabel("Earlier versions to keep").fill("3");
-    await shows(lifecycle, "2 earlier versions (2 B) will be deleted for good.");
-    assert.ok(await lifecycle.getByRole("button", { name: "Apply" }).isDisabled());
+    await press(earlier, "Change");
+    await earlier.getByLabel("Keep the newest").check();
+    await shows(earlier, "2 earlier versions (2 B) will be deleted for good.");
+    assert.ok(await earlier.getByRole("button", { name: "Apply" }).isDisabled());
     const versions = async () => (await s3("GET", "/photos?versions=")).match(/<Version>/g)?.length;
     assert.equal(await versions(), 6);
-    await inspect(user, "lifecycle", lifecycle);
-    await lifecycle.getByLabel("I understand").check();
-    await apply(lifecycle);
-    await shows(lifecycle, "All files: keep 3 earlier versions");
-    await shows(setting("History"), "Kept for 100 years, unless another rule deletes earlier");
-    await shows(setting("History"), "except the newest 3");
+    await inspect(user, "versions", earlier);
+    await earlier.getByLabel("I understand").check();
+    await apply(earlier);
+    await shows(earlier, /^The newest 3(?!,)/);
     assert.match(await s3("GET", "/photos?lifecycle="), /<NewerNoncurrentVersions>3</);
     await until("the current file and three versions are left", async () => (await versions()) === 4);
   });
@@ -93,8 +98,8 @@ test("Console: a bucket is configured in its settings", async (t) => {
     assert.partialDeepStrictEqual(await firstEvent.promise, { Key: "photos/cat.jpg" });
   });
 
-  await t.test("the rows for expiry and uploads name what else deletes", async () => {
-    await client.editBucket("photos", { idleUploadsDays: 1 });
+  await t.test("the row for expiry names what else deletes", async () => {
+    await page.getByText("More settings").click();
     await press(lifecycle, "Add");
     await lifecycle.getByLabel("Delete current files after").fill("1");
     await lifecycle.getByText("More filters").click();
@@ -105,26 +110,34 @@ test("Console: a bucket is configured in its settings", async (t) => {
     await inspect(user, "filters", lifecycle);
     await apply(lifecycle);
     await shows(setting("Expiry"), "deletes files tagged kind=draft");
-    await shows(setting("Unfinished uploads"), "Aborted after 1 day without a part");
     await inspect(user, "summaries", page.getByRole("dialog").getByRole("heading").first());
     user.assertNoErrors();
   });
 
   await t.test("a change does not overwrite what a program has changed meanwhile", async () => {
     const before = await s3("GET", "/photos?lifecycle=");
-    await s3("PUT", "/photos?lifecycle=", before.replace("rule-1", "renamed"));
+    await s3("PUT", "/photos?lifecycle=", before.replace("rule-2", "renamed"));
     await press(lifecycle, /^Remove.*rule-2/);
     await lifecycle.getByRole("alert").waitFor();
     await press(lifecycle, "Cancel");
     await shows(lifecycle, "(renamed)");
-    await press(lifecycle, /^Remove.*rule-2/);
+    await press(lifecycle, /^Remove.*renamed/);
     await apply(lifecycle);
-    await shows(setting("Expiry"), /^Never\s*Default/);
-    assert.deepEqual((await s3("GET", "/photos?lifecycle=")).match(/(?<=<ID>)[^<]+/g), ["renamed"]);
+    await shows(setting("Expiry"), /^Never$/);
+    assert.deepEqual((await s3("GET", "/photos?lifecycle=")).match(/(?<=<ID>)[^<]+/g), ["rule-1"]);
+  });
+
+  await t.test("one form sets both limits on unfinished uploads", async () => {
+    const uploads = setting("Unfinished uploads");
+    await press(uploads, "Change");
+    await uploads.getByRole("group", { name: "idle" }).getByLabel("Period").fill("2");
+    await uploads.getByRole("checkbox", { name: "older than" }).check();
+    await inspect(user, "uploads", uploads);
+    await apply(uploads);
+    await shows(uploads, "Discarded after 7 days, or when idle for 2 days");
   });
 
   await t.test("the bucket's policy opens above the settings", async () => {
-    await page.getByText("More settings").click();
     await press(page.getByRole("dialog"), /policy/i);
     await page
       .getByRole("dialog", { name: /policy/i })
@@ -133,9 +146,19 @@ test("Console: a bucket is configured in its settings", async (t) => {
     await press(page.getByRole("dialog"), "Close");
   });
 
-  await t.test("the Rules page qualifies the history too", async () => {
-    await user.goTo("Rules");
-    await shows(page.getByRole("row", { name: "photos/" }), "Kept for 100 years, unless another rule deletes earlier");
-    await page.getByRole("row", { name: "All files" }).getByText("Not kept", { exact: true }).waitFor();
+  await t.test("the trash tells the same answer in Portuguese, and leads to its form", async () => {
+    await client.remove("photos/a.txt");
+    const other = await ConsoleUser.open(browser, api, { locale: "pt-BR" }, "/console#/trash/photos/");
+    await other.page.getByLabel("Usuário").fill(credentials.clientId);
+    await other.page.getByLabel("Senha").fill(credentials.secret);
+    await other.page.keyboard.press("Enter");
+    const main = other.page.getByRole("main");
+    await shows(main, "as 3 mais recentes");
+    await inspect(other, "trash", main);
+    await press(main, "Alterar");
+    const form = other.page.getByRole("dialog");
+    await form.getByLabel("Manter por").check();
+    await shows(form, "“30 dias” em vez de “As 3 mais recentes”");
+    await inspect(other, "portuguese", form);
   });
 });

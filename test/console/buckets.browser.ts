@@ -55,10 +55,10 @@ test("Console: buckets and their trash", async (t) => {
     await dialog.getByText("More settings").click();
     await change("S3 keys", () => dialog.getByLabel("as MinIO does").check(), "Drop leading slashes");
     const shorten = async () => {
-      await dialog.getByLabel("Period").fill("2");
-      await dialog.getByText("already been idle for 2 days are aborted too").waitFor();
+      await dialog.getByRole("group", { name: "idle" }).getByLabel("Period").fill("2");
+      await dialog.getByText("No upload is discarded now").waitFor();
     };
-    await change("Idle uploads", shorten, "Aborted after 2 days");
+    await change("Unfinished uploads", shorten, "Discarded when idle for 2 days");
     await change("Quota", () => dialog.getByRole("textbox").fill("3"), "3.0 GiB");
     const { minioKeys, idleUploadsDays, quotaBytes } = await client.bucket("tuned");
     assert.deepEqual([minioKeys, idleUploadsDays, quotaBytes], [true, 2, 3 * 2 ** 30]);

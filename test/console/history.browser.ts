@@ -58,7 +58,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await dialog.getByLabel("Period").fill("36");
     await dialog.getByLabel("Unit").selectOption("hour");
     await dialog.getByRole("button", { name: "Apply" }).click();
-    await dialog.getByText("Kept for 36 hours").waitFor();
+    await dialog.getByText("36 hours", { exact: true }).waitFor();
     await page.keyboard.press("Escape");
     await page.getByText("Deleted and replaced files are kept for 36 hours.").waitFor();
   });

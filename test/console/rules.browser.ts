@@ -30,11 +30,11 @@ test("Console: a folder's settings show what is inherited, and each change shows
   await shows(expiry, "Nothing changes now for 1 file.");
   await shows(expiry, "after 90 days. You can restore them from the trash for 7 days.");
   await expiry.getByRole("button", { name: "Apply" }).click();
-  await shows(expiry, /Deleted after 90 days\s*Set here/);
+  await shows(expiry, /^Deleted after 90 days$/);
 
   // By keyboard: a change that deletes needs consent.
-  const history = setting(page, "History");
-  await shows(history, /Kept for 7 days\s*Inherited from All files/);
+  const history = setting(page, "Earlier versions");
+  await shows(history, /7 days\s*Inherited from All files/);
   await user.assertAccessible();
   await history.getByRole("button", { name: "Change" }).press("Enter");
   await history.getByRole("radio").first().waitFor();
@@ -46,14 +46,16 @@ test("Console: a folder's settings show what is inherited, and each change shows
   await user.assertAccessible();
   await history.getByRole("checkbox").press("Space");
   await history.getByRole("button", { name: "Apply" }).and(page.locator(":enabled")).press("Enter");
-  await shows(history, /Not kept\s*Set here/);
+  await history.locator("form").waitFor({ state: "detached" });
+  await shows(history, /^Not kept$/);
   await history.locator("button:focus", { hasText: "Change" }).waitFor();
   assert.deepEqual((await client.rules.list())[1], { folder: "docs/", keepVersionsDays: 0, deleteAfterDays: 90 });
 
+  await page.getByText("More settings").click();
   const own = setting(page, "Own rules");
   await own.getByRole("button", { name: "Reset" }).click();
   await own.getByRole("button", { name: "Apply" }).click();
-  await shows(expiry, /Never\s*Default/);
+  await shows(expiry, /^Never$/);
   await page.getByRole("dialog").locator(":focus").waitFor();
 
   // Consent to one edit does not carry over to another.
@@ -67,13 +69,13 @@ test("Console: a folder's settings show what is inherited, and each change shows
   await lock.getByRole("checkbox").check();
   await lock.getByRole("button", { name: "Apply" }).click();
   await shows(lock, "New files for 30 days (compliance)");
-  await shows(history, /Kept for 100 years\s*Default with S3 versioning/);
+  await shows(history, "All, with no time limit");
   assert.ok((await client.put("docs/b.txt", "b")).lockedUntil);
 
   const access = setting(page, "Public access");
   await access.getByRole("button", { name: "Change" }).click();
   await access.locator("[type=submit]").click();
-  await shows(access, /Public\s*Set here/);
+  await shows(access, /^Public$/);
   await user.assertAccessible();
   user.assertNoErrors();
 });
@@ -83,13 +85,14 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await client.rules.set({ folder: "logs/", deleteAfterDays: 30 });
   await client.rules.set({ folder: "logs/<b>web/", keepVersionsDays: 0.5 });
   await client.rules.set({ folder: "secret/", replicas: 1 });
+  await client.rules.set({ folder: "", later: { afterDays: 30, replicas: 1 } });
   await client.put("photos/cat.txt", "a cat");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   await user.signInAsClient(credentials);
   await user.goTo("Rules");
   const row = page.getByRole("row", { name: "logs/<b>web/" });
-  await shows(row, "Kept for 12 hours");
+  await shows(row, "12 hours");
   await shows(row, /Deleted after 30 days\s*Inherited from logs\//);
   await user.assertAccessible();
 
@@ -97,7 +100,6 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await page.getByRole("dialog").getByRole("button", { name: "photos" }).press("Enter");
   await page.getByRole("dialog").getByRole("group", { name: "photos" }).waitFor();
   await page.getByRole("button", { name: "Open settings" }).press("Enter");
-  await page.getByText("More settings").click();
   const later = setting(page, "Replicas later");
   await later.getByRole("button", { name: "Change" }).click();
   await later.getByLabel("Unit").selectOption("year");
@@ -146,11 +148,11 @@ test("Console: the Rules page, a folder's settings and its trash tell of lifecyc
   await user.assertAccessible();
   await user.screenshot("filtered-rules");
   await page.getByRole("button", { name: /Settings.*box/ }).click();
-  await shows(setting(page, "History"), rule);
+  await shows(setting(page, "Earlier versions"), /^The newest 2$/);
   await user.screenshot("filtered-settings");
   await page.goto(`${api}/console#/trash/box/`);
-  await page.getByText(rule).waitFor();
-  await page.getByText("but kept while among the newest 2").waitFor();
+  await page.getByText("Earlier versions of each file: the newest 2.").waitFor();
+  await page.getByText("After 2 newer versions", { exact: true }).waitFor();
   await user.screenshot("filtered-trash");
 });
 
@@ -165,13 +167,14 @@ test("Console: a folder's encryption outlasts a reset of its rules, and a file's
   await page.getByText("old.txt").waitFor();
   await user.choose("Folder", "Settings");
 
+  await page.getByText("More settings").click();
   const encryption = setting(page, "Encryption");
   await encryption.getByRole("button", { name: "Change" }).click();
   await encryption.getByRole("radio", { name: "Encrypt new files" }).check();
   await shows(encryption, "Existing files stay as they are.");
   await user.assertAccessible();
   await encryption.getByRole("button", { name: "Apply" }).click();
-  await shows(encryption, /New files are encrypted\s*Set here/);
+  await shows(encryption, /^New files are encrypted$/);
   const own = setting(page, "Own rules");
   await own.getByRole("button", { name: "Reset" }).click();
   await own.getByRole("button", { name: "Apply" }).click();

@@ -6,6 +6,8 @@ import { ruleFor } from "../../client/display/folder-rules.ts";
 import type { FolderRulesJson, RulesEdit } from "../../client/index.ts";
 import { changesNothing, draftOf, editOf } from "../../console/state/rules/draft.ts";
 import { cautionsOf, effectiveRules, ownKinds, settingKinds, withEdit } from "../../console/state/rules/settings.ts";
+import { changedLimits } from "../../console/state/rules/upload-limits.ts";
+import { versionsDraftOf, versionsEditOf } from "../../console/state/rules/versions-draft.ts";
 
 const folders: readonly FolderRulesJson[] = [
   { folder: "logs/keep/", deleteAfterDays: 0, remote: "none" },
@@ -60,4 +62,18 @@ test("Console: a change warns of what it means for later files, also if it only 
   const lock = { retention: { mode: "compliance", days: 1 } } as const;
   assert.deepEqual(typesOf({ folder: "tmp/", lock }), ["lock-stays", "compliance"]);
   assert.deepEqual(typesOf({ folder: "vault/", lock: {} }), []);
+});
+
+test("Console: a number of earlier versions enables S3 versioning, and a period does not", () => {
+  const draft = versionsDraftOf({ days: 7 }, { isVersioned: false, inherits: false });
+  assert.deepEqual(versionsEditOf("a/", draft, false), { folder: "a/", keepVersionsDays: 7 });
+  const ofNumber = (newest: string) => versionsEditOf("a/", { ...draft, choice: "newest", newest }, false);
+  assert.deepEqual(ofNumber("3"), { status: "enabled", keep: { newest: 3 } });
+  for (const typed of ["", "0", "101", "1.000"]) assert.equal(ofNumber(typed), undefined, typed);
+});
+
+test("Console: a limit on uploads is lifted before the other gets stricter", () => {
+  assert.deepEqual(changedLimits({ idle: 7, age: 1 }, { idle: 1, age: 0 }), ["age", "idle"]);
+  assert.deepEqual(changedLimits({ idle: 1, age: 0 }, { idle: 0, age: 1 }), ["idle", "age"]);
+  assert.deepEqual(changedLimits({ idle: 1, age: 0 }, { idle: 1, age: 9 }), ["age"]);
 });

@@ -73,9 +73,15 @@ export function editOf(folder: string, kind: SettingKind, draft: Draft): RulesEd
 
 /** Returns undefined if the amount is invalid. */
 export function daysOf({ amount: typed, unit }: Pick<Draft, "amount" | "unit">): number | undefined {
+  const amount = wholeNumberOf(typed, maxAmount(unit));
+  return amount && (amount * unitSeconds[unit]) / daySeconds;
+}
+
+/** Returns undefined unless `typed` is a number from 1 to `max`. */
+export function wholeNumberOf(typed: string, max: number): number | undefined {
   // `Number` would read the thousand in "1.000" as 1.
   const amount = /^\s*\d+\s*$/.test(typed) ? Number(typed) : 0;
-  return amount >= 1 && amount <= maxAmount(unit) ? (amount * unitSeconds[unit]) / daySeconds : undefined;
+  return amount >= 1 && amount <= max ? amount : undefined;
 }
 
 function ruleOf(kind: SettingKind, draft: Draft): RulesEdit[SettingKind] {

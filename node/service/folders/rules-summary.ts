@@ -1,15 +1,19 @@
-/** Summarizes a folder's periods, each with whatever deletes earlier in that folder. */
+/** Summarizes a folder's periods, each with whatever deletes earlier in that folder, and its replicas. */
 
 import { filterPaced } from "../../base/flow/pacer.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { allFolders, rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CatalogReader } from "../../catalog/model/types.ts";
+import { hasRemoteReplica } from "../../catalog/placement/remote-replica.ts";
+import { cappedReplicaCount, defaultCountOf, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { replicaByRule } from "../../catalog/remotes/follow-rule.ts";
+import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import type { FilteredRule } from "../../catalog/tables/filtered-rules.ts";
-import type { FileRules } from "../../catalog/tables/rules.ts";
+import { defaultReplicaCount, type FileRules } from "../../catalog/tables/rules.ts";
 import type { Grant } from "../request/grant.ts";
 import { refusalOf } from "../request/permissions.ts";
+import type { FolderOptions } from "./options.ts";
 import { restorableMsOf } from "./trash.ts";
 
 export interface PeriodSummary {
@@ -51,8 +55,9 @@ export function seesRulesOf(grant: Grant, folder: string): boolean {
 }
 
 /** @throws {DepositoError} `forbidden` */
-export async function summarizeRules(catalog: CatalogReader, grant: Grant, folder: string) {
+export async function summarizeRules(options: FolderOptions, grant: Grant, folder: string) {
   if (!seesRulesOf(grant, folder)) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
+  const { catalog } = options.replication;
   const { clientId } = grant;
   const placeOf = (prefix: string): Place => ({
     folder: prefix,
@@ -77,7 +82,24 @@ export async function summarizeRules(catalog: CatalogReader, grant: Grant, folde
     },
     uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
     idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
+    replicas: replicasOfNewFile(options, places[0].rules),
     isPartial: visible.length < inside.length || !grant.folders.some((own) => folder.startsWith(own)),
+  };
+}
+
+function replicasOfNewFile({ replication, defaultReplicas }: FolderOptions, rules: FileRules) {
+  const members = replication.members();
+  const remote = replicaByRule(replication.catalog, undefined, rules);
+  const name = remote && readRemote(replication.catalog, remote.id)?.name;
+  const countFor = (wanted: number): number =>
+    dueReplicaCount(
+      { ...defaultCountOf(cappedReplicaCount(wanted, members), wanted), ...(remote && { remote }) },
+      members,
+    );
+  return {
+    count: countFor(defaultReplicaCount(rules, undefined, defaultReplicas)),
+    defaultCount: countFor(defaultReplicas),
+    ...(remote && (hasRemoteReplica({ remote }) ? { remote: name } : { backup: name })),
   };
 }
 

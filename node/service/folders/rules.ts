@@ -101,7 +101,7 @@ export function ruleOperations(options: FolderOptions) {
     /** Lists, in folder order, the rules that apply to some name that the key covers. */
     visibleTo,
     /** @throws {DepositoError} `forbidden` */
-    summary: (grant: Grant, folder: string) => summarizeRules(options.replication.catalog, grant, folder),
+    summary: (grant: Grant, folder: string) => summarizeRules(options, grant, folder),
     /** The replica count of a new file to which neither a request nor a rule gives one. */
     defaultReplicas: () => defaultCount(options),
     /** How the store encrypts a new file to which no rule applies. */

@@ -153,11 +153,15 @@ function summaryRoute({ service }: Pick<ApiOptions, "service">): Route {
     .json(200, "The periods", rulesSummary, async ({ grant, query }) => {
       const folder = prefixOfFolder(query.folder);
       if (folder.endsWith("/")) parseFileName(folder);
-      const { history, expiry, uploadAge, idleUploads, isPartial } = await service.rules.summary(grant, folder);
+      const { history, expiry, uploadAge, idleUploads, replicas, isPartial } = await service.rules.summary(
+        grant,
+        folder,
+      );
       return {
         history: { ...filteredSummaryJson(history), keepsNewest: history.keepsNewest },
         expiry: filteredSummaryJson(expiry),
         uploads: { age: periodJson(uploadAge), idle: periodJson(idleUploads) },
+        replicas,
         ...(isPartial && { isPartial }),
       };
     });

@@ -5,6 +5,7 @@ import { DepositoClient, type LifecycleRuleJson, type VersioningEdit } from "../
 import { LifecycleScanner } from "../../../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { UploadExpiry } from "../../../../../node/maintenance/leader/upload-expiry.ts";
 import { VersionExpiry } from "../../../../../node/maintenance/leader/version-expiry.ts";
+import { addRemote } from "../../../../catalog/support/remote-fixture.ts";
 import { elements } from "../../../s3/support/responses.ts";
 import { openWithUser } from "../../../s3/support/users.ts";
 
@@ -178,6 +179,7 @@ test("Bucket configuration: a summary names what deletes earlier in its folder, 
       filtered: [{ folder, ...tidy, deletes: "files", afterDays: 1 }],
     },
     uploads: { age: { days: 0, shorterIn: [] }, idle: { days: 3, shorterIn: [] } },
+    replicas: { count: 1, defaultCount: 1 },
   });
   assert.deepEqual((await client.rules.summary(own)).expiry, { days: 9, shorterIn: [], filtered: [] });
   assert.ok((await client.rules.summary("")).expiry.filtered.some(({ id }) => id === "tidy"));
@@ -309,4 +311,19 @@ test("Bucket configuration: the idle uploads that a dry run counts are then abor
   await client.editBucket("idle", { idleUploadsDays: 1 });
   await runJobs();
   assert.deepEqual(await listed("/idle?uploads", "Key"), ["new"]);
+});
+
+test("Bucket configuration: a summary tells the replicas that a new file then gets", async () => {
+  await replication.propose(addRemote("far"));
+  await client.rules.set({ folder: "counted/", remote: "far" });
+  await client.rules.set({ folder: "counted/cold/", replicas: 1 });
+  for (const [folder, count] of [
+    ["counted/", 2],
+    ["counted/cold/", 1],
+  ] as const) {
+    assert.deepEqual((await client.rules.summary(folder)).replicas, { count, defaultCount: 2, remote: "far" });
+    assert.equal((await client.put(`${folder}a`, "a")).replicas, count);
+  }
+  await replication.propose({ ...addRemote("safe"), isBackup: true });
+  assert.deepEqual((await client.rules.summary("other/")).replicas, { count: 1, defaultCount: 1, backup: "safe" });
 });
