@@ -3,6 +3,7 @@
  * The server judges the cluster's health, and this file only shows the result.
  */
 
+import { backupText } from "../../client/display/backup-status.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { ageText, timeText } from "../../client/display/format.ts";
 import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
@@ -33,6 +34,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   }
   const certificateLine = certificateText(nodes, output);
   if (certificateLine !== undefined) lines.push(certificateLine);
+  lines.push(...backupLines(status, output));
   lines.push(...problemsOf(status).flatMap((problem) => ["", ...problemLines(problem, output)]));
   const { columns } = texts;
   const head = [columns.node, columns.role, columns.zone, columns.machine, columns.state, columns.lag];
@@ -45,6 +47,13 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   const remoteLines = remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))];
   const webhookLines = webhooks.length === 0 ? [] : ["", ...(await webhookTable(webhooks, output))];
   return [...lines, "", ...table, ...remoteLines, ...webhookLines];
+}
+
+function backupLines({ backup }: ClusterStatusJson, output: Output): readonly string[] {
+  if (backup === undefined) return [];
+  const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeText);
+  const line = details === "" ? headline : `${headline}. ${details}`;
+  return [needsAttention ? output.styled("yellow", line) : line];
 }
 
 function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {

@@ -8,12 +8,13 @@ const counted = (locale: string, one: string, many: string) => (count: number) =
 const en = {
   title: "Backup",
   none: "Not backed up",
+  damaged: "Backup damaged",
   empty: "Nothing to back up",
   partial: counted("en", "# file not backed up", "# files not backed up"),
   complete: (time: string) => `Backed up until ${time}`,
   reasons: {
     pending: (remote: string) => `Waiting for the next backup to ${remote}.`,
-    damaged: (remote: string) => `Part of the backup on ${remote} is damaged or gone.`,
+    damaged: (remote: string) => `${remote} has lost data since the last backup.`,
     foreign: (remote: string) => `Another cluster owns ${remote}.`,
     refused: (remote: string) => `${remote} refuses access.`,
     draining: (remote: string) => `${remote} is being removed.`,
@@ -33,12 +34,13 @@ type Labels = typeof en;
 const pt: Labels = {
   title: "Backup",
   none: "Sem backup",
+  damaged: "Backup danificado",
   empty: "Nada para copiar",
   partial: counted("pt", "# arquivo sem backup", "# arquivos sem backup"),
   complete: (time) => `Com backup até ${time}`,
   reasons: {
     pending: (remote) => `Aguardando o próximo backup em ${remote}.`,
-    damaged: (remote) => `Parte do backup em ${remote} está danificada ou sumiu.`,
+    damaged: (remote) => `${remote} perdeu dados desde o último backup.`,
     foreign: (remote) => `${remote} está em posse de outro cluster.`,
     refused: (remote) => `${remote} nega o acesso.`,
     draining: (remote) => `${remote} está sendo removido.`,
@@ -79,7 +81,7 @@ export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (
   if (reason !== undefined && reason !== "no-remote") details.unshift(labels.reasons[reason](remote));
   if (state === "none" && reason === undefined && details.length === 0) details.push(labels.noFiles(remote));
   const headlines = {
-    none: labels.none,
+    none: reason === "damaged" ? labels.damaged : labels.none,
     empty: labels.empty,
     partial: labels.partial(missing.excluded + missing.waiting + missing.unavailable),
     complete: labels.complete(until === undefined ? "" : timeText(until)),

@@ -5,6 +5,7 @@ import type { BackupStatusJson } from "../../client/index.ts";
 import { shortTime } from "../format.ts";
 import { cluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
+import { SetUpBackupButton } from "./set-up-backup.tsx";
 
 /** One phrase, for a table's cell. */
 export function BackupState({ backup }: { readonly backup: BackupStatusJson | undefined }) {
@@ -29,6 +30,7 @@ export function BackupSummary() {
         <strong class={needsAttention ? "backup-lacking" : undefined}>{headline}</strong>
         {details !== "" && <span class="dim">{details}</span>}
       </p>
+      {backup.state !== "complete" && <SetUpBackupButton />}
     </section>
   );
 }

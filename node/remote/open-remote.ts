@@ -110,8 +110,8 @@ export class OpenRemote {
   }
 
   /** Notes that the newest backup there lacks nothing at this moment. */
-  noteBackupCurrent(): void {
-    this.#options.traffic.backupCurrentAt = this.#options.clock.wallMs();
+  noteBackupCurrent(at: number): void {
+    this.#options.traffic.backupCurrentAt = at;
   }
 
   /**

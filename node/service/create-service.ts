@@ -78,6 +78,7 @@ import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
 import { list } from "./read/list.ts";
 import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
 import { usage } from "./read/usage.ts";
+import { backupStatus } from "./remotes/backup-status.ts";
 import { remoteOperations } from "./remotes/operations.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
 import { Grant } from "./request/grant.ts";
@@ -206,6 +207,7 @@ export function createService(node: ServiceOptions): RunningService {
     planEdit: (request) => planEdit(options, ledger, request),
     list: (request) => clients.track(() => list(options.replication.catalog, ticks, request)),
     usage: (request) => usage({ replication, throttle: urgentThrottle }, request),
+    backupStatus: (grant, bucket) => backupStatus(options, grant, bucket),
     clusterStatus: async () => {
       await riskCounter.waitUntilExact();
       return status();

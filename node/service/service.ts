@@ -42,7 +42,7 @@ import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { MultipartOperations } from "./multipart/operations.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
-import type { RemoteOperations } from "./remotes/types.ts";
+import type { BackupStatus, RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest, FileOperations } from "./request/file-requests.ts";
 import type { Grant, Proof } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
@@ -157,6 +157,8 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   /** The storage used by the files that `list` would return, per folder. @throws as `list` */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
+  /** What a restore would bring back of the store, a client's files, or a bucket: see `backupStatus`. */
+  backupStatus(grant?: Grant, bucket?: string): BackupStatus | undefined;
   /** Call it before showing the problems: see `FetchedFacts.refresh`. */
   refreshFacts(clientId?: ClientId): Promise<void>;
   /** The same for a scrape: see `FetchedFacts.refreshLocal`. */

@@ -254,3 +254,42 @@ test("Remote restore: a rehearsal checks the encryption key, and a restore witho
   await assertFiles(await start(server, { ...key }), ["files/plain", "files/secret"]);
   assert.equal(await (await server.s3("GET", "/files/plain")).text(), "files/plain");
 });
+
+test("Remote restore: it brings back what the status said, of which each key sees only its own part", async (t) => {
+  const store = await startStore(t);
+  const live = await startWithRemote(t, store);
+  const endpoints = [live.server.apiUrl];
+  const other = new DepositoClient({ endpoints, ...(await live.operator.addClient({ label: "other" })) });
+  const { keyId, secret } = await live.client.addKey({ can: "read", folder: "files/sub/" });
+  const limited = new DepositoClient({ endpoints, clientId: keyId, secret });
+  const variables = {
+    DEPOSITO_ENDPOINTS: live.server.apiUrl,
+    DEPOSITO_CLIENT_ID: root.id,
+    DEPOSITO_CLIENT_SECRET: root.secret,
+  };
+  const assertSays = async (line: RegExp) => {
+    const { code, stdout, stderr } = await runDeposito(["status", "--check"], variables);
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, line);
+  };
+  await putAndUpload(live, ["files/a", "files/sub/b"]);
+  await assertSays(/^Not backed up\. Waiting/m);
+  await live.operator.remotes.backUp("one");
+  await assertSays(/^Backed up until [\d: -]+$/m);
+  await other.put("files/c", "without a remote");
+  await live.operator.remotes.backUp("one");
+  await assertSays(/^1 file not backed up\./m);
+  assert.partialDeepStrictEqual(await live.client.buckets(), [{ backup: { state: "complete", files: 2 } }]);
+  for (const each of [await other.cluster(), ...(await other.buckets())])
+    assert.partialDeepStrictEqual(each.backup, { state: "none", files: 0, missing: { excluded: 1 } });
+  for (const each of [await limited.cluster(), ...(await limited.buckets())]) assert.equal(each.backup, undefined);
+
+  const restored = await restoreAndStart(t, store, "one", live.key);
+
+  await assertFiles(restored, ["files/a", "files/sub/b"]);
+  await until("one file is lost", async () => (await restored.operator.cluster()).files.lost === 1);
+  // Completes the take-over.
+  await restored.operator.remotes.backUp("one");
+  await assert.rejects(live.operator.remotes.backUp("one"), /owns the remote/);
+  assert.partialDeepStrictEqual((await live.operator.cluster()).backup, { state: "none", reason: "foreign" });
+});

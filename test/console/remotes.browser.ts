@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import type { ClusterStatusJson, RecordPage, RemoteStatusJson } from "../../client/index.ts";
+import type { BackupStatusJson, ClusterStatusJson, RecordPage, RemoteStatusJson } from "../../client/index.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
 import { idleWebhook } from "../support/webhook-json.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
@@ -75,6 +75,30 @@ test("Console: a remote has a column in the replica map, a row on the Cluster pa
   await page.getByText("What if nodes go offline?").click();
   await page.getByRole("checkbox", { name: "cloud (remote)" }).waitFor();
   await user.assertAccessible();
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+  user.assertNoErrors();
+});
+
+test("Console: the Cluster page says whether the store is backed up, and what is missing", async (t) => {
+  const browser = await openBrowser(t);
+  const { api } = await startServer(t);
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  await user.signInAsClient({ clientId: root.id, secret: root.secret });
+  await user.goTo("Cluster");
+  const summary = page.getByRole("region", { name: "Backup", exact: true });
+  await summary.getByText("Not backed up").waitFor();
+  const missing = { excluded: 0, waiting: 2, unavailable: 0, versions: 0 };
+  let backup: BackupStatusJson = { state: "complete", until: at, remote: "cloud", files: 1200, missing };
+  await rewriteStatus(page, (status) => ({ ...status, remotes: [cloud], backup }));
+
+  await summary.getByText(/^Backed up until \d/).waitFor();
+  await page.getByRole("columnheader", { name: "Metadata saved" }).waitFor();
+  backup = { state: "partial", remote: "cloud", files: 1200, missing: { ...missing, excluded: 3 } };
+  await summary.getByText("5 files not backed up").waitFor();
+  await summary.getByText("3 files had no remote").waitFor();
+  await user.assertAccessible();
+  await user.screenshot("backup-status");
   await page.unrouteAll({ behavior: "ignoreErrors" });
   user.assertNoErrors();
 });

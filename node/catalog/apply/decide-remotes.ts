@@ -8,6 +8,7 @@ import type { CommandOf } from "../commands/command-types.ts";
 import type { RemoteCommand } from "../commands/remote-commands.ts";
 import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
+import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import { maxRemoteBackups, maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
 import {
@@ -24,6 +25,7 @@ import {
   refuseTooManyRemotes,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
+import { putBackupContents } from "../remotes/backup-contents.ts";
 import {
   countRemoteFiles,
   overtakenBackups,
@@ -78,8 +80,7 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "finish-object":
       return decideFinishObject(draft, index, remote, command);
     case "report-remote":
-      if (remote.scrub !== undefined && command.verified.includes(remote.scrub.objectId))
-        putRemote(draft, remote.id, { ...remote, scrub: undefined });
+      noteCheck(draft, index, remote, command);
       return decideReportRemote(draft, remote, command);
     case "release-remote":
       return decideReleaseRemote(draft, command);
@@ -88,6 +89,23 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "forget-objects":
       return decideForgetObjects(draft, remote, command);
   }
+}
+
+function noteCheck(
+  draft: Draft,
+  index: LogIndex,
+  remote: RemoteRecord,
+  { lost, verified }: CommandOf<"report-remote">,
+): void {
+  const endsScrub = remote.scrub !== undefined && verified.includes(remote.scrub.objectId);
+  // Also if the file has left the object by now, because a backup may still refer to it.
+  const isDamaged = lost.length > 0 && hasFeature(draft.cluster.level, "backupContents");
+  if (endsScrub || isDamaged)
+    putRemote(draft, remote.id, {
+      ...remote,
+      ...(endsScrub && { scrub: undefined }),
+      ...(isDamaged && { damagedAt: index }),
+    });
 }
 
 function markRemote(
@@ -213,7 +231,7 @@ function noteBackup(
   draft: Draft,
   index: LogIndex,
   remote: RemoteRecord,
-  { begin, finish, expire = [], damaged }: CommandOf<"note-backup">,
+  { begin, finish, expire = [], damaged, contents }: CommandOf<"note-backup">,
 ): Outcome {
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
   if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
@@ -231,5 +249,6 @@ function noteBackup(
     backups.push({ ...begin, index, sizeBytes: undefined });
   }
   putRemote(draft, remote.id, { ...remote, backups });
+  if (contents !== undefined) putBackupContents(draft, { ...remote, backups }, contents);
   return { type: "done" };
 }

@@ -17,6 +17,7 @@ import type {
 } from "../model/remote-types.ts";
 import { addressings, markCauses } from "../model/remote-types.ts";
 import type { WallMs } from "../model/types.ts";
+import { type BackupContents, backupContentsField } from "../remotes/backup-contents.ts";
 import {
   blobIdField as blobId,
   certificateField,
@@ -131,6 +132,8 @@ export type RemoteCommand =
       readonly type: "note-backup";
       readonly begin?: Pick<RemoteBackup, "id" | "at"> | undefined;
       readonly finish?: FinishedBackup | undefined;
+      /** Those of the backup that `finish` names. */
+      readonly contents?: BackupContents | undefined;
       readonly expire?: readonly string[] | undefined;
       /** A backup that cannot be read. It counts as unfinished again, so the next one replaces it. */
       readonly damaged?: string | undefined;
@@ -235,6 +238,7 @@ export const remoteCommandLayouts = {
       ),
       expire: extra(3, repeated(remoteText)),
       damaged: { number: 4, level: featureLevels.remoteEvidence, ...remoteText },
+      contents: { number: 5, level: featureLevels.backupContents, ...backupContentsField },
     },
   },
 } as const;

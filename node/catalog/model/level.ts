@@ -202,6 +202,8 @@ export const featureLevels = {
   personEdits: 7,
   /** An imported administrator's row names the groups that gave the promotion, which ends with the last of them. */
   groupPromotions: 8,
+  /** A metadata backup records which files a restore brings back, and a remote when it last lost a replica. */
+  backupContents: 8,
   /** A key records who made it. */
   keyMakers: 8,
   /** A bucket's quota never refuses a part that replaces one of the same size. */

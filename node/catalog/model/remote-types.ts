@@ -124,6 +124,8 @@ export interface RemoteEvidence {
   readonly isForeign?: true | undefined;
   /** The last log entry that found `owner` or the mark gone, or took any remote over. It calls for an inventory. */
   readonly doubtedAt?: LogIndex | undefined;
+  /** The last log entry that reported a replica lost, from level 8 on. Earlier backups may refer to that replica. */
+  readonly damagedAt?: LogIndex | undefined;
   readonly unknown?: UnknownContent | undefined;
   /** Unknown backups on this remote may need the objects, on any remote, that were stored up to this log entry. */
   readonly heldUpTo?: LogIndex | undefined;

@@ -127,6 +127,7 @@ const remoteExtras = new OptionalFields<RemoteEvidence & Pick<RemoteRecord, "isB
   provenInTerm: { number: 9, level: featureLevels.provenOwner, ...integer },
   contestedAt: { number: 10, level: featureLevels.provenOwner, ...logIndex },
   isBackup: { number: 11, level: featureLevels.backupRemote, ...verbatim(flagOf) },
+  damagedAt: { number: 12, level: featureLevels.backupContents, ...logIndex },
 });
 
 export const remotesRow = repeated<RemoteRecord>({

@@ -22,6 +22,7 @@ import type { FileRecord, Mutable } from "../model/types.ts";
 import { countPresent } from "../placement/holders.ts";
 import type { Overlay } from "../tables/overlay.ts";
 import {
+  backupContentsKey,
   entryKey,
   objectKey,
   remoteScanKey,
@@ -43,7 +44,7 @@ export function putRemote(draft: Overlay, id: RemoteId, remote: RemoteRecord | u
   const others = readRemotes(draft).filter((other) => other.id !== id);
   const remotes = remote === undefined ? others : [...others, remote].sort((one, other) => one.id - other.id);
   draft.write(remotesKey, remotes.length === 0 ? undefined : encodeRemotes(remotes));
-  if (remote === undefined) draft.write(remoteTotalsKey(id), undefined);
+  if (remote === undefined) for (const key of [remoteTotalsKey(id), backupContentsKey(id)]) draft.write(key, undefined);
 }
 
 /** Records that files may be at odds with their rules since `index`, or (with undefined) that none is. */

@@ -101,6 +101,7 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   successor: undefined,
   remoteTask: undefined,
   objectEntry: undefined,
+  backupContents: undefined,
   backlog: undefined,
   meta: undefined,
 };

@@ -49,6 +49,7 @@
  *   46 remoteId:6 state:1 blobId:16     size                           a replica to upload or to release
  *   48 remoteId:6 objectId:16           key number, state, live counts an object on a remote
  *   4A remoteId:6 objectId:16 offset:6  blobId, sealed size            a blob in an object that a file refers to
+ *   4B remoteId:6                       counts by client and bucket    a remote's newest backup, from level 8
  *   4C webhookId:6                      counts, last sequence          a webhook that has had events
  *   4E webhookId:6 sequence:8           name, file, record, request    an event that awaits delivery (the outbox)
  *   50 part of commandId:2              index, id, …                   recent commands with that part, up to level 3
@@ -116,6 +117,7 @@ export const table = {
   remoteTask: 0x46,
   remoteObject: 0x48,
   objectEntry: 0x4a,
+  backupContents: 0x4b,
   backlog: 0x4c,
   outbox: 0x4e,
   command: 0x50,

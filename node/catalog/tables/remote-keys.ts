@@ -22,6 +22,10 @@ export function remoteTotalsKey(remoteId: RemoteId): Uint8Array {
   return remoteKey(table.remoteTotals, remoteId, 0);
 }
 
+export function backupContentsKey(remoteId: RemoteId): Uint8Array {
+  return remoteKey(table.backupContents, remoteId, 0);
+}
+
 export function remoteTaskKey({ remoteId, state, blobId }: Omit<RemoteTask, "sizeBytes">): Buffer {
   const key = remoteKey(table.remoteTask, remoteId, 1 + uuidSizeBytes);
   key[afterRemoteId] = taskStates.indexOf(state);

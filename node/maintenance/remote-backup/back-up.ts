@@ -12,9 +12,12 @@ import { readBackup } from "../../backup/read.ts";
 import { writeBackup } from "../../backup/write.ts";
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { BackupContents } from "../../catalog/remotes/backup-contents.ts";
 import { isDrained, overtakenBackups, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ProposalRequest } from "../../consensus/types.ts";
 import { sequenceOf } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
@@ -25,6 +28,7 @@ import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, sharedUpTo } from "../remote/ownership.ts";
 import { listUploads } from "../remote/unknown.ts";
 import { backupKey, readBackupObject, writeBackupObject } from "./backup-object.ts";
+import { ContentsCounter } from "./count-contents.ts";
 import { Fingerprint } from "./fingerprint.ts";
 
 export interface BackupOptions
@@ -35,6 +39,11 @@ export interface BackupOptions
 }
 
 export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
+
+interface WrittenBackup {
+  readonly backup: FinishedBackup;
+  readonly contents: BackupContents;
+}
 
 interface Job extends BackupOptions {
   readonly remoteId: RemoteId;
@@ -62,13 +71,17 @@ export async function backUp(options: BackupOptions, remoteId: RemoteId, signal:
   await expireSuperseded(job).catch(tolerate);
   const id = random.uuid();
   await note(job, { begin: { id, at: clock.wallMs() } });
-  const backup = await writeMakingRoom(job, id);
-  await note(job, { finish: backup });
+  const { backup, contents } = await writeMakingRoom(job, id);
+  await note(job, { finish: backup, ...(storesContents(job) && { contents }) });
   logger.info({ remote: record.name, backup: id, sizeBytes: backup.sizeBytes }, "backed up the metadata to a remote");
   await openOwned(job, remoteId, signal)
     .then(() => expireSuperseded(job))
     .catch(tolerate);
   return backup;
+}
+
+export function storesContents({ replication }: BackupOptions): boolean {
+  return hasFeature(readLevel(replication.catalog), "backupContents");
 }
 
 export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
@@ -92,7 +105,7 @@ function listedBackup(job: Job, id: string): RemoteBackup {
   throw new DepositoError("node-busy", "a later backup has overtaken this one: see deposito remote ls");
 }
 
-async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<FinishedBackup> {
+async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<WrittenBackup> {
   const { remote, remotes, sealedSecrets, random, signal } = job;
   const { id, at } = begun;
   const object = { store: remote.store, keys: remote.keys, id };
@@ -103,9 +116,13 @@ async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<FinishedBa
   };
   const view = await job.snapshotCatalog();
   let sizeBytes: number;
+  let counter: ContentsCounter;
   try {
     const { clusterId, applied } = readMeta(view);
-    const mark = sequenceOf(readRemote(view, job.remoteId)?.mark?.name);
+    const record = readRemote(view, job.remoteId);
+    const mark = sequenceOf(record?.mark?.name);
+    const previousAt = record?.backups.findLast(isFinished)?.at ?? at;
+    counter = new ContentsCounter({ backupId: id, previousAt }, readRemotes(view).length);
     const drainedRemotes = readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : []));
     // Read after the snapshot, so that they open whatever it holds.
     const keys = { sealingKeys, encryptedRemoteKeys: encode(remotes.encryptionKeys()) };
@@ -115,12 +132,17 @@ async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<FinishedBa
     await view.close();
   }
   const fingerprint = new Fingerprint();
-  await readBackupObject(object, signal, (_, file) => readBackup(file, async (rows) => fingerprint.add(rows)));
-  return { ...begun, sizeBytes, fingerprint: fingerprint.finish() };
+  await readBackupObject(object, signal, (_, file) =>
+    readBackup(file, async (rows) => {
+      fingerprint.add(rows);
+      counter.add(rows);
+    }),
+  );
+  return { backup: { ...begun, sizeBytes, fingerprint: fingerprint.finish() }, contents: counter.finish() };
 }
 
 /** Makes room on a full remote: first the reserve, then the oldest backups. The newest one always stays. */
-async function writeMakingRoom(job: Job, id: string): Promise<FinishedBackup> {
+async function writeMakingRoom(job: Job, id: string): Promise<WrittenBackup> {
   const { remote, signal } = job;
   let isReserveFreed = false;
   for (;;)

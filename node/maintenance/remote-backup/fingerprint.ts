@@ -24,6 +24,7 @@ const bookkeeping: ReadonlySet<number | undefined> = new Set([
   table.remoteTask,
   table.remoteObject,
   table.objectEntry,
+  table.backupContents,
   table.backlog,
   table.outbox,
   table.command,

@@ -2,6 +2,7 @@
 
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { readCountedBackup } from "../../catalog/remotes/backup-contents.ts";
 import { objectOfRow, readRemote, readRemoteScanDue, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
 import { table } from "../../catalog/tables/key-space.ts";
@@ -10,7 +11,7 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { noPreviousOwner } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned } from "../remote/ownership.ts";
-import { type BackupOptions, backUp, isFinished } from "./back-up.ts";
+import { type BackupOptions, backUp, isFinished, storesContents } from "./back-up.ts";
 import { Fingerprint } from "./fingerprint.ts";
 
 const pollMs = 1000;
@@ -53,7 +54,10 @@ export class BackupSchedule {
     if (record.settings.backupEveryMs === 0) return pollMs;
     const { presentFiles, missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
     this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
-    const hasDrained = this.#hadBacklog && missingFiles === 0;
+    // After damage or an upgrade, only a new backup tells what a restore brings back, even if no file has changed.
+    const isUncounted =
+      storesContents(this.#options) && typeof readCountedBackup(replication.catalog, record) === "string";
+    const hasDrained = (this.#hadBacklog || isUncounted) && missingFiles === 0;
     const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
     this.#awaitsFiles ??= record.backups.filter(isFinished).length <= 1;
     this.#awaitsFiles ||= presentFiles === 0;
@@ -71,11 +75,13 @@ export class BackupSchedule {
     }
     if (!this.#isWanted && (isFirst || this.#isDue(record, intervalMs))) {
       const { applied } = replication;
-      this.#isWanted = applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal));
+      // The scan may miss a change that is made while it runs.
+      const comparedAt = clock.wallMs();
+      this.#isWanted = isUncounted || (applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal)));
       if (!this.#isWanted) this.#unchanged = { atMs: clock.monotonicMs(), applied };
       if (isFirst) this.#awaitsFiles = false;
       if (hasDrained) this.#hadBacklog = false;
-      if (!this.#isWanted) (await remotes.open(record)).noteBackupCurrent();
+      if (!this.#isWanted) (await remotes.open(record)).noteBackupCurrent(comparedAt);
     }
     if (this.#isWanted) await backUp(this.#options, record.id, signal);
     this.#isWanted = false;

@@ -109,3 +109,22 @@ export interface RemoteOperations {
     signal: AbortSignal,
   ): Promise<{ readonly name: string; readonly at: number; readonly sizeBytes: number }>;
 }
+
+/** What a restore from a remote would bring back. `client/remote-status-wire.ts` describes the fields. */
+export interface BackupStatus {
+  readonly state: "none" | "empty" | "partial" | "complete";
+  readonly until?: number;
+  readonly remote?: string;
+  readonly reason?:
+    | "no-remote"
+    | "pending"
+    | "damaged"
+    | "foreign"
+    | "refused"
+    | "draining"
+    | "unreachable"
+    | "overdue"
+    | undefined;
+  readonly files: number;
+  readonly missing: Readonly<Record<"excluded" | "waiting" | "unavailable" | "versions", number>>;
+}

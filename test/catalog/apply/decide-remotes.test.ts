@@ -52,7 +52,7 @@ test("Remotes: every command about remotes, and every rule that names one, needs
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
     assert.equal(
       levelOfCommand(command),
-      "isBackup" in command ? 8 : isProof(command) ? 6 : isEvidence(command) ? 5 : 4,
+      "isBackup" in command || "contents" in command ? 8 : isProof(command) ? 6 : isEvidence(command) ? 5 : 4,
       command.type,
     );
 });

@@ -92,6 +92,22 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       finish: record({ id: text, sizeBytes: integer, fingerprint: orUndefined(text) }),
       expire: few(text),
       damaged: text,
+      contents: record({
+        backupId: text,
+        previousAt: integer,
+        isTruncated: fc.boolean(),
+        scopes: few(
+          record({
+            scope: text,
+            saved: few(record({ remoteId, files: integer })),
+            excluded: integer,
+            waiting: integer,
+            waitingSince: orUndefined(integer),
+            damaged: integer,
+            missingVersions: integer,
+          }),
+        ),
+      }),
     },
   ),
   command("mark-remote", {

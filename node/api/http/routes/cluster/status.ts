@@ -32,6 +32,7 @@ import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { eitherRoute } from "../../declare-route.ts";
+import { backupField } from "../../json/backup-json.ts";
 import type { Route, RouteOptions } from "../../route.ts";
 import { linkAddress, s3Url } from "../../s3-url.ts";
 import { endpointOf, machineNamer } from "./machine-names.ts";
@@ -57,6 +58,7 @@ export function clusterStatusRoute(options: ApiOptions): Route {
       const status = {
         ...clusterStatusJson({ ...current, problems }, endpoints?.() ?? [], grant),
         ...(webhooks.length > 0 && { webhooks: webhooks.map(webhookJson) }),
+        ...backupField(service.backupStatus(grant)),
         s3: s3Url(options, exchange.request.headers.host),
         ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),
       };

@@ -31,6 +31,7 @@ import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { clientRoute } from "../../declare-route.ts";
+import { backupField } from "../../json/backup-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { restOfPath } from "../../path-parameters.ts";
@@ -234,5 +235,11 @@ function bucketJson(service: Service, grant: Grant, { name, createdAt }: ListedB
     s3Versions: totals.versions,
     trash: totals.trash,
   };
-  return { name, createdAt: isoTime(createdAt), trashDays: restorableMsOf(rules) / dayMs, ...(usage && { usage }) };
+  return {
+    name,
+    createdAt: isoTime(createdAt),
+    trashDays: restorableMsOf(rules) / dayMs,
+    ...(usage && { usage }),
+    ...backupField(service.backupStatus(grant, folder)),
+  };
 }

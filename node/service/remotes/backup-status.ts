@@ -1,0 +1,127 @@
+/**
+ * Answers "is it backed up?" from the stored contents of the newest backup that a restore could use. Rules and the
+ * remotes' present totals play no part: a restore knows only the replicas that its backup lists.
+ */
+
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { RemoteId } from "../../catalog/model/remote-types.ts";
+import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import {
+  type CountedBackup,
+  doubtSince,
+  emptyScope,
+  readCountedBackup,
+  scopeOf,
+} from "../../catalog/remotes/backup-contents.ts";
+import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { currentFileTotals } from "../../catalog/tables/totals.ts";
+import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
+import { type RemoteStatus, remoteStatus } from "../cluster/remote-status.ts";
+import { bucketTotalsFor } from "../folders/bucket-usage.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { listsWhole } from "../request/scan-scope.ts";
+import type { BackupStatus } from "./types.ts";
+
+type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;
+type Reason = BackupStatus["reason"];
+type Source = CountedBackup & { readonly remote: RemoteStatus };
+
+interface Subject {
+  readonly scope: string;
+  readonly hasFiles: boolean;
+}
+
+const nothing = { state: "none", files: 0, missing: { excluded: 0, waiting: 0, unavailable: 0, versions: 0 } } as const;
+
+/**
+ * The answer for the store, a grant's client, or one of its buckets. Undefined if the key may not list all of that, or
+ * if it was not counted. `bucket` ends with `/`.
+ */
+export function backupStatus(options: Options, grant?: Grant, bucket?: string): BackupStatus | undefined {
+  const { replication, gossip, clock } = options;
+  const { catalog } = replication;
+  const files = countFiles(options, grant, bucket);
+  if (files === undefined) return undefined;
+  const remotes = currentRemotes(replication, gossip).map((each) => remoteStatus(catalog, each, clock.wallMs()));
+  if (remotes.length === 0) return { ...nothing, reason: "no-remote" };
+  if (!hasFeature(readLevel(catalog), "backupContents")) return undefined;
+  const source = newestSource(catalog, remotes);
+  if (!("backup" in source)) return source;
+  return judge({ scope: scopeOf(grant?.clientId, bucket), hasFiles: files > 0 }, source, remotes);
+}
+
+function countFiles({ replication }: Options, grant?: Grant, bucket?: string): number | undefined {
+  const { catalog } = replication;
+  if (grant === undefined) return currentFileTotals(replication.totals()).files;
+  if (bucket === undefined) return listsWhole(grant, "") ? readClient(catalog, grant.clientId)?.files : undefined;
+  const totals = bucketTotalsFor(catalog, grant, bucket);
+  return totals && totals.current.files - totals.folderMarkers;
+}
+
+/** If no remote has a backup that counts, returns the answer that says why the last one has none. */
+function newestSource(catalog: CatalogView, remotes: readonly RemoteStatus[]): Source | BackupStatus {
+  let newest: Source | undefined;
+  let refusal: BackupStatus = nothing;
+  for (const remote of remotes) {
+    const counted = obstacleOf(remote) ?? readCountedBackup(catalog, remote.record);
+    if (typeof counted === "string") refusal = { ...nothing, reason: counted, remote: remote.record.name };
+    else if (counted.backup.index > (newest?.backup.index ?? 0)) newest = { ...counted, remote };
+  }
+  return newest ?? refusal;
+}
+
+/** Why nothing on the remote can be relied on. */
+function obstacleOf({ record, condition }: RemoteView): Reason {
+  if (record.state !== "active") return "draining";
+  if (record.isForeign === true || record.isReadOnly === true || condition === "foreign") return "foreign";
+  return condition === "refused" ? "refused" : undefined;
+}
+
+/** Silence is no evidence of loss. */
+function warningOf({ condition, isBackupOverdue }: RemoteStatus): Reason {
+  if (condition === "unreachable" || condition === "unknown") return "unreachable";
+  return isBackupOverdue ? "overdue" : undefined;
+}
+
+/** Whether a cluster that is restored from `source` can read the replicas on `remote`. */
+function isReadable(remote: RemoteStatus, source: Source): boolean {
+  if (remote === source.remote) return true;
+  // The backup has the address and the key that the other remote had at its time.
+  if (remote.record.changedBy > source.backup.index) return false;
+  return (obstacleOf(remote) ?? doubtSince(source.backup, remote.record)) === undefined;
+}
+
+function judge(
+  { scope, hasFiles }: Subject,
+  source: Source,
+  remotes: readonly RemoteStatus[],
+): BackupStatus | undefined {
+  const { contents } = source;
+  const counted = contents.scopes.find((each) => each.scope === scope);
+  if (counted === undefined && contents.isTruncated) return undefined;
+  const { saved, excluded, waiting, waitingSince, damaged, missingVersions } = counted ?? emptyScope(scope);
+  const filesOn = (id: RemoteId) => saved.find(({ remoteId }) => remoteId === id)?.files ?? 0;
+  const holders = remotes.filter((each) => filesOn(each.record.id) > 0 && isReadable(each, source));
+  const files = holders.reduce((sum, { record }) => sum + filesOn(record.id), 0);
+  const unavailable = saved.reduce((sum, each) => sum + each.files, damaged - files);
+  const named = [source.remote, ...holders].find((each) => warningOf(each) !== undefined) ?? source.remote;
+  const facts = {
+    remote: named.record.name,
+    reason: warningOf(named),
+    files,
+    missing: { excluded, waiting, unavailable, versions: missingVersions },
+  };
+  if (files === 0) return hasFiles ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
+  // A busy server always has a few recent files in flight. They only move the time back.
+  const hasBacklog = waitingSince !== undefined && (waitingSince < contents.previousAt || waiting > files);
+  if (hasBacklog || excluded + unavailable > 0) return { ...facts, state: "partial" };
+  return { ...facts, state: "complete", until: completeUntil(source, waitingSince) };
+}
+
+/** An unchanged catalog is not backed up again, so its backup reaches up to when the leader last compared the two. */
+function completeUntil({ backup, remote }: Source, waitingSince: WallMs | undefined): WallMs {
+  return waitingSince === undefined
+    ? Math.max(backup.at, remote.backupCurrentAt ?? 0)
+    : Math.min(backup.at, waitingSince);
+}

@@ -1,0 +1,227 @@
+/** Says whether the files are backed up, then reads the backup as a restore does, and compares. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { asExpectedError } from "../../../node/base/errors.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { encodeFields } from "../../../node/catalog/codec/fields.ts";
+import { maxProposalBytes } from "../../../node/catalog/model/limits.ts";
+import { hiddenName, isHidden, parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { backupContentsField } from "../../../node/catalog/remotes/backup-contents.ts";
+import { readRemotes, readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
+import { fileKey, isFileKey } from "../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
+import { ContentsCounter } from "../../../node/maintenance/remote-backup/count-contents.ts";
+import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { newestKey } from "../../../node/remote/format/keyring.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
+import { collect } from "../../support/in-process-cluster.ts";
+import { offsite, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
+import { newSealingKeys } from "./support.ts";
+
+const noneMissing = { excluded: 0, waiting: 0, unavailable: 0, versions: 0 };
+
+async function start(t: TestContext, options: Parameters<typeof startWithRemote>[1] = {}) {
+  const site = await startWithRemote(t, options);
+  const { cluster, service, store, replication } = site;
+  /** Sets what the leader gossips about every remote. */
+  const report = (fields: { readonly failure?: string; readonly backupCurrentAt?: number } = {}) => {
+    const remotes = readRemotes(replication.catalog).map(({ id }) => ({ id, ...fields }));
+    cluster.statusOverrides.set(cluster.node(0).id, { remotes });
+  };
+  report();
+  /** The current files whose bytes the remote alone gives back. */
+  const restore = async (): Promise<readonly string[]> => {
+    const remote = await createTestRemotes({ connect: async () => store }).open(site.record() ?? assert.fail());
+    const key = newestKey(remote.keys);
+    const plan = await planRestore({
+      store,
+      address: { ...offsite, region: "us-east-1" },
+      credentials: offsite.credentials,
+      sealingKeys: newSealingKeys,
+      recoveryKey: key,
+      backupId: undefined,
+      ownership: "leave",
+      nowMs: 0,
+      onDamaged: () => undefined,
+      signal,
+    });
+    const files: FileRecord[] = [];
+    await plan.read(async (rows) => void files.push(...rows.filter((row) => isFileKey(row.key)).map(fileOfRow)));
+    const names: string[] = [];
+    for (const { name, blob, remote: replica } of files)
+      if (replica?.location !== undefined && !isHidden(name))
+        await collect(remote.readBlob(replica.location, key.number, blob, undefined, signal)).then(
+          () => names.push(name),
+          asExpectedError,
+        );
+    return names;
+  };
+  const backUp = () => service.remotes.backUp(offsite.name, signal);
+  return {
+    ...site,
+    report,
+    restore,
+    backUp,
+    said: (bucket?: string) => service.backupStatus(bucket === undefined ? undefined : cluster.grant, bucket),
+    save: async (...names: readonly string[]) => {
+      for (const name of names) await site.put(name, 10);
+      await site.untilUploaded();
+      return await backUp();
+    },
+  };
+}
+
+test("Backup status: an uploaded file counts only once a metadata backup lists it", async (t) => {
+  const { said, put, untilUploaded, backUp, restore } = await start(t);
+  assert.partialDeepStrictEqual(said(), { state: "none", reason: "pending" });
+  await backUp();
+  assert.equal(said()?.state, "empty");
+  await put("far/a", 10);
+  await untilUploaded();
+  assert.deepEqual([said()?.state, said("far/")?.state, await restore()], ["none", "none", []]);
+
+  const { at } = await backUp();
+
+  assert.partialDeepStrictEqual(said(), { state: "complete", until: at, files: 1, missing: noneMissing });
+  assert.deepEqual([said("far/"), await restore()], [said(), ["far/a"]]);
+});
+
+test("Backup status: files without a remote are missing, but parts and folder markers are not", async (t) => {
+  const { cluster, service, said, put, remove, save, restore } = await start(t);
+  await put("near/folder/", 0);
+  await cluster.deposit(0, "part", Buffer.from("bytes"), { name: hiddenName("s3/parts/upload/00001") });
+  await service.rules.set(cluster.grant, "near/", { restorableMs: 86_400_000 });
+
+  await save("far/a", "near/b");
+
+  assert.partialDeepStrictEqual(said(), { state: "partial", files: 1, missing: { ...noneMissing, excluded: 1 } });
+  assert.deepEqual([said("far/")?.state, said("near/")?.state, await restore()], ["complete", "none", ["far/a"]]);
+  await remove("near/b");
+  await save();
+  assert.partialDeepStrictEqual(said(), { state: "complete", missing: { ...noneMissing, versions: 1 } });
+  assert.equal(said("near/")?.state, "empty");
+});
+
+test("Backup status: a file in flight moves the time back, and is missing once two backups lack it", async (t) => {
+  const { cluster, said, lead, put, save, backUp, restore } = await start(t);
+  await save("far/a", "far/b");
+  lead(undefined);
+  await cluster.pass(100);
+  const { updatedAt } = await put("far/c", 10);
+  await cluster.pass(100);
+
+  await backUp();
+
+  assert.partialDeepStrictEqual(said(), { state: "complete", until: updatedAt, files: 2, missing: { waiting: 1 } });
+  assert.deepEqual(await restore(), ["far/a", "far/b"]);
+  await backUp();
+  assert.partialDeepStrictEqual(said(), { state: "partial", missing: { waiting: 1 } });
+});
+
+test("Backup status: an idle store is backed up until the leader last found it unchanged", async (t) => {
+  const { said, save, report } = await start(t);
+  const { at } = await save("far/a");
+
+  report({ backupCurrentAt: at + 1000 });
+
+  assert.partialDeepStrictEqual(said(), { state: "complete", until: at + 1000 });
+});
+
+test("Backup status: a lost object ends the claim until a backup follows its repair, which comes early", async (t) => {
+  const backupEveryMs = 150_000;
+  const { cluster, service, store, said, save, dataKeys, untilUploaded, restore } = await start(t, {
+    settings: { backupEveryMs },
+  });
+  await cluster.until(() => said()?.state === "empty", "the first backup is written");
+  const { at } = await save("far/a");
+  for (const key of dataKeys()) store.objects.delete(key);
+
+  await cluster.advanceUntilSettled(service.remotes.verify(offsite.name, undefined, signal));
+  await untilUploaded();
+
+  assert.deepEqual([said("far/")?.state, said("far/")?.reason, await restore()], ["none", "damaged", []]);
+  await cluster.until(() => said()?.state === "complete", "the next backup is written");
+  assert.deepEqual(await restore(), ["far/a"]);
+  assert.ok(cluster.clock.wallMs() - at < backupEveryMs);
+});
+
+test("Backup status: a damaged or lost metadata backup ends the claim", async (t) => {
+  const { service, store, record, said, save, restore } = await start(t);
+  await save();
+  for (const spoil of [
+    (key: string) => store.objects.get(key)?.fill(0, 100, 120),
+    (key: string) => store.objects.delete(key),
+  ]) {
+    await save("far/a");
+    assert.equal(said()?.state, "complete");
+    spoil(`backups/${record()?.backups.at(-1)?.id}`);
+
+    await service.remotes.verify(offsite.name, undefined, signal);
+
+    assert.deepEqual([said()?.state, said()?.reason, await restore()], ["none", "damaged", []]);
+  }
+});
+
+test("Backup status: a foreign, refusing, draining or removed remote does not count, and a silent one warns", async (t) => {
+  const { cluster, service, replication, record, said, save, report } = await start(t);
+  await save("far/a");
+  for (const [reason, state] of Object.entries({ foreign: "none", refused: "none", unreachable: "complete" })) {
+    report({ failure: `remote-${reason}` });
+    assert.partialDeepStrictEqual(said(), { state, reason });
+  }
+  report();
+  await service.remotes.remove(offsite.name);
+  assert.partialDeepStrictEqual(said(), { state: "none", reason: "draining" });
+  // An in-process cluster does not run the leader's rule scan.
+  await replication.propose({ type: "assign-remote", blobIds: [(await cluster.record(0, "far/a")).blob.blobId] });
+  await cluster.until(() => record() === undefined, "the remote is removed");
+  assert.partialDeepStrictEqual(said(), { state: "none", reason: "no-remote" });
+});
+
+test("Backup status: the files on a second remote count only while that one does", async (t) => {
+  const { cluster, service, replication, said, put, save, report } = await start(t);
+  const { id } = (
+    await service.remotes.add({ ...offsite, name: "second", bucket: "other", settings: { backupEveryMs: 0 } })
+  ).record;
+  report();
+  await service.rules.set(cluster.grant, "other/", { remote: id });
+  await put("other/b", 10);
+  await cluster.until(() => readRemoteTotals(replication.catalog, id).presentFiles === 1, "it is uploaded");
+  await save("far/a");
+  assert.partialDeepStrictEqual(said(), { state: "complete", files: 2 });
+
+  await service.remotes.remove("second");
+
+  assert.partialDeepStrictEqual(said(), { state: "partial", files: 1, missing: { unavailable: 1 } });
+  assert.deepEqual([said("far/")?.state, said("other/")?.state], ["complete", "none"]);
+});
+
+test("Backup status: there is none below level 8, and an idle store gets one after the upgrade", async (t) => {
+  const { cluster, replication, record, said, save } = await start(t, {
+    level: 7,
+    settings: { backupEveryMs: 30_000 },
+  });
+  await cluster.until(() => record()?.backups[0]?.sizeBytes !== undefined, "the first backup is written");
+  await save("far/a");
+  assert.equal(said(), undefined);
+
+  await replication.propose({ type: "raise-level", level: 8 });
+
+  assert.equal(said()?.reason, "pending");
+  await cluster.until(() => said()?.state === "complete", "the next backup is written");
+});
+
+test("Backup status: with any number of buckets, the counts fit in a command and the store's are whole", async (t) => {
+  const file = await (await start(t)).put("far/a", 10);
+  const counter = new ContentsCounter({ backupId: systemRandom.uuid(), previousAt: 0 }, 1);
+  const names = Array.from({ length: 10_000 }, (_, at) => parseFileName(`${String(at).padStart(63, "0")}/a`));
+
+  counter.add(names.map((name) => ({ key: fileKey(file.clientId, name), value: encodeFile({ ...file, name }) })));
+
+  const contents = counter.finish();
+  assert.deepEqual([contents.isTruncated, contents.scopes[0]?.waiting], [true, names.length]);
+  assert.ok(encodeFields([backupContentsField.write(contents)]).length < maxProposalBytes);
+});
