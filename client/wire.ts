@@ -786,6 +786,9 @@ export const clusterStatus = z
         description:
           "The number of current files. Unlike the other counts, it excludes noncurrent versions and unfinished uploads",
       }),
+      folderMarkers: nonNegativeInt.optional().meta({
+        description: "How many of `total` are empty and have a folder's name. Omitted if none are known",
+      }),
       short: nonNegativeInt.meta({
         description: "Files that are not safe: they have too few readable replicas, or on too few machines",
       }),

@@ -5,6 +5,7 @@
 
 import { backupText } from "../../client/display/backup-status.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
+import { shownFileCount } from "../../client/display/file-count.ts";
 import { ageText, timeText } from "../../client/display/format.ts";
 import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
@@ -90,13 +91,14 @@ function quorumText({ leader, nodes, failureCost }: ClusterStatusJson, output: O
 }
 
 function replicasText(status: ClusterStatusJson, output: Output): string {
-  const { replicas, files, formerVersions: versions } = status;
+  const { replicas, formerVersions: versions } = status;
+  const files = shownFileCount(status);
   const { cluster, locale } = output.texts;
   // The versions come before the count of replicas, which includes them.
   const stored =
     versions === undefined || versions.count === 0
-      ? cluster.files(files.total)
-      : `${cluster.files(files.total)} ${cluster.andVersions(versions.count, statusSizeText(versions.bytes, status, locale))}`;
+      ? cluster.files(files)
+      : `${cluster.files(files)} ${cluster.andVersions(versions.count, statusSizeText(versions.bytes, status, locale))}`;
   return `${stored}, ${cluster.replicas(replicas.present, replicas.wanted)}`;
 }
 

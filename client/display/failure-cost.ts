@@ -2,6 +2,7 @@
 
 import type { DomainCostJson, FailureCostJson } from "../health-wire.ts";
 import type { ClusterStatusJson } from "../wire.ts";
+import { shownFileCount } from "./file-count.ts";
 import { statusSizeText } from "./sizes.ts";
 
 const en = {
@@ -46,7 +47,7 @@ export const failureCostLabels = { en, pt };
 /** Names the machines and disks that `notable` picks, and the worst remote. */
 export function failureCostText(
   { costsNothing, isExact, machines, disks, remotes = [] }: FailureCostJson,
-  status: Pick<ClusterStatusJson, "nodes" | "formerVersions" | "sizesRounded">,
+  status: Pick<ClusterStatusJson, "nodes" | "files" | "formerVersions" | "sizesRounded">,
   labels: FailureCostLabels,
   locale: string,
 ): string {
@@ -54,7 +55,11 @@ export function failureCostText(
   const [remote] = remotes;
   if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
   // The counts include noncurrent versions, and may then exceed the number of files.
-  const countText = (status.formerVersions?.count ?? 0) > 0 ? labels.versions : labels.files;
+  const versions = status.formerVersions?.count ?? 0;
+  const label = versions > 0 ? labels.versions : labels.files;
+  // They also include folder markers. If everything would be lost, say the number that is shown beside this text.
+  const shown = shownFileCount(status) + versions;
+  const countText = (files: number) => label(files === status.files.total + versions && shown > 0 ? shown : files);
   const lossOf = ({ files, bytes, stopsCluster, stopsWrites, losesVoterWithKey }: DomainCostJson) => {
     if (files === 0 && losesVoterWithKey === true) return labels.losesVoterWithKey;
     if (files === 0) return stopsCluster ? labels.stops : labels.stopsWrites;

@@ -4,6 +4,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { shownFileCount } from "../../client/display/file-count.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { BackupSummary } from "../backup/backup-status.tsx";
@@ -64,14 +65,14 @@ export function ClusterView() {
 
 /** The cluster totals. The problems above them report files that lack replicas. */
 function Totals({ status }: { readonly status: ClusterStatusJson }) {
-  const { files, replicas, nodes, formerVersions: versions = { count: 0, bytes: 0 } } = status;
+  const { replicas, nodes, formerVersions: versions = { count: 0, bytes: 0 } } = status;
   const { unfinishedUploads: uploads = { count: 0, bytes: 0 } } = status;
   const { totals: strings } = text.value;
   const hasVersions = versions.count > 0;
   return (
     <section aria-label={strings.label}>
       <dl class="totals">
-        <Total name={strings.files} value={count(files.total)} />
+        <Total name={strings.files} value={count(shownFileCount(status))} />
         {hasVersions && (
           <Total
             name={strings.versions}

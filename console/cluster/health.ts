@@ -1,6 +1,7 @@
 /** Turns the cluster's status into the sentences at the top of the Cluster page. */
 
 import { failureCostText } from "../../client/display/failure-cost.ts";
+import { shownFileCount } from "../../client/display/file-count.ts";
 import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { locale } from "../state/preferences.ts";
@@ -36,8 +37,9 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
 /** With one replica of each file, "fully replicated" would promise a spare copy that does not exist. */
 function allIsWell(status: ClusterStatusJson, { health }: Text): string {
   const { files, formerVersions, unfinishedUploads: uploads, replicas } = status;
-  if (files.total === 0) return health.empty;
+  const shown = shownFileCount(status);
+  if (shown === 0) return health.empty;
   const hiddenFiles = (formerVersions?.count ?? 0) + (uploads === undefined ? 0 : uploads.count + uploads.parts);
   const hasSpares = replicas.wanted > files.total + hiddenFiles;
-  return hasSpares ? health.fullyReplicated(files.total) : health.storedOnce(files.total);
+  return hasSpares ? health.fullyReplicated(shown) : health.storedOnce(shown);
 }

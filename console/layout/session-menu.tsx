@@ -8,6 +8,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Icon } from "../components/icon.tsx";
+import { bytes } from "../format.ts";
 import { account, client, operator, refreshAccount, session, signOut } from "../state/session.ts";
 import { isHelpOpen } from "../state/shortcuts.ts";
 import { isSending } from "../state/transfers/deposits.ts";
@@ -66,7 +67,7 @@ export function SessionMenu() {
           <section>
             <h2>{rootName === undefined ? label : text.value.access.rootUser}</h2>
             <p class="mono dim">{session.value.client?.clientId}</p>
-            {account.value !== undefined && <p>{strings.files(account.value.files, account.value.bytes)}</p>}
+            {account.value !== undefined && <p>{text.value.nodes.stored(bytes(account.value.bytes))}</p>}
           </section>
         )}
         {hasAdminToken && (

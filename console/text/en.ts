@@ -4,7 +4,6 @@
  */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
-import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
 import { setUpBackupEn } from "./backup/set-up-en.ts";
@@ -79,7 +78,6 @@ export const en = {
   session: {
     anonymous: "Client",
     operator: "Operator",
-    files: (files: number, size: number) => `${count(files)} ${files === 1 ? "file" : "files"}, ${bytes(size)}`,
     signOut: "Sign out",
     signOutScope: "Signing out ends your sessions everywhere, and your temporary keys for S3.",
     signOutTitle: "Sign out while uploads are in progress?",

@@ -1,7 +1,6 @@
 /** The console's Brazilian Portuguese UI strings. Translates `en.ts`. */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
-import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
 import { setUpBackupPt } from "./backup/set-up-pt.ts";
@@ -78,7 +77,6 @@ export const pt: Text = {
   session: {
     anonymous: "Cliente",
     operator: "Operador",
-    files: (files, size) => `${count(files)} ${files === 1 ? "arquivo" : "arquivos"}, ${bytes(size)}`,
     signOut: "Sair",
     signOutScope: "Sair encerra todas as suas sessões e as suas chaves temporárias do S3.",
     signOutTitle: "Sair com uploads em andamento?",

@@ -41,6 +41,7 @@ const countsSchema = z
       groups: z.array(placementSchema),
       /** Earlier releases did not save these. */
       uploads: z.object({ uploads: count, parts: count, bytes: count }).optional(),
+      folderMarkers: count.optional(),
     }),
   })
   .partial();

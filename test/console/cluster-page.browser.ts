@@ -13,6 +13,7 @@ test("Console: a single server's page labels versions, shows no false zero, and 
   const { browser, api, credentials, client } = await startSingleNode(t);
   await client.rules.set({ folder: "", keepVersionsDays: 1 });
   for (const content of ["one", "two", "three"]) await client.put("notes.txt", content);
+  await client.put("docs/empty/", "");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   await user.signInAsClient(credentials);
@@ -26,11 +27,11 @@ test("Console: a single server's page labels versions, shows no false zero, and 
     "Disk space used< 1 MiB ",
   ]);
   await page.getByRole("row", { name: /< 1 MiB used ~.* free .*less than \d+ minutes? ago$/ }).waitFor();
-  await page.getByText("3 in total").waitFor();
-  assert.doesNotMatch(await page.getByRole("main").innerText(), /term|leader|voter|zone|What if|%/);
+  await page.getByText("4 in total").waitFor();
+  assert.doesNotMatch(await page.getByRole("main").innerText(), /term|leader|voter|zone|What if|Events|%/);
 
   await Array.fromAsync(client.putMany(Array.from({ length: 40 }, (_, at) => ({ name: `batch/${at}`, source: "x" }))));
-  await page.getByText("43 in total").waitFor();
+  await page.getByText("44 in total").waitFor();
   await user.assertAccessible();
   user.assertNoErrors();
 });

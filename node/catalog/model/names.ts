@@ -156,3 +156,8 @@ export type PublicName = Brand<string, "PublicName">;
 export function compareNames(one: string, other: string): number {
   return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }
+
+/** Whether a current file only keeps its folder in existence. */
+export function isFolderMarker(name: string, sizeBytes: number): boolean {
+  return sizeBytes === 0 && name.endsWith("/");
+}

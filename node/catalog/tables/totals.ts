@@ -5,7 +5,7 @@
  */
 
 import type { ClientId, NodeId } from "../../base/ids.ts";
-import { isHidden } from "../model/names.ts";
+import { isFolderMarker, isHidden } from "../model/names.ts";
 import { sizeOf } from "../model/seal.ts";
 import type {
   CatalogTotals,
@@ -90,7 +90,7 @@ export class TotalsDelta {
     sums[kind].bytes += sign * bytes;
     if (kind !== "current") return;
     sums.replicaBytes += sign * bytes * record.replicas;
-    if (bytes === 0 && record.name.endsWith("/")) sums.folderMarkers += sign;
+    if (isFolderMarker(record.name, bytes)) sums.folderMarkers += sign;
   }
 
   bucketSumsOf(clientId: ClientId, bucket: string): BucketSums {

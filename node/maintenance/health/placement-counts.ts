@@ -1,11 +1,12 @@
 /**
  * Counts files by the set of nodes that hold them. `RiskCounter` uses these counts to compute the effect of losing
- * nodes or machines without scanning the files. The same pass counts the files of multipart uploads.
+ * nodes or machines without scanning the files. The same pass counts folder markers and multipart uploads.
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import { type LogIndex, writeSequence } from "../../base/ids.ts";
 import { allPartsPrefix, allUploadsPrefix } from "../../catalog/model/multipart-names.ts";
+import { isFolderMarker } from "../../catalog/model/names.ts";
 import { clusterKeyIdOf } from "../../catalog/model/seal.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { digestHex } from "../../catalog/tables/digest.ts";
@@ -67,6 +68,7 @@ export class PlacementCounts {
   readonly #counters = new Map<string, PlacementCounter>();
   readonly #byKey = new Map<string, PlacementCounter>();
   #uploads = noUploads();
+  #folderMarkers = 0;
   #isComplete = false;
 
   constructor(options: PlacementCountsOptions) {
@@ -74,7 +76,7 @@ export class PlacementCounts {
     this.#options = options;
     counts?.provide("placements", () => this.#countsToSave());
     const saved = counts?.previous.placements;
-    if (saved?.uploads === undefined || saved.digest !== this.#digest()) return;
+    if (saved?.uploads === undefined || saved.folderMarkers === undefined || saved.digest !== this.#digest()) return;
     for (const { nodes, files, bytes, kind = "current", ...group } of saved.groups) {
       const holders = nodes.map(
         (node) => ({ node, state: "present", writeSequence: writeSequence(0), yielding: false }) as const,
@@ -82,6 +84,7 @@ export class PlacementCounts {
       Object.assign(this.#counterFor({ ...group, kind, holders }), { files, bytes });
     }
     this.#uploads = { ...saved.uploads };
+    this.#folderMarkers = saved.folderMarkers;
     cluster.files.watchAll((rows) => this.#applyChanges(rows));
     this.#isComplete = true;
   }
@@ -94,6 +97,11 @@ export class PlacementCounts {
   /** Undefined until all files are counted. */
   get uploads(): UploadCounts | undefined {
     return this.#isComplete ? { ...this.#uploads } : undefined;
+  }
+
+  /** Among the current files. 0 until all files are counted. */
+  get folderMarkers(): number {
+    return this.#isComplete ? this.#folderMarkers : 0;
   }
 
   get isComplete(): boolean {
@@ -109,6 +117,7 @@ export class PlacementCounts {
     this.#counters.clear();
     this.#byKey.clear();
     this.#uploads = noUploads();
+    this.#folderMarkers = 0;
     const buffered: { readonly applied: LogIndex; readonly rows: readonly ChangedRow[] }[] = [];
     let onChange = (rows: readonly ChangedRow[]): void => {
       buffered.push({ applied: cluster.applied, rows });
@@ -139,7 +148,7 @@ export class PlacementCounts {
 
   #countsToSave(): Counts["placements"] {
     const groups = this.all?.map(({ holders, ...group }) => ({ ...group, nodes: holders.map(({ node }) => node) }));
-    return groups && { digest: this.#digest(), groups, uploads: this.#uploads };
+    return groups && { digest: this.#digest(), groups, uploads: this.#uploads, folderMarkers: this.#folderMarkers };
   }
 
   #applyChanges(rows: readonly ChangedRow[]): void {
@@ -164,6 +173,7 @@ export class PlacementCounts {
     counter.files += files;
     const { sizeBytes } = file.seal ?? file;
     counter.bytes += files * sizeBytes;
+    if (kind === "current" && isFolderMarker(name, sizeBytes)) this.#folderMarkers += files;
     if (name.startsWith(allUploadsPrefix)) this.#uploads.uploads += files;
     if (!name.startsWith(allPartsPrefix)) return;
     this.#uploads.parts += files;

@@ -153,6 +153,11 @@ export class RiskCounter {
     return this.#placements.uploads;
   }
 
+  /** 0 until the initial count has finished. */
+  folderMarkers(): number {
+    return this.#placements.folderMarkers;
+  }
+
   /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
   async assumingDown(holders: ReadonlySet<HolderId>): Promise<FilesAtRisk> {
     this.#startCounting();

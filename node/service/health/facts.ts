@@ -84,6 +84,8 @@ export interface Facts {
   readonly totals: CatalogTotals;
   /** The number of current files. It includes the hidden files of multipart uploads until `uploads` is known. */
   readonly files: number;
+  /** How many of `files` are known to be folder markers. */
+  readonly folderMarkers: number;
   readonly uploads: UploadCounts | undefined;
   readonly settings: StoreSettings;
   readonly replicas: ReplicaTotals;

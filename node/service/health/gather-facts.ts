@@ -29,7 +29,7 @@ import { peerListFacts } from "./peer-list.ts";
 /** Uses only local state and contacts no other node, so it also works without a majority. */
 export function gatherFacts(
   options: ServiceOptions,
-  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads" | "unreadable">,
+  riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads" | "folderMarkers" | "unreadable">,
   fetched: Pick<Facts, "webhooks" | "writableBuckets">,
 ): Facts {
   const { self, replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
@@ -69,6 +69,7 @@ export function gatherFacts(
     }),
     totals,
     files: currentFileTotals(totals).files - (uploads === undefined ? 0 : uploads.uploads + uploads.parts),
+    folderMarkers: riskCounter.folderMarkers(),
     uploads,
     settings: readStoreSettings(replication.catalog),
     replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),

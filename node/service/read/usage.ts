@@ -3,6 +3,7 @@
  */
 
 import type { Throttle } from "../../base/flow/background-throttle.ts";
+import { isFolderMarker } from "../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { ClientTotals, FileRecord } from "../../catalog/model/types.ts";
@@ -60,7 +61,7 @@ export async function usage(
 
 function withFile(folder: FolderUsage | undefined, prefix: string, file: FileRecord): FolderUsage {
   const modifiedAt = Math.max(folder?.modifiedAt ?? 0, modifiedAtOf(file));
-  const isMarker = file.name.endsWith("/") && sizeOf(file) === 0;
+  const isMarker = isFolderMarker(file.name, sizeOf(file));
   const folderMarkers = (folder?.folderMarkers ?? 0) + (isMarker ? 1 : 0);
   return { prefix, ...add(folder, file), ...(folderMarkers > 0 && { folderMarkers }), modifiedAt };
 }

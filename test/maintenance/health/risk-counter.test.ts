@@ -127,6 +127,16 @@ test("Risk: saved counts spare the next start its scan, unless the catalog has c
   assert.equal(create(counts).read().isExact, false);
 });
 
+test("Risk: the number of folder markers is saved, and counts that lack it are not used", async () => {
+  const { files, counted, create, saved } = await setUp();
+  await files.deposit("f", [n2], 2);
+  await counted();
+  const placements = saved().placements ?? assert.fail("nothing was saved");
+  assert.equal(placements.folderMarkers, 0);
+  assert.equal(create({ placements: { ...placements, folderMarkers: 2 } }).folderMarkers(), 2);
+  assert.equal(create({ placements: { ...placements, folderMarkers: undefined } }).uploads(), undefined);
+});
+
 test("Risk: a file that is created, replaced or deleted during the scan is counted at most once", async () => {
   const { files, replication, note, counted, meanwhile } = await setUp();
   for (let file = 0; file < 500; file++) await files.deposit(`f${file}`, [n1, n2], 2);
