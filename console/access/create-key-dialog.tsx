@@ -25,12 +25,14 @@ const maxPersonDays = 30;
 
 interface CreateKeyDialogProps {
   readonly client: DepositoClient;
+  /** The rights that the form starts with. */
+  readonly preset?: "read" | "write";
   readonly onClose: () => void;
   readonly onCreated: (created: CreatedKey) => void;
 }
 
-export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
-  const [rows, setRows] = useState(rowsOf([{ prefix: "", actions: presetActions.read }]));
+export function CreateKeyDialog({ client, preset = "read", onClose, onCreated }: CreateKeyDialogProps) {
+  const [rows, setRows] = useState(rowsOf([{ prefix: "", actions: presetActions[preset] }]));
   const isPerson = account.value?.displayName !== undefined;
   const [days, setDays] = useState(isPerson ? String(maxPersonDays) : "");
   const { access: strings } = text.value;

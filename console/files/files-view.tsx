@@ -15,11 +15,12 @@ import { homeFolder, mayAddTo } from "../state/files/own-folders.ts";
 import { readPublicFolders } from "../state/files/public-folders.ts";
 import { isViewing } from "../state/files/viewer.ts";
 import { filesLink, replaceRoute, route, search, searchFor } from "../state/route.ts";
-import { owner, type Session, session } from "../state/session.ts";
+import { client, owner, type Session, session } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FileDetails } from "./details/file-details.tsx";
 import { Viewer } from "./details/viewer.tsx";
+import { FirstSteps, showsOnlySteps } from "./first-steps.tsx";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
 import { FileGrid } from "./grid/file-grid.tsx";
 import { WithContextMenu } from "./list/context-menu.tsx";
@@ -51,7 +52,8 @@ export function FilesView() {
         <Toolbar folder={folder} />
         <PublicWriteNote folder={folder} />
         <PartialNote folder={folder} />
-        <FileList folder={folder} selected={file} />
+        {client.value !== undefined && <FirstSteps client={client.value} />}
+        {!showsOnlySteps.value && <FileList folder={folder} selected={file} />}
       </div>
       {file !== undefined && <FileDetails key={file} name={file} />}
       {file !== undefined && isViewing.value && <Viewer name={file} />}
@@ -101,13 +103,14 @@ function FileList({ folder, selected }: FileListProps) {
 /** The toolbar of the Files page: where the user is, search, and what can be done with the open folder. */
 function Toolbar({ folder }: { readonly folder: string }) {
   const { files: strings } = text.value;
+  const offersAdding = mayAddTo(folder) && !showsOnlySteps.value;
   return (
     <div class="toolbar">
       <Breadcrumbs root={strings.root} folder={folder} link={filesLink} acceptsDrops />
       <PublicBadge key={`badge ${folder}`} folder={folder} />
       <SearchField label={strings.search} value={search.value} onInput={searchFor} />
       <LayoutSwitch />
-      {mayAddTo(folder) && (
+      {offersAdding && (
         <Button
           class="new-folder"
           aria-label={newFolder.label(text.value)}
@@ -120,7 +123,7 @@ function Toolbar({ folder }: { readonly folder: string }) {
         </Button>
       )}
       <FolderMenu key={`menu ${folder}`} folder={folder} />
-      {mayAddTo(folder) && <UploadMenu folder={folder} />}
+      {offersAdding && <UploadMenu folder={folder} />}
     </div>
   );
 }

@@ -29,6 +29,15 @@ export const filesEn = {
     loading: (shown: number) => `${count(shown)} loaded so far`,
     truncated: (shown: number) => `Showing the first ${count(shown)}. Use search to find the rest.`,
   },
+  firstSteps: {
+    title: "First steps",
+    skip: "Skip these steps",
+    done: "Done",
+    bucket: { title: "Create a bucket", help: "A top-level folder for your files." },
+    application: { title: "Connect an application", help: "Give it the S3 endpoint and its own key." },
+    getKey: "Get a key",
+    backup: { title: "Back up", help: "Keep a copy in another S3 store." },
+  },
   file: {
     download: "Download",
     view: "View",

@@ -29,6 +29,15 @@ export const filesPt: FilesText = {
     loading: (shown) => `${count(shown)} carregados até agora`,
     truncated: (shown) => `Exibindo os primeiros ${count(shown)}. Use a busca para encontrar os demais.`,
   },
+  firstSteps: {
+    title: "Primeiros passos",
+    skip: "Pular estes passos",
+    done: "Feito",
+    bucket: { title: "Crie um bucket", help: "Uma pasta de primeiro nível para seus arquivos." },
+    application: { title: "Conecte um aplicativo", help: "Dê a ele o endpoint S3 e uma chave própria." },
+    getKey: "Obter chave",
+    backup: { title: "Faça backup", help: "Mantenha uma cópia em outro serviço S3." },
+  },
   file: {
     download: "Baixar",
     view: "Ver",
