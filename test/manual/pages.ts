@@ -101,8 +101,8 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/backup.md": {
-    before: { "export AWS": remote },
-    after: { "deposito backup": "[ -s metadata.backup ]" },
+    before: { "export AWS": `${remote}; ${storedCat}` },
+    after: { "export AWS": `status_is '.backup.state == "complete"'`, "deposito backup": "[ -s metadata.backup ]" },
     runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
   },
   "docs/command-line.md": {
