@@ -25,13 +25,14 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   const { page } = user;
   const dialog = page.getByRole("dialog");
   const send = async (secret: string, action: string) => {
-    await dialog.getByLabel("Address of the bucket").fill(`http://127.0.0.1:${store.s3Port}/lent`);
-    await dialog.getByLabel("Access key").fill(root.id);
-    await dialog.getByLabel("Secret key").fill(secret);
+    await dialog.getByLabel(/Address of the bucket|Endereço do bucket/).fill(`http://127.0.0.1:${store.s3Port}/lent`);
+    await dialog.getByLabel(/Access key|Chave de acesso/).fill(root.id);
+    await dialog.getByLabel(/Secret key|Chave secreta/).fill(secret);
     await dialog.getByRole("button", { name: action }).click();
   };
   const look = async (name: string) => {
     await user.assertAccessible();
+    await user.assertFitsWidth();
     await user.screenshot(`set-up-backup-${name}`);
   };
   await user.signInAsClient(credentials);
@@ -46,13 +47,17 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await page.getByRole("button", { name: "Set up backup" }).waitFor({ state: "detached" });
   await look("key");
 
+  await page.evaluate(() => localStorage.setItem("deposito.language", "pt"));
   await page.reload();
-  await page.getByRole("button", { name: "Recovery key" }).click();
-  await send(root.secret, "Show");
+  await page.setViewportSize({ width: 375, height: 740 });
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.getByRole("button", { name: "Chave de recuperação" }).click();
+  await send(root.secret, "Mostrar");
   assert.equal(await dialog.locator("dd code").innerText(), recoveryKey);
   const [, , , ...flags] = (await dialog.locator("pre").innerText()).trim().split(" ");
-  await dialog.getByRole("button", { name: /saved/ }).click();
-  await dialog.getByText(/^Backed up until/).waitFor();
+  await look("key-again");
+  await dialog.getByRole("button").last().click();
+  await dialog.getByText(/^Com backup até/).waitFor();
   await look("done");
 
   await page.close();

@@ -52,7 +52,7 @@ export class BackupSchedule {
     if (record?.state !== "active") return pollMs;
     await completeTakeOver(this.#options, record, signal);
     if (record.settings.backupEveryMs === 0) return pollMs;
-    const { presentFiles, missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
+    const { presentBytes, missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
     this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
     // After damage or an upgrade, only a new backup tells what a restore brings back, even if no file has changed.
     const isUncounted =
@@ -60,8 +60,9 @@ export class BackupSchedule {
     const hasDrained = (this.#hadBacklog || isUncounted) && missingFiles === 0;
     const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
     this.#awaitsFiles ??= record.backups.filter(isFinished).length <= 1;
-    this.#awaitsFiles ||= presentFiles === 0;
-    const isUploaded = presentFiles > 0 && missingFiles === 0 && readRemoteScanDue(replication.catalog) === undefined;
+    // By bytes, because the markers of empty folders are uploaded too.
+    this.#awaitsFiles ||= presentBytes === 0;
+    const isUploaded = presentBytes > 0 && missingFiles === 0 && readRemoteScanDue(replication.catalog) === undefined;
     // Until then a restore would bring back no file, however few they are.
     const isFirst = record.isBackup === true && this.#awaitsFiles && isUploaded;
     // A peer may have reported an entry that this node has not applied.
