@@ -14,19 +14,18 @@ export const backupName = computed(
 /** Renders nothing for somebody who is no operator, or if the cluster has its backup. */
 export function SetUpBackupButton() {
   if (operator.value === undefined || backupName.value !== undefined) return null;
-  return <OpenSetUp label={text.value.setUpBackup.title} />;
+  return <Button onClick={open}>{text.value.setUpBackup.title}</Button>;
 }
 
 /** Repeating the set-up shows the recovery key again, for an operator whose first attempt broke off. */
 export function RecoveryKeyButton() {
   return operator.value === undefined || backupName.value === undefined ? null : (
-    <OpenSetUp label={text.value.setUpBackup.recoveryKey} />
+    <Button class="quiet" onClick={open}>
+      {text.value.setUpBackup.recoveryKey}
+    </Button>
   );
 }
 
-function OpenSetUp({ label }: { readonly label: string }) {
-  const open = () => {
-    isSettingUpBackup.value = true;
-  };
-  return <Button onClick={open}>{label}</Button>;
+function open(): void {
+  isSettingUpBackup.value = true;
 }
