@@ -29,6 +29,7 @@ test("Console: a first hour behind nginx needs only what the server printed", { 
     await page.getByLabel("User").waitFor();
     await owner.screenshot("first-hour-1-sign-in");
     await owner.signInAsClient({ clientId: root.id, secret: root.secret });
+    await page.getByRole("region", { name: "First steps" }).waitFor();
   });
 
   await t.test("makes two buckets", async () => {
