@@ -2,15 +2,20 @@
 
 import { backupText } from "../../client/display/backup-status.ts";
 import type { BackupStatusJson } from "../../client/index.ts";
-import { shortTime } from "../format.ts";
+import { dateTime, isToday, shortTime } from "../format.ts";
 import { cluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
 import { SetUpBackupButton } from "./set-up-backup.tsx";
 
+/** A date alone would promise the whole day. */
+function untilText(at: string): string {
+  return isToday(at) ? shortTime(at) : dateTime(at);
+}
+
 /** One phrase, for a table's cell. */
 export function BackupState({ backup }: { readonly backup: BackupStatusJson | undefined }) {
   if (backup === undefined) return <span class="dim">–</span>;
-  const { headline, details, needsAttention } = backupText(backup, text.value.backupStatus, shortTime);
+  const { headline, details, needsAttention } = backupText(backup, text.value.backupStatus, untilText);
   return (
     <span class={needsAttention ? "backup-lacking" : undefined} title={details || undefined}>
       {headline}
@@ -23,7 +28,7 @@ export function BackupSummary() {
   const backup = cluster.value?.backup;
   if (backup === undefined) return null;
   const labels = text.value.backupStatus;
-  const { headline, details, needsAttention } = backupText(backup, labels, shortTime);
+  const { headline, details, needsAttention } = backupText(backup, labels, untilText);
   return (
     <section class="backup-summary" aria-label={labels.title}>
       <p>
