@@ -72,8 +72,8 @@ export interface UploadSummary extends Pick<StoredUpload, "record" | "startedAt"
 const maxUnsortedUploads = 10_000;
 export const maxParts = 10_000;
 const pageSize = 1000;
-/** Concurrent removals share a sync of the log, and a completion waits for those of all its parts. */
-const parallelRemovals = 128;
+/** One log entry removes this many parts. */
+const removalsPerBatch = 256;
 
 /** The service and the request context through which one client's uploads are accessed. */
 export interface ClientUploads {
@@ -307,18 +307,11 @@ export async function removeUpload(uploads: ClientUploads, upload: FileName): Pr
 
 /** Deletes the files. Continues if the client disconnects, because a half-deleted upload is useless. */
 async function removeAll({ service, context }: ClientUploads, names: readonly FileName[]): Promise<void> {
-  const removeOptions = { ifMatch: undefined, ifNoneMatch: undefined, grant: context.grant };
-  const pending = names.values();
-  const worker = async () => {
-    for (const name of pending) {
-      try {
-        await service.remove(name, removeOptions);
-      } catch (error) {
-        if (!hasCode(error, "file-not-found")) throw error;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(parallelRemovals, names.length) }, worker));
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  const removals = names.map((name) => ({ type: "remove", name, preconditions }) as const);
+  for (let at = 0; at < removals.length; at += removalsPerBatch)
+    for (const result of await service.changeBatch({ grant: context.grant }, removals.slice(at, at + removalsPerBatch)))
+      if ("refusal" in result && result.refusal.code !== "file-not-found") throw result.refusal;
 }
 
 async function listHidden({ service, context }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {
