@@ -26,7 +26,7 @@ export async function countRequests(): Promise<RequestCounts> {
     DEPOSITO_ROOT_PASSWORD: secret,
     // The sizes of the caches must not depend on the machine.
     DEPOSITO_MEMORY_LIMIT: "1GiB",
-    NODE_OPTIONS: `--import ${pathToFileURL(bundled("counts-probe"))}`,
+    NODE_OPTIONS: `--import ${pathToFileURL(bundled("counts-probe")).href}`,
   };
   await server.start([join(folder.path, "data")], { variables });
   const url = `http://${server.host}:${server.ports.s3}`;

@@ -72,7 +72,7 @@ function growYoungHeap(maxSemiSpaceBytes: number): void {
   setYoungGrowthFactor(factor);
   const survivors: unknown[] = [];
   while (semiSpaceBytes() === startBytes && survivors.length * survivorBytes < 4 * startBytes)
-    survivors.push(new Array(survivorBytes / 8));
+    survivors.push(Array.from({ length: survivorBytes / 8 }));
   setYoungGrowthFactor(1);
 }
 

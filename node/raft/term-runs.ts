@@ -5,7 +5,6 @@
 
 import { type LogIndex, logIndex, type Term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { partitionPoint } from "../base/partition-point.ts";
 import type { LogPosition } from "./types.ts";
 
 /**
@@ -82,7 +81,14 @@ export class TermRuns {
 
   /** The offset of the run that contains `index`; -1 for the base. */
   #runAt(index: LogIndex): number {
-    return partitionPoint(this.#runs, (run) => run.index <= index) - 1;
+    let low = 0;
+    let high = this.#runs.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#runs[middle] ?? this.#base).index <= index) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
   }
 
   #validate(): void {

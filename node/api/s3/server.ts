@@ -112,7 +112,10 @@ class S3Protocol implements Protocol {
   serve(exchange: Exchange): void {
     this.#serve(exchange).catch((failure: unknown) =>
       this.#countAuthFailure(failure, exchange)
-        .finally(() => setCorsOfEarlyError(this.#options, exchange))
+        .catch(async (error: unknown) => {
+          await setCorsOfEarlyError(this.#options, exchange);
+          throw error;
+        })
         .catch((error: unknown) => this.refuse(error, exchange)),
     );
   }

@@ -52,7 +52,7 @@ export interface CompletionPlan extends Pick<Joining, "parts" | "inspector"> {
   /** Each one replaces the condition with which the upload was created. */
   readonly preconditions: Preconditions;
   /** The file's ETag and checksums, as readers see them. Called after the inspector has ended. */
-  attributes(): FileAttributes;
+  readonly attributes: () => FileAttributes;
 }
 
 interface Completed {

@@ -99,7 +99,7 @@ for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
     const complete = (at: 0 | 1) =>
       s3Clients[at].request("POST", `${url}?uploadId=${id}`, { headers: condition, body });
-    const removal = t.mock.method(cluster.node(0).service, "remove", () =>
+    const removal = t.mock.method(cluster.node(0).service, "changeBatch", () =>
       Promise.reject(new DepositoError("no-quorum", "the node was cut off")),
     );
     assert.equal((await complete(0))?.status, 503);
@@ -227,7 +227,7 @@ test("S3: a part that arrives after its upload was aborted leaves nothing behind
   await arrived.promise;
   assert.equal((await s3Clients[1].request("DELETE", `/photos/aborted?uploadId=${id}`)).status, 204);
   const cutOff = () => Promise.reject(new DepositoError("no-quorum", "the node was cut off"));
-  const removal = t.mock.method(cluster.node(0).service, "remove", cutOff);
+  const removal = t.mock.method(cluster.node(0).service, "changeBatch", cutOff);
   resume.resolve();
   const response = await sent;
   removal.mock.restore();
