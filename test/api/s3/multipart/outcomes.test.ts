@@ -121,7 +121,7 @@ test("Uploads: of an abort and a completion that race, only the first to commit 
   before(context, "deposit", async () => statuses.push((await aborted.abort()).status));
   statuses.push((await aborted.complete()).status);
   const completed = await begin(context, ["completed"]);
-  before(context, "remove", async () => statuses.push((await completed.abort()).status));
+  before(context, "batch", async () => statuses.push((await completed.abort()).status));
   statuses.push((await completed.complete()).status);
   assert.deepEqual(statuses, [204, 404, 404, 200]);
 });
