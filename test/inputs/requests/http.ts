@@ -231,7 +231,11 @@ const noRemote = { ...operator, refusal: "remote-unknown" };
 const remotes = [
   route("GET /v1/remotes"),
   route("GET /v1/cluster/remotes", undefined, operator),
-  route("POST /v1/cluster/remotes", () => withJson({ name: "offsite", ...remoteFields }), noAddress),
+  route(
+    "POST /v1/cluster/remotes",
+    () => withJson({ name: "offsite", ...remoteFields, backup: optional(true) }),
+    noAddress,
+  ),
   route(
     "PATCH /v1/cluster/remotes/{remote}",
     () =>
